@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 
@@ -22,6 +23,9 @@ public sealed class AtomicCommit
     private readonly List<EventBatch> _batches = [];
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), Func<ClusterCalls, CancellationToken, Task>> _appendChecks = [];
     private volatile bool _isClosed;
+
+    /// <summary>How many conditions, key writes, publishes and starts were added.</summary>
+    public int Count => _items.Count;
 
     /// <summary>Whether a consumer sends this commit when its handler returns.</summary>
     internal bool IsOfHandler { get; init; }
@@ -145,7 +149,11 @@ public sealed class AtomicCommit
     /// <param name="definition">The name of a definition that the nodes know.</param>
     /// <param name="input">The saga's input; null: an empty object.</param>
     /// <param name="id">The saga's ID; null: a random one, which stays the same if this object is committed again.</param>
-    public AtomicCommit StartSaga(string definition, object? input = null, string? id = null)
+    public AtomicCommit StartSaga(string definition, object? input = null, string? id = null) => StartSaga(definition, input, id, default);
+
+    /// <summary>Starts a saga in a trace other than the commit's, as an outbox does. Nodes of release 0.6 refuse that.</summary>
+    /// <inheritdoc cref="StartSaga(string, object?, string?)" path="/param"/>
+    public AtomicCommit StartSaga(string definition, object? input, string? id, ActivityContext trace)
     {
         ArgumentNullException.ThrowIfNull(definition);
         id ??= $"{Guid.NewGuid():N}";
@@ -154,6 +162,7 @@ public sealed class AtomicCommit
         {
             json.WriteText("definition", definition);
             json.WriteText("id", id);
+            WriteTrace(json, trace);
             if (input is not null)
             {
                 json.WriteJson("input", captured?.WriteWith(values) ?? values.WriteInput(input));
@@ -166,7 +175,12 @@ public sealed class AtomicCommit
     /// <param name="input">The input; null for none. A string becomes a JSON string.</param>
     /// <param name="id">The instance's ID; null: a random one, which stays the same if this object is committed again.</param>
     /// <param name="version">The workflow's version; null for none.</param>
-    public AtomicCommit StartWorkflow(string name, object? input = null, string? id = null, string? version = null)
+    public AtomicCommit StartWorkflow(string name, object? input = null, string? id = null, string? version = null) =>
+        StartWorkflow(name, input, id, version, default);
+
+    /// <summary>Starts a workflow in a trace other than the commit's, as an outbox does. Nodes of release 0.6 refuse that.</summary>
+    /// <inheritdoc cref="StartWorkflow(string, object?, string?, string?)" path="/param"/>
+    public AtomicCommit StartWorkflow(string name, object? input, string? id, string? version, ActivityContext trace)
     {
         ArgumentNullException.ThrowIfNull(name);
         id ??= $"{Guid.NewGuid():N}";
@@ -175,6 +189,7 @@ public sealed class AtomicCommit
         {
             json.WriteText("name", name);
             json.WriteText("id", id);
+            WriteTrace(json, trace);
             json.WriteOptional("version", version);
             if (captured is not null)
             {
@@ -259,6 +274,15 @@ public sealed class AtomicCommit
         .. _batches.Where(batch => batch.Topic == topic && batch is { Delay: null, DeliverAt: null })
             .SelectMany(batch => batch.Events).Where(each => each.Key == key),
     ];
+
+    private static void WriteTrace(Utf8JsonWriter json, ActivityContext trace)
+    {
+        if (trace != default)
+        {
+            json.WriteString(ActivityHeaders.Parent, $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}");
+            json.WriteOptional(ActivityHeaders.State, trace.TraceState);
+        }
+    }
 
     private AtomicCommit If(Bytes key, Action<Utf8JsonWriter> writeCondition) => Add("conditions", (json, _) =>
     {

@@ -31,7 +31,8 @@ public sealed class Inbox<TContext>
     /// <returns>False if the event was a duplicate.</returns>
     /// <exception cref="ArgumentException">The event names no group or no topic. A unit test must set both.</exception>
     /// <exception cref="InvalidOperationException">
-    /// The context has unsaved changes or a transaction, or the database has given up the transaction after an error.
+    /// The context has unsaved changes or a transaction; the database has given up the transaction after an error; or the callback has
+    /// added to <see cref="TopicEvent{T}.Commit"/>.
     /// </exception>
     public Task<bool> HandleOnceAsync<T>(
         TContext db, TopicEvent<T> received, Func<Task> handle, CancellationToken cancellationToken = default)
@@ -46,18 +47,41 @@ public sealed class Inbox<TContext>
         TContext db, string group, TopicEvent<T> received, Func<Task> handle, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(received);
+        ArgumentNullException.ThrowIfNull(handle);
         var delivered = new InboxEvent(received.Topic, group, received.Offset, received.At).DeliveredBy(received.Group);
-        return HandleOnceAsync(db, delivered, handle, cancellationToken);
+        return HandleOnceAsync(db, delivered, HandleWithoutCommitAsync, cancellationToken);
+
+        // The database commits before the cluster does. If the event then comes again, the skipped callback would add nothing.
+        async Task HandleWithoutCommitAsync()
+        {
+            var effects = received.Commit.Count;
+            await handle().ConfigureAwait(false);
+            if (received.Commit.Count != effects)
+            {
+                throw new InvalidOperationException(
+                    "the inbox's callback has added to the event's Commit, which a second delivery would lose: "
+                    + "use the outbox in the callback, or add to Commit outside it");
+            }
+        }
     }
 
     /// <summary>The same for an event from your own receive loop. Acknowledge the event after this call.</summary>
+    /// <inheritdoc cref="HandleOnceAsync{T}(TContext, TopicEvent{T}, Func{Task}, CancellationToken)"/>
+    public Task<bool> HandleOnceAsync(TContext db, ReceivedEvent received, Func<Task> handle, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(received);
+        return HandleOnceAsync(db, received.Topic, received.Group, received, handle, cancellationToken);
+    }
+
+    /// <summary>The same for an event that you have read without a group. For a <see cref="ReceivedEvent"/>, its group counts.</summary>
     /// <returns>False if the event was a duplicate.</returns>
     /// <exception cref="InvalidOperationException">The context has unsaved changes or a transaction.</exception>
     public Task<bool> HandleOnceAsync(
         TContext db, string topic, string group, Event received, Func<Task> handle, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(received);
-        var delivered = new InboxEvent(topic, group, received.Offset, received.At);
+        var deliveredBy = received is ReceivedEvent held && held.Topic == topic ? held.Group : null;
+        var delivered = new InboxEvent(topic, group, received.Offset, received.At).DeliveredBy(deliveredBy);
         return HandleOnceAsync(db, delivered, handle, cancellationToken);
     }
 

@@ -140,6 +140,8 @@ internal sealed class GroupReceiver(
         private readonly BatchRules _rules = new(answer.RedeliverAfterMs, receiver.Time);
         private Task? _watched;
 
+        public string Topic => receiver.Topic;
+
         public string Group => receiver.Group;
 
         public TimeProvider Time => receiver.Time;

@@ -20,6 +20,12 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     /// </summary>
     public int Delivery { get; private set; }
 
+    /// <summary>The topic that holds the event.</summary>
+    public string Topic => _batch.Topic;
+
+    /// <summary>The consumer group that has delivered the event.</summary>
+    public string Group => _batch.Group;
+
     internal bool IsSettled => _outcome is not null;
 
     internal bool IsAcknowledged => _outcome == Complete;

@@ -28,6 +28,8 @@ internal static class OutboxMessages
     public static OutboxRow StartOf(MessageKind kind, string name, string id, string? version, byte[]? input) =>
         new() { Kind = kind, Target = name, Key = id, Type = version, Data = input, Headers = StoredHeaders.Write(null) };
 
+    public static bool IsTracedStart(OutboxRow row) => row is { Kind: MessageKind.Saga or MessageKind.Workflow, Headers: not null };
+
     /// <summary>The first rows that fit into one commit; at least one.</summary>
     public static List<OutboxRow> TakeBatch(List<OutboxRow> rows)
     {
@@ -43,7 +45,7 @@ internal static class OutboxMessages
         ];
     }
 
-    public static AtomicCommit CommitOf(IEnumerable<OutboxRow> batch)
+    public static AtomicCommit CommitOf(IEnumerable<OutboxRow> batch, bool tracesStarts)
     {
         var commit = new AtomicCommit();
         var rows = batch.Where(row => row.State != MessageState.Discarded).ToList();
@@ -56,12 +58,12 @@ internal static class OutboxMessages
 
         foreach (var row in rows.Where(row => row.Kind == MessageKind.Saga))
         {
-            commit.StartSaga(row.Target, InputOf(row), row.Key);
+            commit.StartSaga(row.Target, InputOf(row), row.Key, tracesStarts ? StoredHeaders.TraceIn(row.Headers) : default);
         }
 
         foreach (var row in rows.Where(row => row.Kind == MessageKind.Workflow))
         {
-            commit.StartWorkflow(row.Target, InputOf(row), row.Key, row.Type);
+            commit.StartWorkflow(row.Target, InputOf(row), row.Key, row.Type, tracesStarts ? StoredHeaders.TraceIn(row.Headers) : default);
         }
 
         return commit;

@@ -28,6 +28,11 @@ internal static class StoredHeaders
     public static Dictionary<string, string>? Read(string? stored) =>
         stored is null ? null : JsonSerializer.Deserialize<Dictionary<string, string>>(stored);
 
+    public static ActivityContext TraceIn(string? stored) => Read(stored) is { } headers
+        && ActivityContext.TryParse(headers.GetValueOrDefault(Parent), headers.GetValueOrDefault(State), isRemote: true, out var trace)
+            ? trace
+            : default;
+
     /// <summary>Sampled, or begun elsewhere. ASP.NET Core makes an activity for each request, also without tracing.</summary>
     private static bool IsInTrace(Activity activity)
     {

@@ -50,6 +50,21 @@ public sealed class InboxGroupTests(SharedNode node) : DatabaseTest(node)
             .AnyAsync(row => row.Consumer == $"{Topic}/billing" && row.Offset == 2 && row.PublishedAtUnixMs == 0)));
     }
 
+    [Fact]
+    public async Task An_event_of_a_receive_loop_names_its_topic_and_group()
+    {
+        var app = await StartAsync(services => services.AddInbox<ShopDb>());
+        var inbox = app.Get<Inbox<ShopDb>>();
+        await Cluster.Topics.PublishAsync(Topic, Placed(1));
+        await using var db = app.NewContext();
+        foreach (var group in new[] { "billing", "shipping" })
+        {
+            var received = await Cluster.Topics.ReceiveAsync(Topic, group).FirstAsync();
+            Assert.True(await inbox.HandleOnceAsync(db, received, () => Task.CompletedTask));
+            Assert.False(await inbox.HandleOnceAsync(db, Topic, "copied", received, () => Task.CompletedTask));
+        }
+    }
+
     private Task<bool> HandleAsBillingAsync(Instance app, string group, long offset)
     {
         var received = new TopicEvent<int>(0) { Topic = Topic, Group = group, Offset = offset, At = DateTimeOffset.UnixEpoch };

@@ -71,6 +71,17 @@ public sealed class InboxTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task A_callback_that_adds_to_the_events_commit_is_refused_and_stays_unrecorded()
+    {
+        var app = await StartAsync(services => services.AddInbox<ShopDb>());
+        var (inbox, received) = (app.Get<Inbox<ShopDb>>(), First with { Group = "billing" });
+        await using var db = app.NewContext();
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            inbox.HandleOnceAsync(db, received, () => Task.FromResult(received.Commit.Put("billed", "1"))));
+        Assert.True(await inbox.HandleOnceAsync(db, received, () => Task.CompletedTask));
+    }
+
+    [Fact]
     public async Task A_row_is_deleted_only_when_it_is_old_and_its_group_has_passed_it()
     {
         await Cluster.Topics.PublishAsync(Topic, [Placed(1), Placed(2), Placed(3)]);

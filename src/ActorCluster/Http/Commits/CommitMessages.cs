@@ -5,7 +5,7 @@ namespace ActorCluster.Http.Commits;
 // The bodies of POST /v1/commit. The OpenAPI document is made from them, and CommitRequest accepts exactly their fields.
 internal sealed record CommitBody(
     ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
-    CommitSagaBody[]? Start = null, Workflows.StartWorkflowBody[]? StartWorkflows = null,
+    CommitSagaBody[]? Start = null, CommitWorkflowBody[]? StartWorkflows = null,
     StreamConditionBody[]? StreamConditions = null, AcknowledgeBody? Acknowledge = null);
 
 internal sealed record ConditionBody(
@@ -21,7 +21,12 @@ internal sealed record KeyPutBody(
 
 internal sealed record KeyDeleteBody(string? Key = null, string? KeyBase64 = null);
 
-internal sealed record CommitSagaBody(string Definition, string? Id = null, JsonElement? Input = null);
+internal sealed record CommitSagaBody(
+    string Definition, string? Id = null, JsonElement? Input = null, string? Traceparent = null, string? Tracestate = null);
+
+internal sealed record CommitWorkflowBody(
+    string Name, string? Id = null, JsonElement? Input = null, string? Version = null, string? Traceparent = null,
+    string? Tracestate = null);
 
 internal sealed record CommitReply(
     long Revision, bool IsRepeat, IEnumerable<PublishedReply> Batches, IEnumerable<string> SagaIds, IEnumerable<string> WorkflowIds);

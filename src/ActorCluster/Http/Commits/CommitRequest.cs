@@ -47,8 +47,8 @@ internal sealed record CommitRequest(
             StreamConditions = Items<StreamConditionBody, RequireStreamVersion>(body, "streamConditions", (item, _) =>
                 new(JsonBodies.Text(item, "topic"), JsonBodies.Text(item, "key"), JsonBodies.Number(item, "version", 0, long.MaxValue))),
             Delivery = JsonBodies.Optional(body, "acknowledge") is { } acknowledge ? DeliveryOf(acknowledge) : null,
-            WorkflowStarts = Items<StartWorkflowBody, StartWorkflow>(body, "startWorkflows", (item, index) =>
-                WorkflowsApi.StartOf(TypedBodies.Read<StartWorkflowBody>(item), NewId(idempotencyKey, index))),
+            WorkflowStarts = Items<CommitWorkflowBody, StartWorkflow>(body, "startWorkflows", (item, index) =>
+                WorkflowStartOf(TypedBodies.Read<CommitWorkflowBody>(item), NewId(idempotencyKey, index))),
         };
         if (idempotencyKey.Length > 0 && request.Batches.Count == 0)
         {
@@ -133,7 +133,26 @@ internal sealed record CommitRequest(
         Definition = JsonBodies.Text(item, "definition"),
         Id = JsonBodies.Optional(item, "id") is not null ? JsonBodies.Text(item, "id") : NewId(idempotencyKey, index),
         Input = JsonBodies.Optional(item, "input") is { } input ? Raw(input) : ByteString.Empty,
+        Traceparent = TraceOf(item)?.Parent ?? "",
+        Tracestate = TraceOf(item)?.State ?? "",
     };
+
+    private static StartWorkflow WorkflowStartOf(CommitWorkflowBody body, string fallbackId)
+    {
+        var start = WorkflowsApi.StartOf(new(body.Name, body.Id, body.Input, body.Version), fallbackId);
+        return Core.TraceContext.Parse(body.Traceparent, body.Tracestate) is { } own
+            ? start with { Trace = new(own.Parent, own.State) }
+            : start;
+    }
+
+    /// <summary>A malformed trace is ignored, as it is in a header.</summary>
+    private static Core.TraceContext? TraceOf(JsonElement item)
+    {
+        return Core.TraceContext.Parse(Text("traceparent"), Text("tracestate"));
+
+        string? Text(string name) =>
+            JsonBodies.Optional(item, name) is { ValueKind: JsonValueKind.String } value ? JsonBodies.TextOf(value, name) : null;
+    }
 
     private static string NewId(string idempotencyKey, int index) => idempotencyKey.Length == 0
         ? $"{Guid.CreateVersion7():N}"
