@@ -60,9 +60,32 @@ internal sealed record Worker(long Id, string Node)
     /// <summary>When the leases of a worker whose stream has ended go to other workers; 0 while the stream is open.</summary>
     public long GraceEndUnixMs { get; init; }
 
+    /// <summary>The task hub that the worker has named; empty for none.</summary>
+    public string Hub { get; init; } = "";
+
+    /// <summary>The worker has no later version of tasks whose filters name none. Empty: it has no versions. Null: it has all.</summary>
+    public string? NewestVersion { get; init; }
+
+    /// <summary>Whether it is finishing its items in order to stop, or its stream has ended in order. It then uses no attempts.</summary>
+    public bool IsStopping { get; init; }
+
     public bool IsClosed => GraceEndUnixMs != 0;
 
-    public static Worker Read(ref CompactReader reader) => new(reader.Number(), reader.Text())
+    public bool TakesWork => !IsClosed && !IsStopping;
+
+    /// <summary>Without these fields, the row and the operation are those of release 0.6.</summary>
+    public bool HasRevisedFields => Hub != "" || NewestVersion is not null || IsStopping;
+
+    /// <summary>Reads to the end.</summary>
+    public static Worker Read(ref CompactReader reader)
+    {
+        var worker = ReadFirstFields(ref reader);
+        return reader.IsAtEnd
+            ? worker
+            : worker with { Hub = reader.Text(), NewestVersion = reader.OptionalText(), IsStopping = reader.Flag() };
+    }
+
+    private static Worker ReadFirstFields(ref CompactReader reader) => new(reader.Number(), reader.Text())
     {
         Address = reader.Text(),
         User = reader.OptionalText(),
@@ -91,5 +114,11 @@ internal sealed record Worker(long Id, string Node)
             to.Text(filter.Name);
             to.Texts(filter.Versions);
         });
+        if (HasRevisedFields)
+        {
+            writer.Text(Hub);
+            writer.OptionalText(NewestVersion);
+            writer.Flag(IsStopping);
+        }
     }
 }

@@ -30,7 +30,7 @@ internal sealed record WorkersQuery : RuleQuery
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {
         var work = context.Open<WorkflowStore>().Work;
-        var unserved = work.Unserved.Select(queue => queue with { IsSuspect = false }).Distinct()
+        var unserved = work.Unserved.Select(queue => queue.Plain).Distinct()
             .OrderBy(queue => queue.Name, StringComparer.Ordinal).ThenBy(queue => queue.Version, StringComparer.Ordinal)
             .ThenBy(queue => queue.Kind);
         return (new WorkerList([.. work.Workers.Select(WorkerInfo.Of)], [.. unserved.Take(MaxUnserved)]), null);
@@ -69,6 +69,21 @@ internal sealed record WorkflowDutiesQuery(long KeepEndedMs) : RuleQuery
 internal sealed record WorkflowDuties(long DueUnixMs, IReadOnlyList<Worker> Workers, WorkflowCounts Counts, IReadOnlyList<WorkItem> Leases)
     : QueryResult;
 
+/// <summary>Which of a worker's attempts should stop, because nothing awaits their results any more.</summary>
+internal sealed record UnwantedAttemptsQuery(IReadOnlyList<WorkToken> Attempts) : RuleQuery
+{
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
+    {
+        var work = context.Open<WorkflowStore>().Work;
+        return (new UnwantedAttempts([.. Attempts.Where(token => !IsWanted(work.FindByAttempt(token)))]), null);
+
+        bool IsWanted(WorkItem? item) => item is { State: not WorkState.GivenUp } && (item.IsRepeat
+            || (WorkflowRows.Instance(context.Store, item.Key.Id) is { } instance && !instance.Status.IsEnded()));
+    }
+}
+
+internal sealed record UnwantedAttempts(IReadOnlyList<WorkToken> Attempts) : QueryResult;
+
 /// <summary>The items that a worker has been given after a lease, with all that it needs to run them.</summary>
 /// <param name="Worker">The worker's ID.</param>
 /// <param name="AfterLease">The last lease that the worker's stream has sent.</param>
@@ -86,6 +101,7 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
             return (new LeasedWork([], HasMore: false) { IsGone = true }, null);
         }
 
+        var empty = new LeasedWork([], HasMore: true) { IsRevised = WorkflowStore.IsRevisedIn(context) };
         var (items, bytes) = (new List<LeasedItem>(), 0L);
         foreach (var lease in worker.After(AfterLease))
         {
@@ -95,8 +111,8 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
             {
                 // A long history is read on another thread.
                 return items.Count > 0
-                    ? (new LeasedWork(items, HasMore: true), null)
-                    : (new DeferredResult(context.Store, rows => (new LeasedWork([Read(rows, lease, instance)], HasMore: true), null))
+                    ? (empty with { Items = items }, null)
+                    : (new DeferredResult(context.Store, rows => (empty with { Items = [Read(rows, lease, instance)] }, null))
                     {
                         IsBrief = true,
                     }, null);
@@ -106,7 +122,7 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
             bytes += instance is null ? items[^1].New.Sum(each => each.Data?.Length ?? 0) + (items[^1].EntityState?.Length ?? 0) : 0;
         }
 
-        return (new LeasedWork(items, HasMore: false), null);
+        return (empty with { Items = items, HasMore = false }, null);
     }
 
     private LeasedItem Read(IStoreReader rows, WorkItem lease, Instance? instance)
@@ -149,4 +165,7 @@ internal sealed record LeasedWork(IReadOnlyList<LeasedItem> Items, bool HasMore)
 {
     /// <summary>Whether the worker is not registered, or no longer.</summary>
     public bool IsGone { get; init; }
+
+    /// <inheritdoc cref="WorkflowStore.IsRevisedIn"/>
+    public bool IsRevised { get; init; }
 }

@@ -3,7 +3,10 @@ using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows;
 
-/// <summary>The operations' form in the log: the operation's place in this list, and then its fields.</summary>
+/// <summary>
+/// The operations' form in the log: the operation's place in this list, and then its fields. A field that log format 7 has added stands
+/// last, and only if it is set.
+/// </summary>
 internal static class WorkflowCoding
 {
     private static readonly Codec[] All =
@@ -24,7 +27,8 @@ internal static class WorkflowCoding
             (ref from) => new(from.Text()) { ExecutionId = from.OptionalText(), IsRecursive = from.Flag(), IsOptional = from.Flag() }),
         Codec.Of<SignalEntity>(WriteSignal, ReadSignal),
         Codec.Of<ConnectWorker>((to, connect) => connect.Worker.Write(to), (ref from) => new(Worker.Read(ref from))),
-        Codec.Of<DisconnectWorker>((to, each) => to.Numbers(each.Id, each.LastSentLease), (ref from) => new(from.Number(), from.Number())),
+        Codec.Of<DisconnectWorker>(
+            WriteDisconnect, (ref from) => new(from.Number(), from.Number()) { IsOrderly = !from.IsAtEnd && from.Flag() }),
         Codec.Of<RenewWorkers>((to, renew) => to.Text(renew.Node), (ref from) => new(from.Text())),
         Codec.Of<ExpireWorker>((to, expire) => to.Numbers(expire.Id, expire.Renewals), (ref from) => new(from.Number(), from.Number())),
         Codec.Of<AdvanceWorkflows>((to, advance) => to.Number(advance.KeepEndedMs), (ref from) => new(from.Number())),
@@ -40,6 +44,11 @@ internal static class WorkflowCoding
         Codec.Of<PostponeWork>(
             (to, postpone) => to.Numbers(postpone.Token.Worker, postpone.Token.Lease, postpone.DueUnixMs),
             (ref from) => new(ReadToken(ref from), from.Number())),
+        Codec.Of<StopWorker>((to, stop) => to.Numbers(stop.Id, stop.HasStopped ? 1 : 0), (ref from) => new(from.Number(), from.Flag())),
+        Codec.Of<ConfirmAttempts>(WriteConfirmation, (ref from) => new(from.List(ReadToken), from.List(ReadToken))),
+        Codec.Of<ResolveWork>(WriteResolution, ReadResolution),
+        About<CancelWorkflow>(cancel => (cancel.Id, cancel.Reason, false), (id, reason, _) => new(id, reason)),
+        Codec.Of<GuardedChange>(WriteGuarded, (ref from) => new(from.Text(), from.Text(), Decode(from.Bytes()))),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
@@ -94,6 +103,7 @@ internal static class WorkflowCoding
         EventCoding.Write(writer, start.ToEvent());
         writer.Octet((byte)start.Replaces);
         writer.Flag(start.KeepsExisting);
+        WriteHub(writer, start.Hub);
     }
 
     private static StartWorkflow ReadStart(ref CompactReader reader)
@@ -107,6 +117,7 @@ internal static class WorkflowCoding
             Trace = start.Trace,
             Replaces = (WorkflowStatuses)reader.Octet(),
             KeepsExisting = reader.Flag(),
+            Hub = ReadHub(ref reader),
         };
     }
 
@@ -114,12 +125,70 @@ internal static class WorkflowCoding
     {
         writer.Text(signal.Id);
         EventCoding.Write(writer, signal.ToEvent());
+        WriteHub(writer, signal.Hub);
     }
 
     private static SignalEntity ReadSignal(ref CompactReader reader)
     {
         var (id, signal) = (reader.Text(), EventCoding.Read(ref reader));
-        return new(id, signal.Name ?? "", signal.Data) { RequestId = signal.RequestId ?? "", DueUnixMs = signal.DueUnixMs };
+        return new(id, signal.Name ?? "", signal.Data)
+        {
+            RequestId = signal.RequestId ?? "",
+            DueUnixMs = signal.DueUnixMs,
+            Hub = ReadHub(ref reader),
+        };
+    }
+
+    private static void WriteHub(RecordWriter writer, string hub)
+    {
+        if (hub != "")
+        {
+            writer.Text(hub);
+        }
+    }
+
+    private static string ReadHub(ref CompactReader reader) => reader.IsAtEnd ? "" : reader.Text();
+
+    private static void WriteDisconnect(RecordWriter writer, DisconnectWorker disconnect)
+    {
+        writer.Numbers(disconnect.Id, disconnect.LastSentLease);
+        if (disconnect.IsOrderly)
+        {
+            writer.Flag(true);
+        }
+    }
+
+    private static void WriteConfirmation(RecordWriter writer, ConfirmAttempts confirmation)
+    {
+        writer.List(confirmation.Heartbeats, static (to, token) => to.Numbers(token.Worker, token.Lease));
+        writer.List(confirmation.Detached, static (to, token) => to.Numbers(token.Worker, token.Lease));
+    }
+
+    private static void WriteResolution(RecordWriter writer, ResolveWork resolution)
+    {
+        writer.Text(resolution.Id);
+        writer.Octet((byte)resolution.Action);
+        writer.OptionalText(resolution.Text);
+        writer.OptionalText(resolution.Activity);
+        writer.Flag(resolution.TaskId is not null);
+        if (resolution.TaskId is { } task)
+        {
+            writer.Number(task);
+        }
+    }
+
+    private static ResolveWork ReadResolution(ref CompactReader reader) => new(reader.Text(), reader.Choice<WorkAction>())
+    {
+        Text = reader.OptionalText(),
+        Activity = reader.OptionalText(),
+        TaskId = reader.Flag() ? (int)reader.Number() : null,
+    };
+
+    private static void WriteGuarded(RecordWriter writer, GuardedChange change)
+    {
+        writer.Text(change.Id);
+        writer.Text(change.ExecutionId);
+        writer.Bytes(Encode(change.Guarded).Span);
     }
 
     private static RecordWriter WriteLease(RecordWriter writer, LeaseOperation operation)

@@ -106,6 +106,11 @@ internal sealed record WorkflowFailure(string Type, string Message)
     public static WorkflowFailure OfLimit(string what, long size, string setting, long limit) =>
         Permanent(LimitType, $"{what}: {size}; actorcluster.workflows.{setting} allows {limit}");
 
+    public static WorkflowFailure Canceled(string message) => Permanent("Canceled", message);
+
+    /// <summary>The type is .NET's, so that <c>IsCausedBy&lt;TimeoutException&gt;()</c> finds it.</summary>
+    public static WorkflowFailure OfTimeout(string message) => new("System.TimeoutException", message);
+
     public static WorkflowFailure OfAction(string problem) => Permanent("InvalidAction", problem);
 }
 

@@ -11,6 +11,15 @@ internal static class WorkflowNames
     /// <summary>The activity that is parked at once, until an operator retries or skips it.</summary>
     public const string Stuck = "actorcluster.stuck";
 
+    /// <summary>The external event that tells an instance's code that it is canceled.</summary>
+    public const string Cancel = "actorcluster.cancel";
+
+    /// <summary>A canceled instance sends itself these two events around its compensations. It is not ended between them.</summary>
+    public const string Compensating = "actorcluster.compensating";
+
+    /// <inheritdoc cref="Compensating"/>
+    public const string Compensated = "actorcluster.compensated";
+
     public static bool IsEntity(string id) => id.StartsWith('@');
 
     /// <summary>The name in a valid entity ID.</summary>

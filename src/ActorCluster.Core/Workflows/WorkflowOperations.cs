@@ -1,5 +1,4 @@
 using ActorCluster.Core.Storage;
-using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Workflows;
@@ -7,6 +6,9 @@ namespace ActorCluster.Core.Workflows;
 /// <summary>Each operation looks at the state again when it is applied, so any of them can share an entry.</summary>
 internal abstract record WorkflowOperation : RuleOperation
 {
+    /// <summary>Whether release 0.6 lacks the operation or one of its set fields, so that it needs log format 7.</summary>
+    public virtual bool IsRevised => false;
+
     public override Rejection? Check(RuleContext context) => null;
 
     public sealed override OperationResult Apply(RuleContext context)
@@ -44,6 +46,11 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
     /// <summary>Whether an instance that may not be replaced makes the operation do nothing, instead of being a conflict.</summary>
     public bool KeepsExisting { get; init; }
 
+    /// <summary>The caller's task hub; empty for none. Workers of other named hubs get none of the instance's work.</summary>
+    public string Hub { get; init; } = "";
+
+    public override bool IsRevised => Hub != "";
+
     public override string? Subject => KeepsExisting ? null : $"workflow instance '{Id}'";
 
     public WorkflowEvent ToEvent() => new(WorkflowEventKind.Started)
@@ -62,7 +69,7 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
             ? Conflict(Id, $"exists already, and is {status.Text()}")
             : null);
 
-    protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.Start(Id, ToEvent(), Replaces) ? 1 : 0;
+    protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.Start(Id, ToEvent(), Hub, Replaces) ? 1 : 0;
 }
 
 internal sealed record RaiseWorkflowEvent(string Id, string Name, string? Input) : WorkflowOperation
@@ -108,7 +115,7 @@ internal sealed record RewindWorkflow(string Id, string? Reason) : WorkflowOpera
 {
     public override Rejection? Check(RuleContext context) => WorkflowRows.Instance(context.Store, Id) is not { } instance
         ? WorkflowNames.NotFound(Id)
-        : Rewind.Obstacle(instance) is { } obstacle ? Conflict(Id, obstacle) : null;
+        : Rewind.Obstacle(context, instance) is { } obstacle ? Conflict(Id, obstacle) : null;
 
     protected override int Change(WorkflowStore workflows) => new Rewind(workflows, Reason).Apply(Id);
 }
@@ -132,47 +139,16 @@ internal sealed record PurgeWorkflow(string Id) : WorkflowOperation
         ExecutionId is null || workflows.Instances.Find(Id)?.ExecutionId == ExecutionId ? workflows.Lifecycle.Purge(Id, IsRecursive) : 0;
 }
 
-/// <summary>Gives the parked items of an instance or an entity new attempts.</summary>
-internal sealed record RetryParkedWork(string Id) : WorkflowOperation
-{
-    /// <summary>Whether an activity, or the first operation of an entity, fails instead. A turn cannot be skipped.</summary>
-    public bool Skips { get; init; }
-
-    public override Rejection? Check(RuleContext context) =>
-        WorkflowNames.IsEntity(Id) ? WorkflowNames.CheckEntityId(Id) : RequireInstance(context, Id);
-
-    protected override int Change(WorkflowStore workflows)
-    {
-        var parked = workflows.Work.ItemsOf(Id).FindAll(item => item.State == WorkState.Parked);
-        foreach (var item in parked)
-        {
-            var skipped = WorkflowFailure.Permanent("Skipped", $"an operator has skipped it after it was parked: {item.Reason}");
-            switch (item)
-            {
-                case { Kind: WorkKind.Activity, Name: WorkflowNames.Stuck }:
-                    workflows.Inboxes.Resolve(item, new(WorkflowEventKind.ActivityCompleted) { Data = Skips ? "\"skip\"" : "\"retry\"" });
-                    break;
-                case { Kind: WorkKind.Activity } when Skips:
-                    workflows.Inboxes.Resolve(item, new(WorkflowEventKind.ActivityFailed) { Failure = skipped });
-                    break;
-                case { Kind: WorkKind.Entity } when Skips:
-                    new EntityTurn(workflows, item).FailFirst(skipped);
-                    break;
-                default:
-                    workflows.Work.Offer(item with { Losses = 0, Abandons = 0, IsSuspect = false });
-                    break;
-            }
-        }
-
-        return parked.Count;
-    }
-}
-
 internal sealed record SignalEntity(string Id, string Operation, string? Input) : WorkflowOperation
 {
     public string RequestId { get; init; } = "";
 
     public long DueUnixMs { get; init; }
+
+    /// <summary>The caller's task hub; empty for none.</summary>
+    public string Hub { get; init; } = "";
+
+    public override bool IsRevised => Hub != "";
 
     public override Rejection? Check(RuleContext context) =>
         WorkflowNames.CheckEntityId(Id) ?? WorkflowNames.CheckName("operation's name", Operation);
@@ -182,7 +158,7 @@ internal sealed record SignalEntity(string Id, string Operation, string? Input) 
 
     protected override int Change(WorkflowStore workflows)
     {
-        workflows.Entities.Send(Id, ToEvent());
+        workflows.Entities.Send(Id, ToEvent().InHub(Hub));
         return 1;
     }
 }

@@ -7,16 +7,13 @@ namespace ActorCluster.Core.Workflows;
 
 /// <summary>
 /// The parts of the workflow module over one store. Its memory holds the connected workers, their leases and the first item of each
-/// queue. Invariants:
-/// <list type="number">
-/// <item>An activity, timer or child has at most one result, because recording it removes the work item.</item>
-/// <item>Only the holder of an item's current lease can complete it.</item>
-/// <item>A timer stays in the store until the entry that puts its event into the inbox, or that ends its execution.</item>
-/// <item>An instance with events in its inbox has a turn, unless it is suspended or has ended.</item>
-/// </list>
+/// queue. <see cref="WorkflowInvariants"/> lists what they guarantee.
 /// </summary>
 internal sealed class WorkflowStore : IStatePart<WorkflowStore>
 {
+    /// <summary>The log format that has revised these rules.</summary>
+    public const int RevisedFormat = 7;
+
     private WorkflowStore(RuleContext context)
     {
         Context = context;
@@ -24,7 +21,12 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
         Instances = new(context, Totals);
         Work = new(context, Totals) { TakeMessages = TakeMessages, ParkingChanged = Instances.Announce };
         Redelivery = new(context, Work);
-        (Inboxes, Lifecycle, Entities) = (new(this), new(this), new(this));
+        Blocked = new(context, Work, Totals);
+        Inboxes = new(this);
+        Lifecycle = new(this);
+        Entities = new(this);
+        Activities = new(this);
+        Descendants = new(this);
     }
 
     public RuleContext Context { get; }
@@ -32,6 +34,9 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
     public IStore Store => Context.Store;
 
     public long NowUnixMs => Context.NowUnixMs;
+
+    /// <inheritdoc cref="IsRevisedIn"/>
+    public bool IsRevised => IsRevisedIn(Context);
 
     public Totals Totals { get; }
 
@@ -41,6 +46,12 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
 
     public Redelivery Redelivery { get; }
 
+    public BlockedTurns Blocked { get; }
+
+    public Activities Activities { get; }
+
+    public Descendants Descendants { get; }
+
     public Inboxes Inboxes { get; }
 
     public Lifecycle Lifecycle { get; }
@@ -49,12 +60,16 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
 
     public static WorkflowStore Open(RuleContext context) => new(context);
 
+    /// <summary>Whether the rules of log format 7 apply. Before that, an entry must leave the same rows as in release 0.6.</summary>
+    public static bool IsRevisedIn(RuleContext context) => context.Format >= RevisedFormat;
+
     public WorkflowEvent NewEvent(WorkflowEventKind kind, string? data = null) => new(kind) { AtUnixMs = NowUnixMs, Data = data };
 
     /// <summary>Ends an operation: leases the work that it has made ready, and writes the rows that it has changed.</summary>
     public void Flush()
     {
         Entities.Advance();
+        WorkflowInvariants.CheckTurns(Work, Instances.Used);
         Work.Flush();
         Entities.Flush();
         Instances.Flush();

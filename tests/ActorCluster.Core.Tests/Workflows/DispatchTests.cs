@@ -31,8 +31,8 @@ public sealed class DispatchTests
 
         Assert.Empty(_rig.Held());
         Assert.Equal(
-            [new(WorkKind.Activity, "flow", "v1", false), new(WorkKind.Turn, "flow", "v2", false)],
-            _rig.Ask<WorkerList>(new WorkersQuery()).Unserved);
+            [(WorkKind.Activity, "flow", "v1"), (WorkKind.Turn, "flow", "v2")],
+            _rig.Ask<WorkerList>(new WorkersQuery()).Unserved.Select(queue => (queue.Kind, queue.Name, queue.Version)));
         _rig.Connect(2);
         Assert.Equal(["new", "old"], _rig.Held(2).Select(item => item.Id));
     }

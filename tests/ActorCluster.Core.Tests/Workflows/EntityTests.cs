@@ -63,7 +63,7 @@ public sealed class EntityTests
     }
 
     [Fact]
-    public void A_refused_batch_fails_only_the_call_that_causes_it_and_parks_a_signal()
+    public void A_refused_batch_fails_only_the_call_that_causes_it_and_sets_a_signal_aside()
     {
         _rig.Turn("a", Call(0, X), Call(1, X), Call(2, X) with { Kind = Kind.EntitySignaled });
         Refuse();
@@ -73,7 +73,16 @@ public sealed class EntityTests
 
         Assert.Equal(("EntityCompleted", "EntityFailed"), (_rig.Turn("a"), _rig.Turn("a")));
         Assert.Equal("too large", Assert.Single(_rig.Parked()).Reason);
+        _rig.Turn("b", Call(0, X));
+        Refuse();
+        Assert.Equal("EntityFailed", _rig.Turn("b"));
+
+        _rig.Do(new RetryParkedWork(X));
+        _rig.Pass(0);
+        Assert.Equal("EntitySignaled 2", Text(_rig.TurnOf(X).New));
+        Refuse();
         _rig.Do(new RetryParkedWork(X) { Skips = true });
+        Assert.Empty(_rig.Parked());
         Assert.True(_rig.Ask<EntityPage>(new EntityQuery(X, true)).Entities is [{ Backlog: 0, State: "1" }]);
 
         void Refuse() => _rig.Do(new CompleteWork(_rig.TurnOf(X).Token, WorkKind.Entity, []) { Refusal = new("Limit", "too large") });

@@ -174,7 +174,6 @@ public sealed class InstanceTests
     }
 
     [Theory]
-    [InlineData(0, "step", "in use")]
     [InlineData(-1, "step", "negative")]
     [InlineData(1, "", "activity's name")]
     public void An_invalid_action_fails_its_instance(int task, string name, string problem)

@@ -7,8 +7,12 @@ public enum WorkflowBug
 {
     None,
     ResultLeavesItsItem,
-    AnyLeaseOfTheItemCounts,
+    AnyLeaseOfTheTurnCounts,
+    LateResultIsDropped,
     SuspendedInstanceDropsTimers,
+
+    /// <summary>The rule of release 0.6, which performs the actions of changed code.</summary>
+    ChangedCodeHasEffects,
 }
 
 /// <summary>Wrong rules, which the simulation applies in place of the right ones.</summary>
@@ -17,29 +21,45 @@ internal static class PlantedWorkflowBugs
     public static WorkflowOperation Plant(WorkflowBug bug, WorkflowOperation operation, LeasedItem? item) => (bug, operation) switch
     {
         (WorkflowBug.ResultLeavesItsItem, CompleteWork { Kind: WorkKind.Activity } done) => new KeepItem(done),
-        (WorkflowBug.AnyLeaseOfTheItemCounts, CompleteWork { Kind: WorkKind.Activity } done) =>
-            new IgnoreToken(new(item!.Id, item.ExecutionId, item.New[0].TaskId), done.Events[0]),
+        (WorkflowBug.AnyLeaseOfTheTurnCounts, CompleteWork { Kind: WorkKind.Turn } done) => new IgnoreToken(item!.Id, done),
+        (WorkflowBug.LateResultIsDropped, CompleteWork { Kind: WorkKind.Activity } done) => new FenceActivity(done),
+        (WorkflowBug.ChangedCodeHasEffects, CompleteWork { Kind: WorkKind.Turn } done) => new RecordAsBefore(done),
         (WorkflowBug.SuspendedInstanceDropsTimers, AdvanceWorkflows) => new DropTimers(),
         _ => operation,
     };
 
+    private static int ChangedBy(WorkflowOperation operation, WorkflowStore workflows) =>
+        ((WorkflowOutcome)operation.Apply(workflows.Context)).Changed;
+
     private sealed record KeepItem(CompleteWork Done) : LeaseOperation(Done.Token, Done.Kind)
     {
+        protected override bool TakesLate(WorkItem activity) => true;
+
         protected override void Change(WorkflowStore workflows, WorkItem lease) =>
             workflows.Inboxes.Respond(lease.Key.Id, lease.Key.ExecutionId, Done.Events[0] with { TaskId = lease.Key.TaskId });
     }
 
-    private sealed record IgnoreToken(WorkKey Key, WorkflowEvent Result) : WorkflowOperation
+    private sealed record IgnoreToken(string Id, CompleteWork Done) : WorkflowOperation
+    {
+        protected override int Change(WorkflowStore workflows) =>
+            workflows.Work.Find(WorkKey.TurnOf(Id)) is { State: WorkState.Leased } lease
+                ? ChangedBy(Done with { Token = lease.Token }, workflows)
+                : 0;
+    }
+
+    private sealed record FenceActivity(CompleteWork Done) : WorkflowOperation
+    {
+        protected override int Change(WorkflowStore workflows) => workflows.Work.Find(Done.Token) is null ? 0 : ChangedBy(Done, workflows);
+    }
+
+    private sealed record RecordAsBefore(CompleteWork Done) : WorkflowOperation
     {
         protected override int Change(WorkflowStore workflows)
         {
-            if (workflows.Work.Find(Key) is not { State: WorkState.Leased } lease)
-            {
-                return 0;
-            }
-
-            workflows.Inboxes.Resolve(lease, Result);
-            return 1;
+            workflows.Context.Format = WorkflowStore.RevisedFormat - 1;
+            var changed = ChangedBy(Done, workflows);
+            workflows.Context.Format = WorkflowStore.RevisedFormat;
+            return changed;
         }
     }
 

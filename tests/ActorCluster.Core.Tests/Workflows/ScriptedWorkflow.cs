@@ -6,18 +6,21 @@ namespace ActorCluster.Core.Tests.Workflows;
 
 /// <summary>
 /// The code of the simulation's workers. A workflow runs three rounds of actions, which its ID decides, and awaits each round. Its last
-/// round calls a counter under a lock.
+/// round calls a counter under a lock. It replays as the SDKs do: after a mismatch, it sends its open actions and a failure.
 /// </summary>
 internal static class ScriptedWorkflow
 {
     public const string Counter = "@counter@1";
+    public const string AddedStep = "added";
 
     private const int Rounds = 3;
 
     public static bool IsResult(WorkflowEvent item) => item.Kind
         is Kind.ActivityCompleted or Kind.ActivityFailed or Kind.ChildCompleted or Kind.ChildFailed or Kind.TimerFired;
 
-    public static WorkflowEvent[] Run(LeasedItem item) => item.Kind switch
+    /// <param name="item">The work.</param>
+    /// <param name="isChanged">Whether the worker has the changed code, which begins with a further step.</param>
+    public static WorkflowEvent[] Run(LeasedItem item, bool isChanged) => item.Kind switch
     {
         WorkKind.Activity => [WorkflowRig.Result($"{item.Token}")],
         WorkKind.Entity =>
@@ -25,15 +28,26 @@ internal static class ScriptedWorkflow
             .. item.New.Select(_ => new WorkflowEvent(Kind.EntityCompleted)),
             new(Kind.EntityState) { Data = $"{int.Parse(item.EntityState ?? "0") + item.New.Count}" },
         ],
-        _ => Replay(item.Id, [.. item.Past!, .. item.New], item.New[0].AtUnixMs),
+        _ => Replay(item.Id, [.. item.Past!, .. item.New], item.New[0].AtUnixMs, isChanged),
     };
 
-    private static WorkflowEvent[] Replay(string id, List<WorkflowEvent> events, long nowUnixMs)
+    private static WorkflowEvent[] Replay(string id, List<WorkflowEvent> events, long nowUnixMs, bool isChanged)
     {
-        var (rng, task) = (new Rng(StableId.Of([id])), 0);
+        var rng = new Rng(StableId.Of([id]));
+        var task = 0;
+        var step = 0;
         for (var round = 0; round < Rounds; round++)
         {
-            WorkflowEvent[] actions = [.. Enumerable.Range(0, rng.Between(1, 3)).Select(_ => ActionOf(id, task++, rng, nowUnixMs))];
+            WorkflowEvent[] actions =
+            [
+                .. isChanged && round == 0 ? [WorkflowRig.Activity(task++, AddedStep) with { Data = AddedStep }] : (WorkflowEvent[])[],
+                .. Enumerable.Range(0, rng.Between(1, 3)).Select(_ => ActionOf(id, task++, step++, rng, nowUnixMs)),
+            ];
+            if (actions.Any(action => events.Exists(each => each.IsAction && each.TaskId == action.TaskId && each.Name != action.Name)))
+            {
+                return [.. actions, WorkflowRig.Mismatch()];
+            }
+
             if (!actions.All(action => events.Exists(each => IsResult(each) && each.TaskId == action.TaskId)))
             {
                 return Unless(actions[0].TaskId, actions);
@@ -49,11 +63,15 @@ internal static class ScriptedWorkflow
             events.Exists(each => each.IsAction && each.TaskId == taken) ? [] : actions;
     }
 
-    private static WorkflowEvent ActionOf(string id, int task, Rng rng, long nowUnixMs) => rng.Between(0, 9) switch
+    private static WorkflowEvent ActionOf(string id, int task, int step, Rng rng, long nowUnixMs)
     {
-        0 when !id.Contains('/') => WorkflowRig.Child(task, $"{id}/{task}"),
-        1 => CommitTests.Commit(task, (byte)(task + 1)),
-        < 5 => WorkflowRig.Timer(task, nowUnixMs + rng.Between(0, 3000)),
-        _ => WorkflowRig.Activity(task),
-    };
+        var action = rng.Between(0, 9) switch
+        {
+            0 when !id.Contains('/') => WorkflowRig.Child(task, $"{id}/{step}"),
+            1 or 2 => CommitTests.Commit(task, (byte)(step + 1)),
+            < 5 => WorkflowRig.Timer(task, nowUnixMs + rng.Between(0, 3000)),
+            _ => WorkflowRig.Activity(task),
+        };
+        return action with { Data = $"step {step}" };
+    }
 }

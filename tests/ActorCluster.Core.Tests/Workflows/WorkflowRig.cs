@@ -2,6 +2,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Dispatch;
 using Xunit;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 
@@ -14,6 +15,15 @@ internal sealed class WorkflowRig
         MaxAttempts: 3, GraceMs: 1000, TurnTimeoutMs: 60_000, ActivityTimeoutMs: 600_000, MaxHistoryBytes: 32 << 20,
         MaxHistoryEvents: 100_000);
 
+    /// <param name="isRevised">False for the rules of release 0.6.</param>
+    public WorkflowRig(bool isRevised = true)
+    {
+        if (isRevised)
+        {
+            Agree();
+        }
+    }
+
     public ReplicatedState State { get; private set; } = new();
 
     public long NowUnixMs { get; set; } = 1_000_000;
@@ -22,6 +32,13 @@ internal sealed class WorkflowRig
         new(id, "n1") { MaxTurns = slots, MaxActivities = slots, MaxEntities = slots, Limits = Limits };
 
     public static WorkflowEvent Activity(int task, string name = "step") => new(Kind.ActivityScheduled) { TaskId = task, Name = name };
+
+    public static WorkflowEvent Tagged(int task, string name, params string[] tags) =>
+        Activity(task, name) with { Tags = tags.Chunk(2).ToDictionary(pair => pair[0], pair => pair[1]) };
+
+    public static WorkflowEvent Failed(string type, string message) => End(WorkflowStatus.Failed) with { Failure = new(type, message) };
+
+    public static WorkflowEvent Mismatch() => Failed("DurableTask.Core.Exceptions.NonDeterministicOrchestrationException", "it differs");
 
     public static WorkflowEvent Timer(int task, long dueUnixMs) => new(Kind.TimerCreated) { TaskId = task, DueUnixMs = dueUnixMs };
 
@@ -45,6 +62,8 @@ internal sealed class WorkflowRig
             : each);
         return State.Apply(new EntryId(new Term(1), State.Applied.Index.Next), new Command(NowUnixMs, [.. decoded]));
     }
+
+    public void Agree() => Apply(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
 
     public int Do(WorkflowOperation operation)
     {
@@ -111,9 +130,16 @@ internal sealed class WorkflowRig
 
     public IReadOnlyList<ParkedItem> Parked() => Ask<ParkedWork>(new ParkedWorkQuery(null, 1000)).Items;
 
+    public WorkItem? Item(string id, int task = WorkflowEvent.NoTask) =>
+        State.Context.Open<WorkflowStore>().Work.ItemsOf(id).Find(item => item.Key.TaskId == task && !item.IsRepeat);
+
+    /// <summary>The names of the activities that a worker holds.</summary>
+    public string Running(long worker = 1) =>
+        string.Join(", ", Held(worker).Where(item => item.Kind == WorkKind.Activity).Select(item => item.New[0].Name));
+
     public List<string> Rows() =>
     [
-        .. from table in Enumerable.Range(144, 16)
+        .. from table in Enumerable.Range(144, 16).Concat(Enumerable.Range(168, 8))
            from row in State.Context.Store.Rows(new Table((byte)table), [], [])
            select $"{table} {Convert.ToHexString(row.Key)} {Convert.ToHexString(row.Value)}",
     ];

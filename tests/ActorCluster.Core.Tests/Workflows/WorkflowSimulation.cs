@@ -1,12 +1,14 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Dispatch;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 
 namespace ActorCluster.Core.Tests.Workflows;
 
 /// <summary>
-/// Runs workflows on workers that die, stall, abandon items and repeat responses, while an operator suspends instances. A second replica
-/// restarts from snapshots, and must keep the same rows. When the faults stop, every instance must complete.
+/// Runs workflows on workers that die, stop, reconnect, stall, abandon items and respond late or twice, while an operator suspends
+/// instances. Changed code is deployed and rolled back, so that both run at once. A second replica restarts from snapshots, and must keep
+/// the same rows. When the faults stop, each instance must complete on the code that has begun it.
 /// </summary>
 internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
 {
@@ -20,10 +22,19 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
     private readonly SortedDictionary<long, long> _lastSent = [];
     private readonly List<LeasedItem> _running = [];
     private readonly Dictionary<(string Id, WorkKind Kind, int Task), WorkToken> _latest = [];
+    private readonly HashSet<long> _changedWorkers = [];
+
+    /// <summary>The attempts of activities that have not reported or given their item back.</summary>
+    private readonly HashSet<WorkToken> _silent = [];
+    private bool _isChangeDeployed;
     private int _starts;
     private long _workers;
 
     public int StaleResponses { get; private set; }
+
+    public int LateResults { get; private set; }
+
+    public int Mismatches { get; private set; }
 
     private IReadOnlyList<WorkflowInfo> Instances => _rig.Ask<WorkflowPage>(new WorkflowsQuery(1000)).Workflows;
 
@@ -35,7 +46,14 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
             Step();
         }
 
-        Heal();
+        CheckCommits();
+        Heal(isChanged: false);
+        Require(Instances.All(each => each.Status == WorkflowStatus.Completed || NeedsChangedCode(each.Id)), "a rollback has not helped");
+        for (var deployment = 1; deployment < 20 && Instances.Any(each => !each.Status.IsEnded()); deployment++)
+        {
+            Heal(isChanged: deployment % 2 == 1);
+        }
+
         Check();
     }
 
@@ -55,7 +73,12 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
                 Connect();
                 break;
             case >= 16 and < 20 when _lastSent.Remove(worker, out var lastSent):
-                Apply(_rng.Between(0, 1) == 0 ? new DisconnectWorker(worker, lastSent) : new ExpireWorker(worker, 0));
+                Apply(_rng.Between(0, 3) switch
+                {
+                    0 => new ExpireWorker(worker, 0),
+                    1 => new StopWorker(worker, HasStopped: true),
+                    var way => new DisconnectWorker(worker, lastSent) { IsOrderly = way == 2 },
+                });
                 break;
             case >= 20 and < 23:
                 Apply(new SuspendWorkflow(instance, null));
@@ -67,9 +90,19 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
                 _replica.Restart();
                 break;
             case >= 32 and < 35 when item is not null:
+                _silent.Remove(item.Token);
                 Apply(new AbandonWork(item.Token, item.Kind, "not now"));
                 break;
-            case >= 35 and < 85 when item is not null:
+            case >= 35 and < 38:
+                _isChangeDeployed = !_isChangeDeployed;
+                break;
+            case 38 when item is not null:
+                Apply(new ConfirmAttempts([item.Token], [item.Token]));
+                break;
+            case 39:
+                Apply(new ResolveWork(instance, WorkAction.Retry));
+                break;
+            case >= 40 and < 88 when item is not null:
                 Respond(item, isRepeatedLater: _rng.Between(0, 4) == 0);
                 break;
             default:
@@ -81,6 +114,11 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
     private void Connect()
     {
         _lastSent[++_workers] = 0;
+        if (_isChangeDeployed)
+        {
+            _changedWorkers.Add(_workers);
+        }
+
         Apply(new ConnectWorker(WorkflowRig.WorkerOf(_workers, Slots)));
     }
 
@@ -92,7 +130,10 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
 
     private void Respond(LeasedItem item, bool isRepeatedLater)
     {
-        var (response, isLatest) = (ScriptedWorkflow.Run(item), _latest[NameOf(item)] == item.Token);
+        var response = ScriptedWorkflow.Run(item, isChanged: _changedWorkers.Contains(item.Token.Worker));
+        var isLatest = _latest[NameOf(item)] == item.Token;
+        var mustCount = _silent.Remove(item.Token) && _rig.Item(item.Id, item.New[0].TaskId) is not null;
+        Mismatches += response is [.., { Status: WorkflowStatus.Failed }] ? 1 : 0;
         if (!isRepeatedLater)
         {
             _running.Remove(item);
@@ -110,7 +151,9 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
         }
 
         var isAccepted = Apply(new CompleteWork(item.Token, item.Kind, response), item);
-        Require(isLatest || !isAccepted, $"a stale worker was accepted for {NameOf(item)}");
+        Require(isLatest || !isAccepted || item.Kind == WorkKind.Activity, $"a stale worker was accepted for {NameOf(item)}");
+        Require(isAccepted || !mustCount, $"the first result was dropped for {NameOf(item)}");
+        LateResults += mustCount && !isLatest ? 1 : 0;
         StaleResponses += isLatest ? 0 : 1;
     }
 
@@ -124,17 +167,37 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
         {
             (_lastSent[leased.Token.Worker], _latest[NameOf(leased)]) = (leased.Token.Lease, leased.Token);
             _running.Add(leased);
+            if (leased.Kind == WorkKind.Activity)
+            {
+                _silent.Add(leased.Token);
+            }
         }
 
-        var workers = _rig.Ask<WorkerList>(new WorkersQuery()).Workers;
-        Require(workers.All(each => each is { Turns: <= Slots, Activities: <= Slots }), "a worker holds more than its limit");
+        var work = _rig.State.Context.Open<WorkflowStore>().Work;
+        Require(work.Workers.All(each => Math.Max(each.Held(WorkKind.Turn), each.Held(WorkKind.Activity)) <= Slots), "a worker overflows");
+        var isReserved = work.Firsts.Any(first => first.RunsAlone);
+        Require(isReserved || !work.Firsts.Any(first => work.Workers.Any(each => each.CanTake(QueueName.Of(first)))), "a worker idles");
         return result.Results is [WorkflowOutcome { Changed: > 0 }];
     }
 
-    private void Heal()
+    private bool HasBegunOnChangedCode(string id) => _rig.History(id).Exists(each => each.Name == ScriptedWorkflow.AddedStep);
+
+    /// <summary>Such an instance also holds up its parent, and those that wait for its lock.</summary>
+    private bool NeedsChangedCode(string id) => Instances.Any(each => !each.Status.IsEnded() && HasBegunOnChangedCode(each.Id)
+        && (each.Id == id || each.ParentId == id || _rig.History(each.Id).Exists(item => item.Kind == Kind.LockRequested)));
+
+    /// <summary>Replaces all workers with one that has this code.</summary>
+    private void Heal(bool isChanged)
     {
+        foreach (var worker in _lastSent.Keys.ToList())
+        {
+            _lastSent.Remove(worker);
+            Apply(new StopWorker(worker, HasStopped: true));
+        }
+
+        _isChangeDeployed = isChanged;
         Connect();
-        for (var round = 0; round < 100 && Instances.Any(each => !each.Status.IsEnded()); round++)
+        for (var round = 0; round < 25 && Instances.Any(each => !each.Status.IsEnded()); round++)
         {
             Instances.Where(each => each.Status == WorkflowStatus.Suspended).ToList()
                 .ForEach(each => Apply(new ResumeWorkflow(each.Id, null)));
@@ -148,8 +211,18 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
         }
     }
 
+    /// <summary>The data of a commit names its step in the code.</summary>
+    private void CheckCommits()
+    {
+        var commits = Instances.SelectMany(each => _rig.History(each.Id).Where(item => item.Name == WorkflowNames.Commit)
+            .Select(item => (each.Id, item.Data))).ToList();
+        Require(commits.Distinct().Count() == commits.Count, "a commit has taken effect twice");
+        Require(_rig.State.Counts.LastOffsetOf("t").Value == commits.Count, "a commit has not published exactly once");
+    }
+
     private void Check()
     {
+        CheckCommits();
         var histories = Instances.ToDictionary(each => each.Id, each => _rig.History(each.Id));
         foreach (var (id, history) in histories)
         {
@@ -162,12 +235,11 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
             }
         }
 
-        var commits = histories.Values.Sum(history => history.Count(each => each.Name == WorkflowNames.Commit));
         var counter = _rig.Ask<EntityPage>(new EntityQuery(ScriptedWorkflow.Counter, WithState: true)).Entities;
         Require(Instances.All(each => each.Status == WorkflowStatus.Completed), "an instance has not completed");
-        Require(_rig.State.Counts.LastOffsetOf("t").Value == commits, "a commit has not published exactly once");
         Require(counter is [{ LockedBy: null } only] && only.State == $"{histories.Count}", "a call has not counted exactly once");
         Require(_rig.Ask<WorkflowCounts>(new WorkflowCountsQuery()) is { Leased: 0, Queued: 0, Parked: 0 }, "work is left over");
+        Require(!_rig.Rows().Exists(row => row[..3] is "148" or "168" or "169" or "170"), "an item or an index row is left over");
         Require(_rig.Rows().SequenceEqual(_replica.Rows()), "the replicas have different rows");
     }
 

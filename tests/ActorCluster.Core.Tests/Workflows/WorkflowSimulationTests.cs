@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Workflows;
@@ -12,16 +13,20 @@ public sealed class WorkflowSimulationTests
         runs.ForEach(run => run.Run());
 
         Assert.True(runs.Sum(run => run.StaleResponses) > runs.Count, "the faults should produce stale responses");
+        Assert.True(runs.Sum(run => run.LateResults) > runs.Count / 4, "the faults should produce late results");
+        Assert.True(runs.Sum(run => run.Mismatches) > runs.Count, "the deployments should produce mismatches");
     }
 
     [Theory]
     [InlineData(WorkflowBug.ResultLeavesItsItem, "a result is recorded twice")]
-    [InlineData(WorkflowBug.AnyLeaseOfTheItemCounts, "a stale worker was accepted")]
-    [InlineData(WorkflowBug.SuspendedInstanceDropsTimers, "a timer is lost")]
+    [InlineData(WorkflowBug.AnyLeaseOfTheTurnCounts, "a stale worker was accepted")]
+    [InlineData(WorkflowBug.LateResultIsDropped, "the first result was dropped")]
+    [InlineData(WorkflowBug.SuspendedInstanceDropsTimers, "a rollback has not helped|a timer is lost")]
+    [InlineData(WorkflowBug.ChangedCodeHasEffects, "a commit has taken effect twice")]
     public void A_planted_bug_is_found(WorkflowBug bug, string finding)
     {
-        var failures = Enumerable.Range(1, 20).Select(seed => Record.Exception(new WorkflowSimulation((ulong)seed, bug).Run));
+        var failures = Enumerable.Range(1, 20).Select(seed => Record.Exception(new WorkflowSimulation((ulong)seed, bug).Run)?.Message);
 
-        Assert.Contains(finding, failures.FirstOrDefault(failure => failure is not null)?.Message);
+        Assert.Contains(failures, failure => Regex.IsMatch(failure ?? "", finding));
     }
 }

@@ -5,12 +5,8 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 
 /// <summary>
 /// Moves work items between their states. Workers are part of the replicated state, so an item is leased in the entry that makes it
-/// ready or that frees a slot. Invariants between operations:
-/// <list type="number">
-/// <item>An item is in exactly one of: a queue, a worker's slots, the timers, the parked items, or waiting for a child.</item>
-/// <item>No worker can take a queued item.</item>
-/// <item>No lease number is used twice.</item>
-/// </list>
+/// ready or that frees a slot. Between operations, an item is in exactly one of: a queue, a worker's slots, the timers, the parked items,
+/// or waiting for a child.
 /// </summary>
 internal sealed class Dispatcher
 {
@@ -23,12 +19,16 @@ internal sealed class Dispatcher
     private readonly OrderedDictionary<WorkKey, WorkItem> _ready = [];
     private readonly SortedSet<long> _freed = [];
     private readonly SortedSet<long> _changed = [];
+
+    /// <summary>Within <see cref="Flush"/>: the workers that get nothing new, so that an item can run alone on them.</summary>
+    private readonly HashSet<WorkerSlots> _reserved = [];
     private long _dueUnixMs = long.MaxValue;
 
     public Dispatcher(RuleContext context, Totals totals)
     {
         (_context, _store, _totals) = (context, context.Store, totals);
         (_queues, _timers) = (new WorkQueues(_store), new TimerQueue(_store, WorkflowTables.Timers));
+        Late = new(context);
         foreach (var row in _store.Rows(WorkflowTables.Workers, [], []))
         {
             var reader = new CompactReader(row.Value);
@@ -45,22 +45,32 @@ internal sealed class Dispatcher
     /// <summary>Fixes the messages of a turn that is being leased.</summary>
     public required Func<WorkItem, WorkItem> TakeMessages { get; init; }
 
-    /// <summary>Gets the ID of an instance or entity when one of its items is parked or no longer parked.</summary>
+    /// <summary>Gets the ID of an instance or entity when one of its items is parked or blocked, or no longer is.</summary>
     public required Action<string> ParkingChanged { get; init; }
+
+    public LateAttempts Late { get; }
+
+    /// <summary>The item of each queue that has waited longest.</summary>
+    public IEnumerable<WorkItem> Firsts => _queues.Firsts;
 
     public IReadOnlyCollection<WorkerSlots> Workers => _workers.Values;
 
     /// <summary>The queues that no connected worker's filters accept.</summary>
-    public IEnumerable<QueueName> Unserved =>
-        _queues.Names.Where(queue => !Workers.Any(each => !each.Worker.IsClosed && each.Matches(queue)));
+    public IEnumerable<QueueName> Unserved => _queues.Names.Where(queue => !Serving(queue).Any());
 
     /// <summary>When the first timer is due or the first lease ends.</summary>
     public long DueUnixMs => Workers.Select(worker => worker.DueUnixMs).Append(_timers.NextDueUnixMs ?? long.MaxValue).Min();
+
+    /// <summary>The workers that accept the queue's items, whether or not they have room.</summary>
+    public IEnumerable<WorkerSlots> Serving(QueueName queue) => Workers.Where(each => each.Worker.TakesWork && each.Matches(queue));
 
     public WorkerSlots? FindWorker(long id) => _workers.GetValueOrDefault(id);
 
     /// <summary>Null if the lease has ended. This is the fence against stale workers and repeated results.</summary>
     public WorkItem? Find(WorkToken token) => FindWorker(token.Worker)?.Find(token.Lease);
+
+    /// <summary>Like <see cref="Find(WorkToken)"/>, but also finds an activity by an earlier attempt that has not reported.</summary>
+    public WorkItem? FindByAttempt(WorkToken token) => Find(token) ?? (Late.KeyOf(token) is { } key ? Find(key) : null);
 
     public WorkItem? Find(WorkKey key) => _ready.GetValueOrDefault(key) ?? WorkItem.Find(_store, key.Encode());
 
@@ -78,9 +88,9 @@ internal sealed class Dispatcher
     /// <summary>Like the other moves, this takes a new item, or one as it is now.</summary>
     public void Offer(WorkItem item) => _ready[item.Key] = Detach(item);
 
-    public void Delay(WorkItem item, long dueUnixMs)
+    public void Delay(WorkItem item, long dueUnixMs, WorkState state = WorkState.Delayed)
     {
-        (Detach(item) with { State = WorkState.Delayed, Number = dueUnixMs, SinceUnixMs = _context.NowUnixMs }).Save(_store);
+        (Detach(item) with { State = state, Number = dueUnixMs, SinceUnixMs = _context.NowUnixMs }).Save(_store);
         _timers.Add(dueUnixMs, item.Key.Encode());
         _dueUnixMs = Math.Min(_dueUnixMs, dueUnixMs);
     }
@@ -89,7 +99,7 @@ internal sealed class Dispatcher
 
     public void Park(WorkItem item, string reason)
     {
-        (Detach(item) with { State = WorkState.Parked, Reason = reason }).Save(_store);
+        (Detach(item) with { State = WorkState.Parked, Reason = reason, SinceUnixMs = SinceOf(item) }).Save(_store);
         _store.Put(WorkflowTables.Parked, item.Key.Encode(), []);
         _totals.Parked++;
         ParkingChanged(item.Key.Id);
@@ -98,19 +108,31 @@ internal sealed class Dispatcher
     public void Remove(WorkItem item)
     {
         Detach(item);
+        Late.ForgetAll(item);
         _store.Delete(WorkflowTables.Work, item.Key.Encode());
+        if (item.IsBlocked)
+        {
+            _store.Delete(WorkflowTables.Blocked, item.Key.Encode());
+            _totals.Blocked--;
+            ParkingChanged(item.Key.Id);
+        }
+
         if (item.Kind is WorkKind.Activity or WorkKind.ScheduledMessage)
         {
             _store.Delete(WorkflowTables.Payloads, item.Key.Encode());
         }
     }
 
-    /// <summary>Saves a leased item that stays with its worker.</summary>
-    public void Update(WorkItem leased)
+    /// <summary>Saves an item that stays with its worker, or stays given up.</summary>
+    public void Update(WorkItem item)
     {
-        _workers[leased.Worker].Remove(leased);
-        _workers[leased.Worker].Add(leased);
-        leased.Save(_store);
+        if (item.State == WorkState.Leased)
+        {
+            _workers[item.Worker].Remove(item);
+            _workers[item.Worker].Add(item);
+        }
+
+        item.Save(_store);
     }
 
     public void Save(Worker worker)
@@ -139,7 +161,8 @@ internal sealed class Dispatcher
     /// <summary>Ends an operation. Queued items get the free slots first, and then the items that have become ready.</summary>
     public void Flush()
     {
-        foreach (var id in _freed)
+        PlaceLoners();
+        foreach (var id in _freed.ToArray())
         {
             Fill(_workers[id]);
         }
@@ -160,14 +183,39 @@ internal sealed class Dispatcher
         }
 
         _freed.Clear();
+        _reserved.Clear();
         _ready.Clear();
         _changed.Clear();
         _dueUnixMs = long.MaxValue;
     }
 
+    /// <summary>An item that must run alone gets an idle worker, or else reserves the one that is nearest to being idle.</summary>
+    private void PlaceLoners()
+    {
+        foreach (var item in _ready.Values.Where(each => each.RunsAlone).ToList())
+        {
+            Enqueue(Detach(item));
+        }
+
+        foreach (var loner in _queues.Loners())
+        {
+            // A worker that the last operation has reserved may be free now.
+            _freed.UnionWith(_workers.Keys);
+            var worker = Serving(QueueName.Of(loner)).Where(each => !_reserved.Contains(each)).MinBy(each => each.Count);
+            if (worker is { Count: 0 })
+            {
+                Lease(Detach(loner), worker);
+            }
+            else if (worker is not null)
+            {
+                _reserved.Add(worker);
+            }
+        }
+    }
+
     private void Fill(WorkerSlots worker)
     {
-        while (_queues.NextFor(worker) is { } item)
+        while (!_reserved.Contains(worker) && _queues.NextFor(worker) is { } item)
         {
             Lease(Detach(item), worker);
         }
@@ -182,35 +230,52 @@ internal sealed class Dispatcher
     private void Place(WorkItem item)
     {
         var queue = QueueName.Of(item);
-        List<WorkerSlots> able = [.. Workers.Where(worker => worker.CanTake(queue))];
+        List<WorkerSlots> able = [.. Workers.Where(worker => worker.CanTake(queue) && !_reserved.Contains(worker))];
         if (able.Count == 0)
         {
-            var queued = item with { State = WorkState.Queued, Number = _totals.NextNumber() };
-            queued.Save(_store);
-            _queues.Add(queued);
-            _totals.Queued++;
+            Enqueue(item);
             return;
         }
 
-        // A worker abandons versions that it does not have, so an abandoned item tries the workers in turn.
-        Lease(item, item.Abandons > 0
-            ? able[(int)(item.Abandons % able.Count)]
-            : able.Aggregate((best, next) => next.IsLessBusyThan(best, item.Kind) ? next : best));
+        // Another worker may have the code or the version that one has lacked, so such an item tries the workers in turn.
+        var untried = item.IsBlocked ? able.Find(worker => !item.DroppedFrom.Contains(worker.Worker.Id)) : null;
+        var refusals = item.Abandons + item.Drops;
+        Lease(item, untried ?? (refusals > 0
+            ? able[(int)(refusals % able.Count)]
+            : able.Aggregate((best, next) => next.IsLessBusyThan(best, item.Kind) ? next : best)));
     }
+
+    private void Enqueue(WorkItem item)
+    {
+        var queued = item with { State = WorkState.Queued, Number = _totals.NextNumber(), SinceUnixMs = SinceOf(item) };
+        queued.Save(_store);
+        _queues.Add(queued);
+        _totals.Queued++;
+    }
+
+    /// <summary>Release 0.6 does not store when an item was queued or parked.</summary>
+    private long SinceOf(WorkItem item) => WorkflowStore.IsRevisedIn(_context) ? _context.NowUnixMs : item.SinceUnixMs;
 
     private void Lease(WorkItem item, WorkerSlots worker)
     {
+        WorkflowInvariants.CheckLease(item, worker);
         var leased = (item.Kind == WorkKind.Activity ? item : TakeMessages(item)) with
         {
             State = WorkState.Leased,
             Number = _totals.NextNumber(),
             Worker = worker.Worker.Id,
             SinceUnixMs = _context.NowUnixMs,
+            HeartbeatUnixMs = 0,
+            HeldUntilUnixMs = 0,
         };
         leased.Save(_store);
         _store.Put(WorkflowTables.Leases, WorkflowTables.KeyOf(leased.Number), item.Key.Encode());
         worker.Add(leased);
         _changed.Add(leased.Worker);
+        if (leased.TimeoutMs > 0 || leased.HeartbeatTimeoutMs > 0)
+        {
+            _dueUnixMs = Math.Min(_dueUnixMs, worker.DeadlineOf(leased));
+        }
     }
 
     private WorkItem Detach(WorkItem item)
@@ -223,11 +288,16 @@ internal sealed class Dispatcher
             case WorkState.Queued:
                 _queues.Remove(item);
                 _totals.Queued--;
+                if (item.RunsAlone)
+                {
+                    _freed.UnionWith(_workers.Keys); // One of them was reserved for it.
+                }
+
                 break;
             case WorkState.Leased:
                 EndLease(item);
                 break;
-            case WorkState.Delayed:
+            case WorkState.Delayed or WorkState.GivenUp:
                 _timers.Remove(item.Number, item.Key.Encode());
                 break;
             case WorkState.Parked:

@@ -8,14 +8,28 @@ internal sealed class Redelivery(RuleContext context, Dispatcher work)
     /// <summary>With the back-off, this gives a deployment about 20 minutes to bring up a worker that accepts the item.</summary>
     public const int MaxAbandons = 30;
 
+    /// <summary>A worker that stops in order waits this long for its activities: 30 s in the JavaScript SDK, and a little more.</summary>
+    public const long OrderlyGraceMs = 35_000;
+
+    /// <summary>Behind a proxy, a crash can look like an orderly stop. So an item's further interruptions count as losses.</summary>
+    private const int MaxFreeInterruptions = 10;
+
     private const long FirstBackoffMs = 50;
     private const long MaxBackoffMs = 60_000;
 
     /// <summary>The worker may still complete the items that it has received, for a short time. The others go elsewhere at once.</summary>
-    public void Close(WorkerSlots worker, long lastSentLease)
+    public void Close(WorkerSlots worker, long lastSentLease, bool isOrderly)
     {
-        work.Save(worker.Worker with { GraceEndUnixMs = context.NowUnixMs + Math.Max(1, worker.Worker.Limits.GraceMs) });
+        work.Save(worker.Worker with
+        {
+            GraceEndUnixMs = context.NowUnixMs + Math.Max(1, worker.Worker.Limits.GraceMs),
+            IsStopping = worker.Worker.IsStopping || isOrderly,
+        });
         worker.After(lastSentLease).ToList().ForEach(work.Offer);
+        foreach (var activity in worker.After(0).Where(item => isOrderly && item.Kind == WorkKind.Activity).ToList())
+        {
+            work.Update(activity with { HeldUntilUnixMs = context.NowUnixMs + OrderlyGraceMs });
+        }
     }
 
     public void Expire(WorkerSlots worker)
@@ -24,16 +38,20 @@ internal sealed class Redelivery(RuleContext context, Dispatcher work)
         TakeBackOverdue(worker);
     }
 
-    public int TakeBackOverdue(WorkerSlots worker)
+    /// <summary>The worker has stopped in order, and will send no more results.</summary>
+    public void Release(WorkerSlots worker)
     {
-        List<WorkItem> overdue = [.. worker.After(0).Where(item => worker.DeadlineOf(item) <= context.NowUnixMs)];
-        overdue.ForEach(item => Lose(item, worker.Worker));
-        return overdue.Count;
+        work.Save(worker.Worker with { GraceEndUnixMs = Math.Max(1, context.NowUnixMs), IsStopping = true });
+        TakeBack(worker, [.. worker.After(0)]);
     }
+
+    public int TakeBackOverdue(WorkerSlots worker) =>
+        TakeBack(worker, [.. worker.After(0).Where(item => worker.DeadlineOf(item) <= context.NowUnixMs)]);
 
     public void Abandon(WorkItem item, string reason)
     {
         var abandons = item.Abandons + 1;
+        item = Explained(item, WorkCause.Abandoned, reason);
         if (abandons >= MaxAbandons)
         {
             work.Park(item, $"workers have given it back {abandons} times: {reason}");
@@ -44,15 +62,51 @@ internal sealed class Redelivery(RuleContext context, Dispatcher work)
         }
     }
 
-    private void Lose(WorkItem item, Worker worker)
+    /// <summary>Gives an item a new attempt now, and forgets its earlier failures.</summary>
+    public void Restart(WorkItem item)
     {
-        var (losses, most) = (item.Losses + 1, worker.Limits.MaxAttempts);
-        var lost = item with { Losses = losses, IsSuspect = losses + 1 >= most };
-        if (losses >= most)
+        // A queued item must leave its queue under the name that it has there.
+        work.Offer(work.Late.Keep(item));
+        work.Offer(work.Find(item.Key)! with { Losses = 0, Abandons = 0, IsSuspect = false, RunsAlone = false, DroppedFrom = [] });
+    }
+
+    private int TakeBack(WorkerSlots worker, List<WorkItem> items)
+    {
+        var hadCompany = worker.Count > 1;
+        foreach (var item in items.Select(work.Late.Keep))
         {
-            var cause = worker.IsClosed ? "was lost"
-                : $"exceeded actorcluster.workflows.{(item.Kind == WorkKind.Turn ? "turn" : "activity")}-timeout";
+            if (worker.Worker is { IsClosed: true, IsStopping: true } && item.Abandons < MaxFreeInterruptions)
+            {
+                const string error = "its worker, or that worker's node, has stopped";
+                work.Offer(Explained(item, WorkCause.Interrupted, error) with { Abandons = item.Abandons + 1 });
+            }
+            else
+            {
+                Lose(item, worker.Worker, hadCompany);
+            }
+        }
+
+        return items.Count;
+    }
+
+    private void Lose(WorkItem item, Worker worker, bool hadCompany)
+    {
+        var losses = item.Losses + 1;
+        var most = worker.Limits.MaxAttempts;
+        var cause = worker.IsClosed ? "was lost"
+            : $"exceeded actorcluster.workflows.{(item.Kind == WorkKind.Turn ? "turn" : "activity")}-timeout";
+        var lost = Explained(item, worker.IsClosed ? WorkCause.Lost : WorkCause.TimedOut, $"its worker {cause}")
+            with { Losses = losses, IsSuspect = losses + 1 >= most };
+
+        // Any item of a worker may have killed it, or kept it too busy for a turn.
+        var mayBeInnocent = WorkflowStore.IsRevisedIn(context) && hadCompany && (worker.IsClosed || item.Kind == WorkKind.Turn);
+        if (losses >= most && !mayBeInnocent)
+        {
             work.Park(lost, $"{losses} attempts gave no result (actorcluster.workflows.max-attempts); the last worker {cause}");
+        }
+        else if (losses >= most)
+        {
+            work.Offer(lost with { RunsAlone = true });
         }
         else if (losses == 1)
         {
@@ -63,6 +117,10 @@ internal sealed class Redelivery(RuleContext context, Dispatcher work)
             work.Delay(lost, AfterBackoff(item, losses));
         }
     }
+
+    /// <summary>A blocked turn keeps the cause that an operator must fix.</summary>
+    private WorkItem Explained(WorkItem item, WorkCause cause, string error) =>
+        WorkflowStore.IsRevisedIn(context) && !item.IsBlocked ? item with { Cause = cause, LastError = error } : item;
 
     /// <summary>The lease's number spreads the items of one worker over time, so that they do not meet again.</summary>
     private long AfterBackoff(WorkItem item, long doublings)

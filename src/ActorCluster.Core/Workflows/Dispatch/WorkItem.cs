@@ -1,4 +1,3 @@
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -28,6 +27,38 @@ internal enum WorkState : byte
     Delayed,
     Parked,
     AwaitingChild,
+
+    /// <summary>A step that has its result, although an attempt may still run. Its compensations must come after that attempt.</summary>
+    GivenUp,
+}
+
+/// <summary>Why an item's last attempt gave no result, or why it has had none. The numbers are stored.</summary>
+internal enum WorkCause : byte
+{
+    None,
+    ChangedCode,
+    Lost,
+    TimedOut,
+    Abandoned,
+
+    /// <summary>Its worker or that worker's node has stopped in order.</summary>
+    Interrupted,
+
+    /// <summary>A compensation waits for a step that still runs.</summary>
+    AwaitsStep,
+}
+
+/// <summary>Where an item's version comes from, which decides the workers that have it. The numbers are stored.</summary>
+internal enum VersionRule : byte
+{
+    /// <summary>No version, or that of an instance from release 0.6. It goes on with workers that declare no version.</summary>
+    Lenient,
+
+    /// <summary>The start or the action has named it.</summary>
+    Named,
+
+    /// <summary>The action has named none, as in the JavaScript SDK. It suits workers with the instance's version, or with none.</summary>
+    Inherited,
 }
 
 /// <summary>Something that an instance or an entity waits for.</summary>
@@ -44,7 +75,7 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
 
     public long Worker { get; init; }
 
-    /// <summary>When the item was leased or delayed. For a turn, the first is the current time of the workflow's code.</summary>
+    /// <summary>When the item entered its state. For a leased turn, that is the current time of the workflow's code.</summary>
     public long SinceUnixMs { get; init; }
 
     /// <summary>The messages that a leased turn has taken: how many, and from which mailbox.</summary>
@@ -61,43 +92,73 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
     /// <summary>How often a worker has given the item back.</summary>
     public long Abandons { get; init; }
 
-    /// <summary>Whether one more loss parks it. A worker holds one suspect at a time, so an item is not parked for its neighbour.</summary>
+    /// <summary>Whether this is its last attempt. A worker holds one suspect at a time.</summary>
     public bool IsSuspect { get; init; }
 
+    /// <summary>Why it is parked.</summary>
     public string Reason { get; init; } = "";
+
+    /// <summary>Its last attempt was lost together with other items, so it gets one more on a worker that holds nothing else.</summary>
+    public bool RunsAlone { get; init; }
+
+    /// <summary>The task hub of its instance, or of its entity's next messages; empty for none.</summary>
+    public string Hub { get; init; } = "";
+
+    public VersionRule VersionRule { get; init; }
+
+    public WorkCause Cause { get; init; }
+
+    /// <summary>Describes the <see cref="Cause"/>.</summary>
+    public string LastError { get; init; } = "";
+
+    /// <summary>When a worker first could not replay this turn; 0 if none has failed to.</summary>
+    public long BlockedSinceUnixMs { get; init; }
+
+    /// <summary>How many responses to a blocked turn were dropped.</summary>
+    public long Drops { get; init; }
+
+    /// <summary>The connected workers that have sent them.</summary>
+    public IReadOnlyList<long> DroppedFrom { get; init; } = [];
+
+    /// <summary>An activity's earlier attempts that have not reported. The first result counts, whichever attempt it comes from.</summary>
+    public IReadOnlyList<WorkToken> LateAttempts { get; init; } = [];
+
+    /// <summary>The time for one attempt of an activity; 0 for the setting of its worker's node.</summary>
+    public long TimeoutMs { get; init; }
+
+    /// <summary>The longest time between two heartbeats; 0 if the activity need not send any.</summary>
+    public long HeartbeatTimeoutMs { get; init; }
+
+    /// <summary>The current attempt's last heartbeat; 0 if it has sent none.</summary>
+    public long HeartbeatUnixMs { get; init; }
+
+    /// <summary>Until this time, the attempt is taken to be running although its worker's stream has ended.</summary>
+    public long HeldUntilUnixMs { get; init; }
+
+    /// <summary>The compensation scope of which the activity is a step; empty for none.</summary>
+    public string Scope { get; init; } = "";
+
+    /// <summary>The scope that the activity compensates; empty for none.</summary>
+    public string Undoes { get; init; } = "";
+
+    /// <summary>When this step's compensations stop waiting for it; 0 until there is one.</summary>
+    public long UndoAtUnixMs { get; init; }
+
+    /// <summary>Whether it is a compensation that runs again after a late step. No code awaits its result.</summary>
+    public bool IsRepeat { get; init; }
+
+    public bool IsBlocked => BlockedSinceUnixMs != 0;
+
+    /// <summary>The number of the current or next attempt, from 1.</summary>
+    public int Attempt => (int)Losses + 1;
+
+    /// <summary>The token of a leased item.</summary>
+    public WorkToken Token => new(Worker, Number);
 
     public static WorkItem? Find(IStoreReader store, ReadOnlySpan<byte> key) =>
         store.Get(WorkflowTables.Work, key) is { } row ? Decode(key, row) : null;
 
-    public static WorkItem Decode(ReadOnlySpan<byte> key, byte[] row)
-    {
-        var reader = new CompactReader(row);
-        return new(WorkKey.Decode(key), (WorkKind)reader.Octet(), reader.Text(), reader.Text())
-        {
-            State = (WorkState)reader.Number(),
-            Number = reader.Number(),
-            Worker = reader.Number(),
-            SinceUnixMs = reader.Number(),
-            Messages = (int)reader.Number(),
-            Lane = (byte)reader.Number(),
-            PartBytes = reader.Number(),
-            Losses = reader.Number(),
-            Abandons = reader.Number(),
-            IsSuspect = reader.Flag(),
-            Reason = reader.Text(),
-        };
-    }
+    public static WorkItem Decode(ReadOnlySpan<byte> key, byte[] row) => WorkItemCoding.Decode(WorkKey.Decode(key), row);
 
-    public void Save(IStore store)
-    {
-        var writer = new RecordWriter();
-        writer.Expect(96);
-        writer.Octet((byte)Kind);
-        writer.Text(Name);
-        writer.Text(Version);
-        writer.Numbers((long)State, Number, Worker, SinceUnixMs, Messages, Lane, PartBytes, Losses, Abandons);
-        writer.Flag(IsSuspect);
-        writer.Text(Reason);
-        store.Put(WorkflowTables.Work, Key.Encode(), writer.Written.Span);
-    }
+    public void Save(IStore store) => store.Put(WorkflowTables.Work, Key.Encode(), WorkItemCoding.Encode(this).Span);
 }

@@ -6,9 +6,32 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 /// <summary>All that decides whether a worker takes an item.</summary>
 internal readonly record struct QueueName(WorkKind Kind, string Name, string Version, bool IsSuspect)
 {
-    public static QueueName Of(WorkItem item) => new(item.Kind, item.Name, item.Version, item.IsSuspect);
+    private const byte HasRevisedParts = 2;
 
-    public StoreKey Encode() => new StoreKey().Raw([(byte)Kind, IsSuspect ? (byte)1 : (byte)0]).Text(Name).Text(Version);
+    public string Hub { get; init; } = "";
+
+    public VersionRule VersionRule { get; init; }
+
+    public bool RunsAlone { get; init; }
+
+    /// <summary>The name without what lost attempts add to it.</summary>
+    internal QueueName Plain => this with { IsSuspect = false, RunsAlone = false };
+
+    public static QueueName Of(WorkItem item) => new(item.Kind, item.Name, item.Version, item.IsSuspect)
+    {
+        Hub = item.Hub,
+        VersionRule = item.VersionRule,
+        RunsAlone = item.RunsAlone,
+    };
+
+    /// <summary>No key is the prefix of another. Queues that release 0.6 could have keep its keys.</summary>
+    public StoreKey Encode()
+    {
+        var isRevised = Hub != "" || VersionRule != VersionRule.Lenient || RunsAlone;
+        var flags = (byte)((IsSuspect ? 1 : 0) | (isRevised ? HasRevisedParts : 0));
+        var key = new StoreKey().Raw([(byte)Kind, flags]).Text(Name).Text(Version);
+        return isRevised ? key.Text(Hub).Raw([(byte)VersionRule, RunsAlone ? (byte)1 : (byte)0]) : key;
+    }
 }
 
 /// <summary>The items that wait for a worker, on disk. Only the first item of each queue is in memory.</summary>
@@ -29,6 +52,25 @@ internal sealed class WorkQueues
 
     /// <summary>The queues that have items.</summary>
     public IEnumerable<QueueName> Names => _firsts.Keys;
+
+    /// <summary>The item of each queue that has waited longest.</summary>
+    public IEnumerable<WorkItem> Firsts => _firsts.Values;
+
+    /// <summary>The first items of the queues whose items run alone, oldest first.</summary>
+    public List<WorkItem> Loners()
+    {
+        List<WorkItem> loners = [];
+        foreach (var first in _firsts.Values)
+        {
+            if (first.RunsAlone)
+            {
+                loners.Add(first);
+            }
+        }
+
+        loners.Sort((one, other) => one.Number.CompareTo(other.Number));
+        return loners;
+    }
 
     public void Add(WorkItem queued)
     {

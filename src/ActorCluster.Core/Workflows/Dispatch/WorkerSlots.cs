@@ -8,6 +8,7 @@ internal sealed class WorkerSlots(Worker worker)
     private readonly SortedSet<long> _order = [];
     private readonly int[] _held = new int[(int)WorkKind.Entity + 1];
     private int _suspects;
+    private int _loners;
 
     public Worker Worker { get; set; } = worker;
 
@@ -25,14 +26,21 @@ internal sealed class WorkerSlots(Worker worker)
         lease == long.MaxValue ? [] : _order.GetViewBetween(lease + 1, long.MaxValue).Select(number => _items[number]);
 
     public long DeadlineOf(WorkItem item) => Math.Min(
-        Worker.IsClosed ? Worker.GraceEndUnixMs : long.MaxValue,
-        item.SinceUnixMs + (item.Kind == WorkKind.Turn ? Worker.Limits.TurnTimeoutMs : Worker.Limits.ActivityTimeoutMs));
+        Worker.IsClosed ? Math.Max(Worker.GraceEndUnixMs, item.HeldUntilUnixMs) : long.MaxValue,
+        Math.Min(item.SinceUnixMs + TimeoutMsOf(item), HeartbeatDueOf(item)));
 
-    public bool CanTake(QueueName queue) =>
-        !Worker.IsClosed && Held(queue.Kind) < LimitOf(queue.Kind) && !(queue.IsSuspect && _suspects > 0) && Matches(queue);
+    public long TimeoutMsOf(WorkItem item) => item.TimeoutMs > 0 ? item.TimeoutMs
+        : item.Kind == WorkKind.Turn ? Worker.Limits.TurnTimeoutMs
+        : Worker.Limits.ActivityTimeoutMs;
 
-    public bool Matches(QueueName queue) => _filters.Count == 0 || _filters[queue.Name].Any(filter => filter.Kind == queue.Kind
-        && (filter.Versions.Count == 0 || filter.Versions.Contains(queue.Version, StringComparer.OrdinalIgnoreCase)));
+    public static long HeartbeatDueOf(WorkItem item) =>
+        item.HeartbeatTimeoutMs > 0 ? Math.Max(item.SinceUnixMs, item.HeartbeatUnixMs) + item.HeartbeatTimeoutMs : long.MaxValue;
+
+    public bool CanTake(QueueName queue) => Worker.TakesWork && HasRoomFor(queue) && Matches(queue);
+
+    public bool Matches(QueueName queue) => (queue.Hub == "" || Worker.Hub == "" || queue.Hub == Worker.Hub) && (_filters.Count == 0
+        ? HasVersion(queue, [])
+        : _filters[queue.Name].Any(filter => filter.Kind == queue.Kind && HasVersion(queue, filter.Versions)));
 
     /// <summary>Whether a smaller share of its slots is taken than of the other's.</summary>
     public bool IsLessBusyThan(WorkerSlots other, WorkKind kind) =>
@@ -44,6 +52,7 @@ internal sealed class WorkerSlots(Worker worker)
         _order.Add(item.Number);
         _held[(int)item.Kind]++;
         _suspects += item.IsSuspect ? 1 : 0;
+        _loners += item.RunsAlone ? 1 : 0;
     }
 
     public void Remove(WorkItem item)
@@ -52,6 +61,25 @@ internal sealed class WorkerSlots(Worker worker)
         _order.Remove(item.Number);
         _held[(int)item.Kind]--;
         _suspects -= item.IsSuspect ? 1 : 0;
+        _loners -= item.RunsAlone ? 1 : 0;
+    }
+
+    private bool HasRoomFor(QueueName queue) => queue.RunsAlone
+        ? Count == 0
+        : _loners == 0 && Held(queue.Kind) < LimitOf(queue.Kind) && !(queue.IsSuspect && _suspects > 0);
+
+    private bool HasVersion(QueueName queue, IReadOnlyList<string> listed)
+    {
+        if (listed.Count > 0)
+        {
+            return listed.Contains(queue.Version, StringComparer.OrdinalIgnoreCase)
+                || (queue.VersionRule == VersionRule.Inherited && listed.Contains(""));
+        }
+
+        return Worker.NewestVersion is not { } newest
+            || queue.VersionRule == VersionRule.Inherited
+            || (queue.VersionRule == VersionRule.Lenient && newest == "")
+            || VersionOrder.Compare(queue.Version, newest) <= 0;
     }
 
     private int LimitOf(WorkKind kind) => kind switch

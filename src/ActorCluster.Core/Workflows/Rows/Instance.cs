@@ -1,6 +1,34 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Workflows.Dispatch;
 
 namespace ActorCluster.Core.Workflows.Rows;
+
+/// <summary>How far a cancellation has come. The numbers are stored.</summary>
+internal enum CancelStage : byte
+{
+    None,
+
+    /// <summary>The code first reads the events that came earlier.</summary>
+    Requested,
+
+    /// <summary>The activities have failed, and the children are being canceled.</summary>
+    Interrupted,
+
+    /// <summary>The code has been sent <see cref="WorkflowNames.Cancel"/>.</summary>
+    Raised,
+}
+
+/// <summary>Which failures a rewind removes besides those after the last action. The numbers are stored.</summary>
+internal enum RewindReach : byte
+{
+    None,
+
+    /// <summary>The unhandled ones that the instance's own failure quotes.</summary>
+    Quoted,
+
+    /// <summary>All that seem unhandled.</summary>
+    Unhandled,
+}
 
 /// <summary>The small row of a workflow instance, which every event rewrites.</summary>
 internal sealed class Instance(string id, string name)
@@ -24,7 +52,7 @@ internal sealed class Instance(string id, string name)
 
     public long EndedUnixMs { get; set; }
 
-    public WorkflowSender? Parent { get; init; }
+    public WorkflowSender? Parent { get; set; }
 
     public bool HasHadTurn { get; set; }
 
@@ -55,6 +83,40 @@ internal sealed class Instance(string id, string name)
 
     public History History { get; } = new(id);
 
+    /// <summary>Whether the instance was started under log format 7 or later. The properties below it are unused before that.</summary>
+    public bool IsRevised { get; set; }
+
+    /// <summary>The task hub under which it was started; empty for none.</summary>
+    public string Hub { get; set; } = "";
+
+    /// <summary>Above the numbers of all actions in the history; 0 if that is not known.</summary>
+    public long NextTask { get; set; }
+
+    /// <summary>The instance under which <see cref="WorkflowTables.Descendants"/> lists this one.</summary>
+    public string? Ancestor { get; set; }
+
+    public bool HasDescendants { get; set; }
+
+    public CancelStage Cancel { get; set; }
+
+    public string? CancelReason { get; set; }
+
+    /// <summary>Actions from this number on are the code's reaction to the cancellation.</summary>
+    public long FirstTaskAfterCancel { get; set; }
+
+    /// <summary>An operator's result for the next activity that has this event's name.</summary>
+    public WorkflowEvent? NextResult { get; set; }
+
+    /// <summary>The reach of a rewind that no replay has confirmed yet.</summary>
+    public RewindReach TentativeRewind { get; set; }
+
+    /// <summary>The history and then the inbox, as they were before a tentative rewind. No ID has a control character.</summary>
+    public History BeforeRewind { get; } = new(id + '\u0001');
+
+    /// <summary>Without these fields, the row is that of release 0.6.</summary>
+    private bool HasRevisedFields => IsRevised || NextTask != 0 || Ancestor is not null || HasDescendants || Cancel != CancelStage.None
+        || NextResult is not null || TentativeRewind != RewindReach.None;
+
     public static Instance Decode(string id, byte[] row)
     {
         var reader = new CompactReader(row);
@@ -80,8 +142,16 @@ internal sealed class Instance(string id, string name)
         };
         instance.Inbox.Read(ref reader);
         instance.History.Read(ref reader);
+        if (!reader.IsAtEnd)
+        {
+            instance.ReadRevisedFields(ref reader);
+        }
+
         return instance;
     }
+
+    /// <summary>The rule for a version that this instance's start or one of its actions has named.</summary>
+    public VersionRule RuleOf(string version) => IsRevised && version != "" ? VersionRule.Named : VersionRule.Lenient;
 
     public ReadOnlyMemory<byte> Encode()
     {
@@ -100,6 +170,41 @@ internal sealed class Instance(string id, string name)
         writer.Texts(Locks);
         Inbox.Write(writer);
         History.Write(writer);
+        if (HasRevisedFields)
+        {
+            WriteRevisedFields(writer);
+        }
+
         return writer.Written;
+    }
+
+    private void ReadRevisedFields(ref CompactReader reader)
+    {
+        IsRevised = reader.Flag();
+        Hub = reader.Text();
+        NextTask = reader.Number();
+        Ancestor = reader.OptionalText();
+        HasDescendants = reader.Flag();
+        Cancel = reader.Choice<CancelStage>();
+        CancelReason = reader.OptionalText();
+        FirstTaskAfterCancel = reader.Number();
+        NextResult = reader.Flag() ? EventCoding.Read(ref reader) : null;
+        TentativeRewind = reader.Choice<RewindReach>();
+        BeforeRewind.Read(ref reader);
+    }
+
+    private void WriteRevisedFields(RecordWriter writer)
+    {
+        writer.Flag(IsRevised);
+        writer.Text(Hub);
+        writer.Number(NextTask);
+        writer.OptionalText(Ancestor);
+        writer.Flag(HasDescendants);
+        writer.Octet((byte)Cancel);
+        writer.OptionalText(CancelReason);
+        writer.Number(FirstTaskAfterCancel);
+        writer.Optional(NextResult, EventCoding.Write);
+        writer.Octet((byte)TentativeRewind);
+        BeforeRewind.Write(writer);
     }
 }

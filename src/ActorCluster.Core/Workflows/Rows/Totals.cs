@@ -20,6 +20,12 @@ internal sealed class Totals
         {
             ByStatus[i] = reader.Number();
         }
+
+        if (!reader.IsAtEnd)
+        {
+            Blocked = reader.Number();
+            WakeBlockedFrom = reader.OptionalText();
+        }
     }
 
     /// <summary>Executions, leases, places in queues and changes take their numbers from this one sequence.</summary>
@@ -28,6 +34,11 @@ internal sealed class Totals
     public long Parked { get; set; }
 
     public long Queued { get; set; }
+
+    public long Blocked { get; set; }
+
+    /// <summary>The first ID whose blocked turn a new worker has not been offered yet; null if it has been offered all.</summary>
+    public string? WakeBlockedFrom { get; set; }
 
     public long Purges { get; set; }
 
@@ -44,6 +55,12 @@ internal sealed class Totals
         writer.Expect(64);
         writer.Numbers(LastNumber, Parked, Queued, Purges, LastDroppedChange);
         writer.Numbers(ByStatus);
+        if (Blocked > 0)
+        {
+            writer.Number(Blocked);
+            writer.OptionalText(WakeBlockedFrom);
+        }
+
         store.Put(WorkflowTables.Totals, [], writer.Written.Span);
     }
 }

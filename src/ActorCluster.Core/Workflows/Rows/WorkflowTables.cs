@@ -53,6 +53,17 @@ internal static class WorkflowTables
     /// <summary>ID → <see cref="Entity"/>.</summary>
     public static readonly Table Entities = new(159);
 
+    /// <summary>Worker and lease of an activity's earlier attempt, which may still report → the key of the item.</summary>
+    public static readonly Table Attempts = new(168);
+
+    /// <summary>The keys of turns that wait for a worker with matching code.</summary>
+    public static readonly Table Blocked = new(169);
+
+    /// <summary>The ID of an instance, and that of a descendant that has not ended. See <see cref="Rules.Descendants"/>.</summary>
+    public static readonly Table Descendants = new(170);
+
+    public static StoreKey KeyOf(WorkToken token) => KeyOf(token.Worker).Number(token.Lease);
+
     public static StoreKey KeyOf(string id) => new StoreKey().Text(id);
 
     public static StoreKey KeyOf(long number) => new StoreKey().Number(number);

@@ -27,15 +27,21 @@ internal sealed class EntityMail(WorkflowStore workflows)
     {
         if (message.DueUnixMs > workflows.NowUnixMs)
         {
-            var item = new WorkItem(new(id, $"{workflows.Totals.NextNumber():x16}", 0), WorkKind.ScheduledMessage);
-            workflows.Store.Put(WorkflowTables.Payloads, item.Key.Encode(), EventCoding.Encode(message).Span);
-            workflows.Work.Delay(item, message.DueUnixMs);
+            workflows.Work.Delay(SetAside(id, message), message.DueUnixMs);
             return;
         }
 
         var entity = Open(id);
         var isOfHolder = message is { Kind: not WorkflowEventKind.LockRequested, Sender: { } sender } && sender == entity.LockedBy;
         (isOfHolder ? entity.HolderInbox : entity.Inbox).Add(workflows.Store, message with { AtUnixMs = workflows.NowUnixMs });
+    }
+
+    /// <summary>Stores a message outside its entity's inbox. The caller delays or parks the item.</summary>
+    public WorkItem SetAside(string id, WorkflowEvent message)
+    {
+        var item = new WorkItem(new(id, $"{workflows.Totals.NextNumber():x16}", 0), WorkKind.ScheduledMessage);
+        workflows.Store.Put(WorkflowTables.Payloads, item.Key.Encode(), EventCoding.Encode(message).Span);
+        return item;
     }
 
     public void Unlock(string id, WorkflowSender holder)
@@ -63,7 +69,8 @@ internal sealed class EntityMail(WorkflowStore workflows)
             var key = WorkKey.TurnOf(entity.Id);
             if (entity.Backlog > 0 && workflows.Work.Find(key) is null && HasOperations(entity))
             {
-                workflows.Work.Offer(new(key, WorkKind.Entity, WorkflowNames.EntityName(entity.Id)));
+                var hub = workflows.IsRevised ? WorkflowTags.HubOf(NextMailboxOf(entity).Peek(workflows.Store).First()) : "";
+                workflows.Work.Offer(new(key, WorkKind.Entity, WorkflowNames.EntityName(entity.Id)) { Hub = hub });
             }
         }
     }
@@ -71,9 +78,10 @@ internal sealed class EntityMail(WorkflowStore workflows)
     public WorkItem TakeMessages(WorkItem turn)
     {
         var entity = Load(turn.Key.Id);
-        var mailbox = entity.HolderInbox.Count > 0 ? entity.HolderInbox : entity.Inbox;
+        var mailbox = NextMailboxOf(entity);
         var most = mailbox.CountForTurn(workflows.Store, entity.SingleOperations > 0 || turn.IsSuspect ? 1 : MaxBatch);
-        var count = mailbox.Peek(workflows.Store).Take(most).TakeWhile(each => each.Kind != WorkflowEventKind.LockRequested).Count();
+        var count = mailbox.Peek(workflows.Store).Take(most)
+            .TakeWhile(each => each.Kind != WorkflowEventKind.LockRequested && WorkflowTags.HubOf(each) == turn.Hub).Count();
         return turn with { Messages = count, Lane = mailbox.Lane };
     }
 
@@ -94,6 +102,8 @@ internal sealed class EntityMail(WorkflowStore workflows)
 
         _open.Clear();
     }
+
+    private static Mailbox NextMailboxOf(Entity entity) => entity.HolderInbox.Count > 0 ? entity.HolderInbox : entity.Inbox;
 
     private Entity Load(string id) => _open.GetValueOrDefault(id)
         ?? (_open[id] = WorkflowRows.Entity(workflows.Store, id) ?? new(id) { UpdatedUnixMs = workflows.NowUnixMs });

@@ -37,11 +37,11 @@ internal sealed class EntityTurn(WorkflowStore workflows, WorkItem turn)
         {
             if (action.Kind == WorkflowEventKind.EntitySignaled)
             {
-                workflows.Entities.Send(action.Target!, action);
+                workflows.Entities.Send(action.Target!, action.InHub(turn.Hub));
             }
             else if (action.Kind == WorkflowEventKind.ChildStarted)
             {
-                workflows.Lifecycle.Start(action.Target!, action);
+                workflows.Lifecycle.Start(action.Target!, action, turn.Hub);
             }
         }
     }
@@ -49,7 +49,7 @@ internal sealed class EntityTurn(WorkflowStore workflows, WorkItem turn)
     /// <summary>Drops the first operation. Its caller, if any, gets the failure.</summary>
     public void FailFirst(WorkflowFailure failure) => Finish([new(WorkflowEventKind.EntityFailed) { Failure = failure }]);
 
-    /// <summary>Only the operation that has caused the refusal may fail. A signal has no caller to tell, so it parks the entity.</summary>
+    /// <summary>Only the operation that has caused the refusal may fail. A signal has no caller to tell, so it is parked.</summary>
     private void Refuse(WorkflowFailure failure)
     {
         if (turn.Messages > 1)
@@ -59,6 +59,13 @@ internal sealed class EntityTurn(WorkflowStore workflows, WorkItem turn)
         }
         else if (Mailbox.Peek(workflows.Store).First().Kind == WorkflowEventKind.EntityCalled)
         {
+            FailFirst(failure);
+        }
+        else if (workflows.IsRevised)
+        {
+            // The entity goes on without it, or its callers would wait for an operator.
+            var signal = Mailbox.Peek(workflows.Store).First();
+            workflows.Work.Park(workflows.Entities.SetAside(_entity.Id, signal) with { Name = signal.Name ?? "" }, failure.Message);
             FailFirst(failure);
         }
         else

@@ -36,6 +36,7 @@ internal sealed class Inboxes(WorkflowStore workflows)
     /// <summary>Removes an activity, timer or child, and delivers its result.</summary>
     public void Resolve(WorkItem item, WorkflowEvent result)
     {
+        WorkflowInvariants.CheckResult(workflows.Work, item);
         workflows.Work.Remove(item);
         Respond(item.Key.Id, item.Key.ExecutionId, result with { TaskId = item.Key.TaskId });
     }
@@ -61,8 +62,9 @@ internal sealed class Inboxes(WorkflowStore workflows)
         var (key, now) = (WorkKey.TurnOf(instance.Id), workflows.NowUnixMs);
         var dueUnixMs = Math.Max(instance.HasHadTurn ? 0 : instance.StartAtUnixMs, now + PauseMsOf(instance));
         var known = workflows.Work.Find(key);
-        var turn = known ?? new WorkItem(key, WorkKind.Turn, instance.Name, instance.Version ?? "");
-        if (dueUnixMs <= now && known is null or { State: WorkState.Delayed, Losses: 0, Abandons: 0 })
+        var version = instance.Version ?? "";
+        var turn = known ?? new(key, WorkKind.Turn, instance.Name, version) { Hub = instance.Hub, VersionRule = instance.RuleOf(version) };
+        if (dueUnixMs <= now && known is null or { State: WorkState.Delayed, Losses: 0, Abandons: 0, IsBlocked: false })
         {
             workflows.Work.Offer(turn);
         }

@@ -7,7 +7,7 @@ namespace ActorCluster.Core.Workflows.Rules;
 internal sealed class Lifecycle(WorkflowStore workflows)
 {
     /// <summary>Returns false if an instance with this ID exists and may not be replaced.</summary>
-    public bool Start(string id, WorkflowEvent start, WorkflowStatuses replaces = WorkflowStatuses.Ended)
+    public bool Start(string id, WorkflowEvent start, string hub, WorkflowStatuses replaces = WorkflowStatuses.Ended)
     {
         if (workflows.Instances.Find(id) is { } earlier)
         {
@@ -16,7 +16,7 @@ internal sealed class Lifecycle(WorkflowStore workflows)
                 return false;
             }
 
-            Terminate(id, output: null, isRecursive: true);
+            Terminate(id, output: null, isRecursive: !earlier.Status.IsEnded());
             Delete(earlier);
         }
 
@@ -25,6 +25,8 @@ internal sealed class Lifecycle(WorkflowStore workflows)
             CreatedUnixMs = workflows.NowUnixMs,
             StartAtUnixMs = start.DueUnixMs,
             Parent = start.Sender,
+            IsRevised = workflows.IsRevised,
+            Hub = hub,
         };
         workflows.Instances.Add(instance);
         BeginExecution(instance, start);
@@ -32,9 +34,16 @@ internal sealed class Lifecycle(WorkflowStore workflows)
     }
 
     /// <summary>Activities of the old execution still run, but their results are dropped. External events pass to the new one.</summary>
-    public void Continue(Instance instance, WorkflowEvent action, IEnumerable<WorkflowEvent> carriedOver)
+    public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack)
     {
-        var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count);
+        var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count).FindAll(each => each.Kind == WorkflowEventKind.EventRaised);
+        List<WorkflowEvent> carried = [.. handedBack, .. unread];
+        if (workflows.IsRevised && carried.Count > 1)
+        {
+            var events = new CarriedEvents(instance.Id, instance.History.Page(workflows.Store).Events);
+            carried = events.InOrder([.. handedBack.OrderBy(each => each.Kind == WorkflowEventKind.CarriedOver)], unread);
+        }
+
         var start = workflows.Store.Payload(instance.Id, PayloadSlot.Start)!;
         ReleaseLocks(instance);
         RemoveWaits(instance);
@@ -48,7 +57,7 @@ internal sealed class Lifecycle(WorkflowStore workflows)
             Tags = action.Tags ?? start.Tags,
             DueUnixMs = 0,
         });
-        foreach (var raised in carriedOver.Concat(unread.Where(each => each.Kind == WorkflowEventKind.EventRaised)))
+        foreach (var raised in carried)
         {
             workflows.Inboxes.Raise(instance.Id, raised.Name, raised.Data);
         }
@@ -63,6 +72,9 @@ internal sealed class Lifecycle(WorkflowStore workflows)
         instance.History.Append(store, [end]);
         store.SetPayload(instance.Id, PayloadSlot.End, end);
         workflows.Inboxes.CancelTurn(instance);
+        workflows.Descendants.AfterEnd(instance);
+        instance.TentativeRewind = RewindReach.None;
+        instance.BeforeRewind.Clear(store);
         ReleaseLocks(instance);
         if (end.Status != WorkflowStatus.Failed)
         {
@@ -95,30 +107,41 @@ internal sealed class Lifecycle(WorkflowStore workflows)
     /// <summary>Needs no worker. Activities that have not begun never run. Returns how many instances have ended.</summary>
     public int Terminate(string id, string? output, bool isRecursive)
     {
-        var (open, count) = (new Queue<string>([id]), 0);
+        var open = new Queue<string>([id]);
+        HashSet<string> seen = [];
+        var count = 0;
         while (open.TryDequeue(out var next))
         {
-            if (workflows.Instances.Find(next) is not { } instance || instance.Status.IsEnded())
+            if (!seen.Add(next) || workflows.Instances.Find(next) is not { } instance)
             {
                 continue;
             }
 
-            foreach (var item in workflows.Work.ItemsOf(next))
+            var isRunning = !instance.Status.IsEnded();
+            var awaited = isRecursive && isRunning ? workflows.Work.ItemsOf(next).FindAll(item => item.Kind == WorkKind.Child) : [];
+            var others = isRecursive && workflows.IsRevised ? workflows.Descendants.Below(instance) : [];
+            foreach (var descendant in awaited.Select(item => item.Name).Concat(others))
             {
-                workflows.Work.Remove(item);
-                if (isRecursive && item.Kind == WorkKind.Child)
-                {
-                    open.Enqueue(item.Name);
-                }
+                open.Enqueue(descendant);
             }
 
-            var unreadStart = instance.Inbox.Peek(workflows.Store).Take(1).Where(each => each.Kind == WorkflowEventKind.Started);
-            instance.History.Append(workflows.Store, [.. unreadStart, workflows.NewEvent(WorkflowEventKind.Terminated, output)]);
-            End(instance, new(WorkflowEventKind.Ended) { Status = WorkflowStatus.Terminated, Data = output });
-            count++;
+            if (isRunning)
+            {
+                Stop(instance, new(WorkflowEventKind.Ended) { Status = WorkflowStatus.Terminated, Data = output });
+                count++;
+            }
         }
 
         return count;
+    }
+
+    /// <summary>Ends one instance without its code, and removes all its work.</summary>
+    public void Stop(Instance instance, WorkflowEvent end)
+    {
+        workflows.Work.ItemsOf(instance.Id).ForEach(workflows.Work.Remove);
+        var unreadStart = instance.Inbox.Peek(workflows.Store).Take(1).Where(each => each.Kind == WorkflowEventKind.Started);
+        instance.History.Append(workflows.Store, [.. unreadStart, workflows.NewEvent(WorkflowEventKind.Terminated, end.Data)]);
+        End(instance, end);
     }
 
     public bool SetSuspended(string id, bool isSuspended, string? reason)
@@ -166,6 +189,7 @@ internal sealed class Lifecycle(WorkflowStore workflows)
     private void Delete(Instance instance)
     {
         workflows.Work.ItemsOf(instance.Id).ForEach(workflows.Work.Remove);
+        workflows.Descendants.BeforePurge(instance);
         workflows.Instances.Delete(instance);
     }
 
@@ -175,6 +199,8 @@ internal sealed class Lifecycle(WorkflowStore workflows)
         var started = start with { Kind = WorkflowEventKind.Started, TaskId = WorkflowEvent.NoTask, AtUnixMs = now, Target = null };
         (instance.ExecutionId, instance.Version) = ($"{now:x16}{workflows.Totals.NextNumber():x16}", start.Version);
         (instance.UpdatedUnixMs, instance.OpenTasks, instance.TraceSpan) = (now, 0, null);
+        instance.NextTask = 0;
+        instance.NextResult = null;
         instance.Locks.Clear();
         workflows.Store.SetPayload(instance.Id, PayloadSlot.Start, started);
         workflows.Inboxes.Deliver(instance, started);

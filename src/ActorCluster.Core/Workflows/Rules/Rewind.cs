@@ -1,102 +1,197 @@
+using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>
-/// Revives a failed instance. It removes the failures that follow the last action, because no recorded action can depend on them. A
-/// failed activity also loses its action, so the next replay schedules it again. A failed child is rewound in turn.
-/// <code>
-/// schedule 0, fail 0, timer 1, fired 1, schedule 2, fail 2, end   →   schedule 0, fail 0, timer 1, fired 1
-/// </code>
+/// Revives a failed instance by a <see cref="RewindPlan"/>. A failed activity loses its action too, so the next replay schedules it again.
+/// A failed child is rewound in turn. A tentative plan has no effect until a replay confirms it; otherwise a narrower plan replaces it.
 /// </summary>
-internal sealed class Rewind(WorkflowStore workflows, string? reason)
+internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
 {
     private readonly Queue<Instance> _open = [];
 
+    private IStore Store => workflows.Store;
+
     /// <summary>Why the instance cannot be rewound; null if it can.</summary>
-    public static string? Obstacle(Instance instance) =>
-        instance.Status != WorkflowStatus.Failed ? $"is {instance.Status.Text()}: only a failed instance can be rewound"
-        : instance.Locks.Count > 0 ? "has failed in a critical section, whose locks are released: it cannot be rewound"
-        : null;
+    public static string? Obstacle(IStoreReader store, Instance instance) =>
+        ObstacleOfState(instance) ?? PlanOf(store, instance, RewindReach.Unhandled).Obstacle;
+
+    /// <summary>Like <see cref="Obstacle(IStoreReader, Instance)"/>, by the rules of the agreed log format.</summary>
+    public static string? Obstacle(RuleContext context, Instance instance) =>
+        WorkflowStore.IsRevisedIn(context) ? Obstacle(context.Store, instance) : ObstacleOfState(instance);
 
     /// <summary>Returns how many instances run again.</summary>
     public int Apply(string id)
     {
-        if (workflows.Instances.Find(id) is { } root && Obstacle(root) is null)
+        if (workflows.Instances.Find(id) is { } root && Obstacle(workflows.Context, root) is null)
         {
             _open.Enqueue(root);
         }
 
+        return ReviveAll();
+    }
+
+    /// <summary>The replay after a tentative rewind fits the history.</summary>
+    public void Confirm(Instance instance)
+    {
+        AwaitAgain(instance, withChildren: true);
+        instance.TentativeRewind = RewindReach.None;
+        instance.BeforeRewind.Clear(Store);
+        ReviveAll();
+    }
+
+    /// <summary>The replay after a tentative rewind does not fit: a recorded action depends on one of the removed failures.</summary>
+    public void Retreat(Instance instance, string error)
+    {
+        var reach = instance.TentativeRewind - 1;
+        var before = instance.BeforeRewind.Page(Store).Events;
+        var end = before.FindLastIndex(each => each.Kind == WorkflowEventKind.Ended);
+        var arrivals = instance.Inbox.Take(Store, instance.Inbox.Count).SkipWhile(each => each.Kind != WorkflowEventKind.Rewound).ToList();
+        List<WorkflowEvent> unread = [.. before[(end + 1)..], .. arrivals.Skip(1)];
+        var tried = new RewindPlan(before[..(end + 1)], unread, instance.TentativeRewind, instance.OpenTasks == 0);
+        workflows.Inboxes.CancelTurn(instance);
+        instance.TentativeRewind = RewindReach.None;
+        instance.BeforeRewind.Clear(Store);
+        ReplaceHistory(instance, before[..(end + 1)]);
+        unread.ForEach(message => instance.Inbox.Add(Store, message));
+        AwaitAgain(instance, withChildren: false);
+
+        var plan = PlanOf(Store, instance, reach);
+        plan = plan.Removed.SetEquals(tried.Removed) ? PlanOf(Store, instance, RewindReach.None) : plan;
+        if (plan.Obstacle is null)
+        {
+            Revive(instance, plan, arrivals[0].Data);
+            ReviveAll();
+            return;
+        }
+
+        var failure = before[end].Failure ?? WorkflowFailure.Permanent("Failed", "");
+        var message = $"the rewind was taken back, because later actions depend on the failure, or the code has changed: {error}";
+        ReplaceHistory(instance, before[..end]);
+        workflows.Lifecycle.Fail(instance, failure with { Type = "RewindRefused", Message = $"{message}\nThe failure: {failure.Message}" });
+    }
+
+    private static string? ObstacleOfState(Instance instance) =>
+        instance.Status != WorkflowStatus.Failed ? $"is {instance.Status.Text()}: only a failed instance can be rewound"
+        : instance.Locks.Count > 0 ? "has failed in a critical section, whose locks are released: it cannot be rewound"
+        : null;
+
+    private static RewindPlan PlanOf(IStoreReader store, Instance instance, RewindReach reach) =>
+        new(instance.History.Page(store).Events, [.. instance.Inbox.Peek(store)], reach, canRenumber: instance.OpenTasks == 0);
+
+    private int ReviveAll()
+    {
         var count = 0;
         for (; _open.TryDequeue(out var instance); count++)
         {
-            Revive(instance);
+            if (workflows.IsRevised && instance.Status != WorkflowStatus.Failed)
+            {
+                continue; // Two actions have named one child.
+            }
+
+            Revive(instance, PlanOf(Store, instance, workflows.IsRevised ? RewindReach.Unhandled : RewindReach.None), reason);
+            workflows.Descendants.AfterRewind(instance);
         }
 
         return count;
     }
 
-    private static bool IsFailure(WorkflowEvent item) => item.Kind is WorkflowEventKind.ActivityFailed or WorkflowEventKind.ChildFailed;
-
-    /// <summary>
-    /// The events after the last action. A timer without a delay does not count as one, and is removed like a failure: a retry policy of
-    /// the .NET SDK sets such a timer after its last attempt.
-    /// </summary>
-    private static IEnumerable<WorkflowEvent> Tail(List<WorkflowEvent> history)
+    private void Revive(Instance instance, RewindPlan plan, string? why)
     {
-        var (turnUnixMs, last) = (0L, -1);
-        foreach (var (place, item) in history.Index())
+        var history = instance.History.Page(Store).Events;
+        var unread = instance.Inbox.Take(Store, instance.Inbox.Count);
+        instance.TentativeRewind = plan.Reach;
+        if (plan.Reach != RewindReach.None)
         {
-            turnUnixMs = item.Kind == WorkflowEventKind.TurnStarted ? item.AtUnixMs : turnUnixMs;
-            last = item.IsAction && !(item.Kind == WorkflowEventKind.TimerCreated && item.DueUnixMs <= turnUnixMs) ? place : last;
+            unread.RemoveAll(each => each.Kind == WorkflowEventKind.Rewound);
+            instance.BeforeRewind.Append(Store, [.. history, .. unread]);
         }
 
-        return history.Skip(last + 1);
-    }
-
-    private void Revive(Instance instance)
-    {
-        var store = workflows.Store;
-        var history = instance.History.Page(store).Events;
-        var unread = instance.Inbox.Take(store, instance.Inbox.Count);
-        HashSet<int> failed = [.. Tail(history).Concat(unread).Where(each => IsFailure(each) || each.IsAction).Select(each => each.TaskId)];
-        workflows.Work.ItemsOf(instance.Id).FindAll(item => item.Kind == WorkKind.Timer && failed.Contains(item.Key.TaskId))
+        // A timer whose number changes is set again when the plan is confirmed.
+        workflows.Work.ItemsOf(instance.Id)
+            .FindAll(item => item.Kind == WorkKind.Timer || item.State == WorkState.GivenUp)
+            .FindAll(item => plan.Removed.Contains(item.Key.TaskId) || plan.NumberOf(item.Key.TaskId) != item.Key.TaskId)
             .ForEach(workflows.Work.Remove);
-        (instance.Status, instance.EndedUnixMs, instance.UpdatedUnixMs) = (WorkflowStatus.Running, 0, workflows.NowUnixMs);
-        instance.Rewinds++;
-        store.SetPayload(instance.Id, PayloadSlot.End, null);
-        unread.RemoveAll(each => failed.Contains(each.TaskId));
-        foreach (var message in unread.Append(workflows.NewEvent(WorkflowEventKind.Rewound, reason)))
+        instance.Status = WorkflowStatus.Running;
+        instance.EndedUnixMs = 0;
+        instance.UpdatedUnixMs = workflows.NowUnixMs;
+        Store.SetPayload(instance.Id, PayloadSlot.End, null);
+        unread.RemoveAll(each => plan.Removed.Contains(each.TaskId));
+        foreach (var message in unread.Select(Renumbered).Append(workflows.NewEvent(WorkflowEventKind.Rewound, why)))
         {
             workflows.Inboxes.Deliver(instance, message);
         }
 
-        List<WorkflowEvent> kept = [];
-        foreach (var item in history.Where(each => each.Kind != WorkflowEventKind.Ended))
-        {
-            if (!failed.Contains(item.TaskId) || (item.Kind == WorkflowEventKind.ChildStarted && TryAwaitAgain(instance, item)))
-            {
-                kept.Add(item);
-            }
-        }
+        ReplaceHistory(instance, [.. history.Where(IsKept).Select(Renumbered)]);
 
-        instance.History.Clear(store);
-        instance.History.Append(store, kept);
+        bool IsKept(WorkflowEvent item) => item.Kind != WorkflowEventKind.Ended && (!plan.Removed.Contains(item.TaskId)
+            || (item.Kind == WorkflowEventKind.ChildStarted
+                && (plan.Reach == RewindReach.None ? TryAwaitAgain(instance, item) : RevivableChild(instance, item) is not null)));
+
+        WorkflowEvent Renumbered(WorkflowEvent item) => item with { TaskId = plan.NumberOf(item.TaskId) };
     }
 
-    /// <summary>Returns false if the child must start anew.</summary>
-    private bool TryAwaitAgain(Instance parent, WorkflowEvent action)
+    private void ReplaceHistory(Instance instance, List<WorkflowEvent> events)
+    {
+        instance.Rewinds++;
+        instance.NextTask = 0;
+        instance.History.Clear(Store);
+        instance.History.Append(Store, events);
+    }
+
+    /// <summary>Gives the history's timers and children that have no result their work items back.</summary>
+    private void AwaitAgain(Instance instance, bool withChildren)
+    {
+        var history = instance.History.Page(Store).Events;
+        HashSet<int> closed = [.. history.Concat(instance.Inbox.Peek(Store)).Where(each => !each.IsAction).Select(each => each.TaskId)];
+        foreach (var action in history.Where(each => each.IsAction && !closed.Contains(each.TaskId)))
+        {
+            var key = new WorkKey(instance.Id, instance.ExecutionId, action.TaskId);
+            if (workflows.Work.Find(key) is not null)
+            {
+                continue;
+            }
+
+            if (action.Kind == WorkflowEventKind.TimerCreated)
+            {
+                workflows.Work.Delay(new(key, WorkKind.Timer), action.DueUnixMs);
+            }
+            else if (action.Kind == WorkflowEventKind.ChildStarted && withChildren && !TryAwaitAgain(instance, action))
+            {
+                var failure = WorkflowFailure.Permanent("NotFound", $"workflow instance '{action.Target}' can no longer be rewound");
+                var result = workflows.NewEvent(WorkflowEventKind.ChildFailed) with { TaskId = action.TaskId, Failure = failure };
+                workflows.Inboxes.Deliver(instance, result);
+            }
+        }
+    }
+
+    /// <summary>Null if the child must start anew.</summary>
+    private Instance? RevivableChild(Instance parent, WorkflowEvent action)
     {
         var child = workflows.Instances.Find(action.Target!);
-        var isOwn = child?.Parent is { } link && link.ExecutionId == parent.ExecutionId && link.TaskId == action.TaskId;
-        if (!isOwn || child!.Status == WorkflowStatus.Terminated || (child.Status == WorkflowStatus.Failed && Obstacle(child) is not null))
+
+        // A tentative plan may have renumbered the action.
+        var isOwn = child?.Parent is { } link && link.ExecutionId == parent.ExecutionId
+            && (link.TaskId == action.TaskId || parent.TentativeRewind != RewindReach.None);
+        var isLost = child is { Status: WorkflowStatus.Terminated }
+            || (child is { Status: WorkflowStatus.Failed } && Obstacle(workflows.Context, child) is not null);
+        return isOwn && !isLost ? child : null;
+    }
+
+    private bool TryAwaitAgain(Instance parent, WorkflowEvent action)
+    {
+        // In a history from release 0.6, changed code may have given the number to a second action.
+        var key = new WorkKey(parent.Id, parent.ExecutionId, action.TaskId);
+        if (RevivableChild(parent, action) is not { } child || (workflows.IsRevised && workflows.Work.Find(key) is not null))
         {
             return false;
         }
 
         parent.OpenTasks++;
-        workflows.Work.AwaitChild(new WorkItem(new(parent.Id, parent.ExecutionId, action.TaskId), WorkKind.Child, child.Id));
+        child.Parent = child.Parent! with { TaskId = action.TaskId };
+        workflows.Work.AwaitChild(new WorkItem(key, WorkKind.Child, child.Id));
         if (child.Status == WorkflowStatus.Failed)
         {
             _open.Enqueue(child);
@@ -104,7 +199,7 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason)
         else if (child.Status == WorkflowStatus.Completed)
         {
             // The child was rewound by itself.
-            workflows.Lifecycle.TellParent(child, workflows.Store.Payload(child.Id, PayloadSlot.End)!);
+            workflows.Lifecycle.TellParent(child, Store.Payload(child.Id, PayloadSlot.End)!);
         }
 
         return true;

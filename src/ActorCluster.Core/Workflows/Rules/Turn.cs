@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -8,8 +7,6 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// <summary>Records one turn of an instance: the events that its worker has read, and the actions that the code has asked for.</summary>
 internal sealed class Turn(WorkflowStore workflows, Instance instance)
 {
-    private const int MaxReasonLength = 2000;
-
     private readonly TurnCommits _commits = new(workflows.Context);
     private readonly List<WorkflowEvent> _carriedOver = [];
 
@@ -20,6 +17,11 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
     /// <param name="refusal">Why the response is not accepted, if that is known already.</param>
     public void Record(WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
     {
+        if (workflows.IsRevised && !FitsHistory(lease, response))
+        {
+            return;
+        }
+
         var (store, now) = (workflows.Store, workflows.NowUnixMs);
         var limits = workflows.Work.FindWorker(lease.Worker)!.Worker.Limits;
         var end = response.LastOrDefault(each => each.Kind is WorkflowEventKind.Ended or WorkflowEventKind.Continued);
@@ -33,23 +35,17 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
             return;
         }
 
+        if (workflows.IsRevised && actions.Count > 0)
+        {
+            instance.NextTask = Math.Max(ChangedCode.NextTaskOf(instance, store), actions.Max(each => each.TaskId) + 1L);
+        }
+
         // The lease stays until the actions are done, so that their results schedule no turn.
         instance.History.Append(store, [.. read, .. actions.Select(each => each with { Commit = null, Failure = null })]);
         Note(response);
         actions.ForEach(action => Perform(action, isContinuing: end?.Kind == WorkflowEventKind.Continued));
         workflows.Work.Remove(lease);
-        switch (end?.Kind)
-        {
-            case WorkflowEventKind.Ended:
-                workflows.Lifecycle.End(instance, end);
-                break;
-            case WorkflowEventKind.Continued:
-                workflows.Lifecycle.Continue(instance, end, _carriedOver);
-                break;
-            default:
-                workflows.Inboxes.Wake(instance);
-                break;
-        }
+        Conclude(end, actions);
     }
 
     /// <summary>Checks the names and IDs in an action of a workflow or an entity.</summary>
@@ -69,22 +65,49 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
         _ => null,
     };
 
-    /// <summary>The input is <c>{"reason": "…"}</c>, which the .NET SDK puts into an array. Any other input is shown as it is.</summary>
-    private static string ReasonIn(string input)
+    /// <summary>Returns false if the response is from changed code. It then has no effect, and its events stay in the inbox.</summary>
+    private bool FitsHistory(WorkItem lease, IReadOnlyList<WorkflowEvent> response)
     {
-        string reason;
-        try
+        var error = ChangedCode.ErrorIn(response, instance, workflows.Store);
+        var isTentative = instance.TentativeRewind != RewindReach.None;
+        if (error is null && isTentative)
         {
-            var json = JsonElement.Parse(input);
-            json = json.ValueKind == JsonValueKind.Array && json.GetArrayLength() == 1 ? json[0] : json;
-            reason = json.ValueKind == JsonValueKind.Object && json.TryGetProperty("reason", out var given) ? given.ToString() : input;
+            new Rewind(workflows).Confirm(instance);
         }
-        catch (Exception cause) when (cause is JsonException or InvalidOperationException)
+        else if (isTentative)
         {
-            reason = input;
+            new Rewind(workflows).Retreat(instance, error!);
+        }
+        else if (error is not null)
+        {
+            workflows.Blocked.Block(lease, error);
         }
 
-        return reason[..Math.Min(reason.Length, MaxReasonLength)];
+        return error is null;
+    }
+
+    private void Conclude(WorkflowEvent? end, List<WorkflowEvent> actions)
+    {
+        var isCanceled = instance.Cancel != CancelStage.None;
+        switch (end)
+        {
+            case { Kind: WorkflowEventKind.Continued } or { Status: WorkflowStatus.Failed } when isCanceled:
+                workflows.Lifecycle.End(instance, Cancellation.EndOf(instance, end.Failure));
+                break;
+            case { Kind: WorkflowEventKind.Ended }:
+                workflows.Lifecycle.End(instance, end);
+                break;
+            case { Kind: WorkflowEventKind.Continued }:
+                workflows.Lifecycle.Continue(instance, end, _carriedOver);
+                break;
+            case null when isCanceled:
+                new Cancellation(workflows).AfterTurn(instance, actions);
+                workflows.Inboxes.Wake(instance);
+                break;
+            default:
+                workflows.Inboxes.Wake(instance);
+                break;
+        }
     }
 
     private WorkflowFailure? Check(List<WorkflowEvent> actions, WorkflowEvent? end)
@@ -136,11 +159,12 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
 
     private void Perform(WorkflowEvent action, bool isContinuing)
     {
+        WorkflowInvariants.CheckAction(workflows.Work, KeyOf(action));
         var sender = new WorkflowSender(instance.Id, instance.ExecutionId);
         switch (action.Kind)
         {
             case WorkflowEventKind.ActivityScheduled:
-                Schedule(action);
+                workflows.Activities.Schedule(instance, action, _commits);
                 break;
             case WorkflowEventKind.ChildStarted:
                 StartChild(action, sender with { TaskId = action.TaskId, Name = instance.Name, Version = instance.Version });
@@ -149,6 +173,9 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
                 instance.HasWaits = true;
                 workflows.Work.Delay(new(KeyOf(action), WorkKind.Timer), action.DueUnixMs);
                 break;
+            case WorkflowEventKind.EventSent when workflows.IsRevised
+                && action.Name is WorkflowNames.Compensating or WorkflowNames.Compensated:
+                break; // Cancellation finds them in the history.
             case WorkflowEventKind.EventSent when isContinuing && action.Target == instance.Id:
                 _carriedOver.Add(action); // The .NET SDK keeps unread events in this way. They are older than those in the inbox.
                 break;
@@ -166,42 +193,24 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
                 workflows.Entities.Unlock(action.Target!, sender);
                 break;
             default:
-                workflows.Entities.Send(action.Target!, action with { Sender = sender });
-                break;
-        }
-    }
-
-    private void Schedule(WorkflowEvent action)
-    {
-        var item = new WorkItem(KeyOf(action), WorkKind.Activity, action.Name!, action.Version ?? "");
-        instance.OpenTasks++;
-        switch (action.Name)
-        {
-            case WorkflowNames.Commit:
-                workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, _commits.Apply(action) with { TaskId = action.TaskId });
-                break;
-            case WorkflowNames.Stuck:
-                workflows.Work.Park(item, ReasonIn(action.Data ?? ""));
-                break;
-            default:
-                workflows.Store.Put(WorkflowTables.Payloads, item.Key.Encode(), EventCoding.Encode(action).Span);
-                workflows.Work.Offer(item);
+                workflows.Entities.Send(action.Target!, action.InHub(instance.Hub) with { Sender = sender });
                 break;
         }
     }
 
     private void StartChild(WorkflowEvent action, WorkflowSender parent)
     {
-        var wait = new WorkItem(KeyOf(action), WorkKind.Child, action.Target!);
         (instance.OpenTasks, instance.HasWaits) = (instance.OpenTasks + 1, true);
-        if (workflows.Lifecycle.Start(action.Target!, action with { Sender = parent }))
+        if (workflows.Lifecycle.Start(action.Target!, action with { Sender = parent }, instance.Hub))
         {
-            workflows.Work.AwaitChild(wait);
+            workflows.Work.AwaitChild(new(KeyOf(action), WorkKind.Child, action.Target!));
+            workflows.Descendants.Add(instance, workflows.Instances.Find(action.Target!)!);
         }
         else
         {
             var failure = new WorkflowFailure("AlreadyExists", $"workflow instance '{action.Target}' exists and has not ended");
-            workflows.Inboxes.Resolve(wait, new(WorkflowEventKind.ChildFailed) { Failure = failure });
+            var result = new WorkflowEvent(WorkflowEventKind.ChildFailed) { TaskId = action.TaskId, Failure = failure };
+            workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, result);
         }
     }
 

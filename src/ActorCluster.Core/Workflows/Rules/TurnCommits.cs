@@ -6,12 +6,12 @@ using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Workflows.Rules;
 
-/// <summary>Applies the commits of one turn, in the entry that records the turn. So each applies exactly once.</summary>
+/// <summary>Applies the commits of one entry. That entry also records their results, so each applies exactly once.</summary>
 internal sealed class TurnCommits(RuleContext context)
 {
     private const int MaxKeyBytesShown = 200;
 
-    private HashSet<string>? _written;
+    private readonly HashSet<string> _written = [];
 
     /// <param name="action">Has either a commit, or the failure with which the worker's node has refused it.</param>
     /// <returns>The activity's result.</returns>
@@ -22,9 +22,7 @@ internal sealed class TurnCommits(RuleContext context)
             return Failed(action.Failure ?? WorkflowFailure.Permanent("invalid", "the commit is empty"));
         }
 
-        _written ??= [];
-        List<ReadOnlyMemory<byte>> keys = [.. commit.Puts.Select(put => put.Key), .. commit.Deletes.Select(delete => delete.Keys.Key)];
-        if (keys.Concat(commit.Conditions.Select(each => each.Keys.Key)).FirstOrDefault(WasWritten) is { IsEmpty: false } twice)
+        if (FirstWritten(commit) is { IsEmpty: false } twice)
         {
             var key = Encoding.UTF8.GetString(twice.Span[..Math.Min(twice.Length, MaxKeyBytesShown)]);
             return Failed(WorkflowFailure.Permanent("conflict", $"another commit of this turn writes key '{key}': await that one first"));
@@ -38,7 +36,7 @@ internal sealed class TurnCommits(RuleContext context)
             return Failed(WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message));
         }
 
-        _written.UnionWith(keys.Select(NameOf));
+        _written.UnionWith(WritesOf(commit).Select(NameOf));
 
         // A topic's name needs no escapes.
         var batches = commit.Batches.Zip(results.OfType<Published>(), (batch, stored) =>
@@ -47,7 +45,13 @@ internal sealed class TurnCommits(RuleContext context)
         return new(WorkflowEventKind.ActivityCompleted) { Data = json };
     }
 
-    private static WorkflowEvent Failed(WorkflowFailure failure) => new(WorkflowEventKind.ActivityFailed) { Failure = failure };
+    /// <summary>Whether an earlier commit of this entry has written one of the action's keys.</summary>
+    public bool Overlaps(WorkflowEvent action) => action.Commit is { } commit && !FirstWritten(commit).IsEmpty;
+
+    private static WorkflowEvent Failed(WorkflowFailure failure) => Activities.Failed(failure);
+
+    private static IEnumerable<ReadOnlyMemory<byte>> WritesOf(WorkflowCommit commit) =>
+        commit.Puts.Select(put => put.Key).Concat(commit.Deletes.Select(delete => delete.Keys.Key));
 
     private static string NameOf(ReadOnlyMemory<byte> key) => Encoding.Latin1.GetString(key.Span);
 
@@ -58,5 +62,6 @@ internal sealed class TurnCommits(RuleContext context)
         _ => "invalid",
     };
 
-    private bool WasWritten(ReadOnlyMemory<byte> key) => _written!.Contains(NameOf(key));
+    private ReadOnlyMemory<byte> FirstWritten(WorkflowCommit commit) =>
+        WritesOf(commit).Concat(commit.Conditions.Select(each => each.Keys.Key)).FirstOrDefault(key => _written.Contains(NameOf(key)));
 }

@@ -13,20 +13,20 @@ internal static class WorkflowTimes
     private const int PurgesPerEntry = 500;
 
     public static long DueUnixMs(WorkflowStore workflows, long keepEndedMs) => Math.Min(
-        workflows.Work.DueUnixMs, (keepEndedMs > 0 ? workflows.Instances.Ended.NextDueUnixMs + keepEndedMs : null) ?? long.MaxValue);
+        workflows.Blocked.IsWaking ? 0 : workflows.Work.DueUnixMs,
+        (keepEndedMs > 0 ? workflows.Instances.Ended.NextDueUnixMs + keepEndedMs : null) ?? long.MaxValue);
 
-    /// <summary>Returns how many timers, leases and ended instances were due.</summary>
+    /// <summary>Returns how many timers, leases, blocked turns and ended instances were due.</summary>
     public static int Advance(WorkflowStore workflows, long keepEndedMs)
     {
-        var count = workflows.Work.Workers.Sum(workflows.Redelivery.TakeBackOverdue);
+        var count = workflows.IsRevised ? workflows.Work.Workers.Sum(workflows.Activities.TimeOut) : 0;
+        count += workflows.Work.Workers.Sum(workflows.Redelivery.TakeBackOverdue) + workflows.Blocked.ContinueWaking();
+        var commits = new TurnCommits(workflows.Context);
         foreach (var due in workflows.Work.Due(TimersPerEntry))
         {
-            // An earlier timer may have woken this turn.
-            if (due.Kind != WorkKind.Turn || workflows.Work.Find(due.Key) == due)
-            {
-                Fire(workflows, due);
-                count++;
-            }
+            // An earlier timer may have woken a turn, or released a compensation.
+            var item = due.Kind is WorkKind.Turn or WorkKind.Activity ? workflows.Work.Find(due.Key) : due;
+            count += item?.State == due.State && item.Number <= workflows.NowUnixMs && Fire(workflows, item, commits) ? 1 : 0;
         }
 
         var ended = keepEndedMs > 0 ? workflows.Instances.Ended.Due(workflows.NowUnixMs - keepEndedMs, PurgesPerEntry) : [];
@@ -44,13 +44,14 @@ internal static class WorkflowTimes
         var workflows = context.Open<WorkflowStore>();
         foreach (var item in workflows.Work.DelayedBeyond(shift.ToUnixMs))
         {
-            workflows.Work.Delay(item, shift.OfDeadline(item.Number, item.SinceUnixMs));
+            workflows.Work.Delay(item, shift.OfDeadline(item.Number, item.SinceUnixMs), item.State);
         }
 
         foreach (var worker in workflows.Work.Workers)
         {
             var isGraceAhead = worker.Worker.GraceEndUnixMs > shift.ToUnixMs;
-            worker.After(0).Where(item => isGraceAhead || item.SinceUnixMs > shift.ToUnixMs).ToList().ForEach(workflows.Work.Offer);
+            var ahead = worker.After(0).Where(item => isGraceAhead || IsAhead(item)).ToList();
+            ahead.ForEach(item => workflows.Work.Offer(workflows.Work.Late.Keep(item)));
         }
 
         foreach (var ended in workflows.Instances.Ended.From(shift.ToUnixMs + 1, []))
@@ -59,23 +60,33 @@ internal static class WorkflowTimes
         }
 
         workflows.Flush();
+
+        bool IsAhead(WorkItem lease) => Math.Max(lease.SinceUnixMs, lease.HeartbeatUnixMs) > shift.ToUnixMs
+            || lease.HeldUntilUnixMs > shift.ToUnixMs + Redelivery.OrderlyGraceMs;
     }
 
-    private static void Fire(WorkflowStore workflows, WorkItem due)
+    /// <summary>Returns false if the item stays due.</summary>
+    private static bool Fire(WorkflowStore workflows, WorkItem due, TurnCommits commits)
     {
         switch (due.Kind)
         {
             case WorkKind.Timer:
+                WorkflowInvariants.CheckTimer(due, workflows.NowUnixMs);
                 workflows.Inboxes.Resolve(due, new(WorkflowEventKind.TimerFired) { DueUnixMs = due.Number });
-                break;
+                return true;
             case WorkKind.ScheduledMessage:
                 var message = workflows.Store.Payload(due.Key.Encode())!;
                 workflows.Work.Remove(due);
                 workflows.Entities.Send(due.Key.Id, message with { DueUnixMs = 0 });
-                break;
+                return true;
+            case WorkKind.Activity when due.State == WorkState.GivenUp:
+                workflows.Work.Remove(due);
+                return true;
+            case WorkKind.Activity:
+                return workflows.Activities.Resume(due, commits);
             default:
                 workflows.Work.Offer(due);
-                break;
+                return true;
         }
     }
 }

@@ -1,0 +1,86 @@
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Dispatch;
+
+/// <summary>
+/// Finds a worker for turns that changed code could not replay. Such a turn tries each connected worker, and each that connects later.
+/// Code can also change within a worker, so the turn is tried again after a quarter of the time that it has been blocked.
+/// </summary>
+internal sealed class BlockedTurns(RuleContext context, Dispatcher work, Totals totals)
+{
+    private const long NextWorkerPauseMs = 50;
+    private const long MinPauseMs = 500;
+    private const long MaxPauseMs = 3_600_000;
+
+    /// <summary>Bounds the time for which one entry holds up the others.</summary>
+    private const int WakesPerEntry = 1000;
+
+    /// <summary>Whether <see cref="ContinueWaking"/> has work.</summary>
+    public bool IsWaking => totals is { Blocked: > 0, WakeBlockedFrom: not null };
+
+    public void Block(WorkItem lease, string error)
+    {
+        var now = context.NowUnixMs;
+        if (!lease.IsBlocked)
+        {
+            context.Store.Put(WorkflowTables.Blocked, lease.Key.Encode(), []);
+            totals.WakeBlockedFrom = totals.Blocked++ == 0 ? null : totals.WakeBlockedFrom;
+            work.ParkingChanged(lease.Key.Id);
+        }
+
+        var turn = lease with
+        {
+            Cause = WorkCause.ChangedCode,
+            LastError = error,
+            BlockedSinceUnixMs = lease.IsBlocked ? lease.BlockedSinceUnixMs : Math.Max(1, now),
+            Drops = lease.Drops + 1,
+            DroppedFrom = [.. lease.DroppedFrom.Where(id => work.FindWorker(id) is not null).Append(lease.Worker).Distinct()],
+
+            // A worker has responded, so the turn is no poison.
+            Losses = 0,
+            IsSuspect = false,
+            RunsAlone = false,
+        };
+
+        // If the same worker has had it before, then the untried ones are busy.
+        var triesNextWorker = !lease.DroppedFrom.Contains(lease.Worker) && HasUntriedWorker(turn);
+        var pauseMs = Math.Clamp((now - turn.BlockedSinceUnixMs) / 4, MinPauseMs, MaxPauseMs);
+        work.Delay(turn, now + (triesNextWorker ? NextWorkerPauseMs : pauseMs));
+    }
+
+    /// <summary>Begins to offer the blocked turns to a worker that has connected.</summary>
+    public void Wake()
+    {
+        if (totals.Blocked > 0)
+        {
+            totals.WakeBlockedFrom = "";
+            ContinueWaking();
+        }
+    }
+
+    /// <summary>Returns how many turns it has looked at.</summary>
+    public int ContinueWaking()
+    {
+        if (!IsWaking)
+        {
+            return 0;
+        }
+
+        var rows = context.Store.Rows(WorkflowTables.Blocked, WorkflowTables.KeyOf(totals.WakeBlockedFrom!).Span.ToArray(), []);
+        List<WorkKey> keys = [.. rows.Take(WakesPerEntry + 1).Select(row => WorkKey.Decode(row.Key))];
+        totals.WakeBlockedFrom = keys.Count > WakesPerEntry ? keys[^1].Id : null;
+        foreach (var key in keys.Take(WakesPerEntry))
+        {
+            if (work.Find(key) is { State: WorkState.Delayed } turn && HasUntriedWorker(turn))
+            {
+                work.Offer(turn);
+            }
+        }
+
+        return keys.Count;
+    }
+
+    private bool HasUntriedWorker(WorkItem turn) =>
+        work.Serving(QueueName.Of(turn)).Any(each => !turn.DroppedFrom.Contains(each.Worker.Id));
+}

@@ -1,0 +1,83 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Dispatch;
+
+/// <summary>The row of a work item. It has the fields of log format 7 only if one is set, and otherwise is that of release 0.6.</summary>
+internal static class WorkItemCoding
+{
+    public static WorkItem Decode(WorkKey key, byte[] row)
+    {
+        var reader = new CompactReader(row);
+        var item = new WorkItem(key, (WorkKind)reader.Octet(), reader.Text(), reader.Text())
+        {
+            State = (WorkState)reader.Number(),
+            Number = reader.Number(),
+            Worker = reader.Number(),
+            SinceUnixMs = reader.Number(),
+            Messages = (int)reader.Number(),
+            Lane = (byte)reader.Number(),
+            PartBytes = reader.Number(),
+            Losses = reader.Number(),
+            Abandons = reader.Number(),
+            IsSuspect = reader.Flag(),
+            Reason = reader.Text(),
+        };
+        return reader.IsAtEnd ? item : ReadRevisedFields(item, ref reader);
+    }
+
+    public static ReadOnlyMemory<byte> Encode(WorkItem item)
+    {
+        var writer = new RecordWriter();
+        writer.Expect(96);
+        writer.Octet((byte)item.Kind);
+        writer.Text(item.Name);
+        writer.Text(item.Version);
+        writer.Numbers((long)item.State, item.Number, item.Worker, item.SinceUnixMs, item.Messages, item.Lane, item.PartBytes);
+        writer.Numbers(item.Losses, item.Abandons);
+        writer.Flag(item.IsSuspect);
+        writer.Text(item.Reason);
+        var length = writer.Length;
+        WriteRevisedFields(writer, item);
+
+        // Each unset field is one zero byte.
+        return writer.Written.Span[length..].ContainsAnyExcept((byte)0) ? writer.Written : writer.Written[..length];
+    }
+
+    private static WorkItem ReadRevisedFields(WorkItem item, ref CompactReader reader) => item with
+    {
+        RunsAlone = reader.Flag(),
+        IsRepeat = reader.Flag(),
+        VersionRule = reader.Choice<VersionRule>(),
+        Cause = reader.Choice<WorkCause>(),
+        Hub = reader.Text(),
+        LastError = reader.Text(),
+        Scope = reader.Text(),
+        Undoes = reader.Text(),
+        BlockedSinceUnixMs = reader.Number(),
+        Drops = reader.Number(),
+        UndoAtUnixMs = reader.Number(),
+        TimeoutMs = reader.Number(),
+        HeartbeatTimeoutMs = reader.Number(),
+        HeartbeatUnixMs = reader.Number(),
+        HeldUntilUnixMs = reader.Number(),
+        DroppedFrom = reader.List(static (ref from) => from.Number()),
+        LateAttempts = reader.List(static (ref from) => new WorkToken(from.Number(), from.Number())),
+    };
+
+    private static void WriteRevisedFields(RecordWriter writer, WorkItem item)
+    {
+        writer.Flag(item.RunsAlone);
+        writer.Flag(item.IsRepeat);
+        writer.Octet((byte)item.VersionRule);
+        writer.Octet((byte)item.Cause);
+        writer.Text(item.Hub);
+        writer.Text(item.LastError);
+        writer.Text(item.Scope);
+        writer.Text(item.Undoes);
+        writer.Numbers(item.BlockedSinceUnixMs, item.Drops, item.UndoAtUnixMs);
+        writer.Numbers(item.TimeoutMs, item.HeartbeatTimeoutMs, item.HeartbeatUnixMs, item.HeldUntilUnixMs);
+        writer.List(item.DroppedFrom, static (to, worker) => to.Number(worker));
+        writer.List(item.LateAttempts, static (to, token) => to.Numbers(token.Worker, token.Lease));
+    }
+}

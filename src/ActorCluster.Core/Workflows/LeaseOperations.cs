@@ -1,0 +1,140 @@
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rows;
+using ActorCluster.Core.Workflows.Rules;
+
+namespace ActorCluster.Core.Workflows;
+
+/// <summary>An operation that needs the current lease of a work item.</summary>
+internal abstract record LeaseOperation(WorkToken Token, WorkKind Kind) : WorkflowOperation
+{
+    public static Rejection Stale { get; } = new(
+        RejectionReason.NotFound,
+        "the completion token is not valid: the work item is completed or has gone to another worker, or its instance was stopped");
+
+    public sealed override Rejection? Check(RuleContext context) => LeaseIn(context.Open<WorkflowStore>()) is null ? Stale : null;
+
+    protected sealed override int Change(WorkflowStore workflows)
+    {
+        if (LeaseIn(workflows) is not { } lease)
+        {
+            return 0;
+        }
+
+        Change(workflows, lease);
+        return 1;
+    }
+
+    protected abstract void Change(WorkflowStore workflows, WorkItem lease);
+
+    /// <summary>Whether the operation also takes this activity from an attempt whose lease has ended.</summary>
+    protected virtual bool TakesLate(WorkItem activity) => false;
+
+    private WorkItem? LeaseIn(WorkflowStore workflows) => workflows.Work.Find(Token) is { } lease
+        ? lease.Kind == Kind ? lease : null
+        : Kind == WorkKind.Activity && workflows.Work.FindByAttempt(Token) is { } late && TakesLate(late) ? late : null;
+}
+
+internal sealed record AbandonWork(WorkToken Token, WorkKind Kind, string Reason) : LeaseOperation(Token, Kind)
+{
+    protected override bool TakesLate(WorkItem activity) => activity.State == WorkState.GivenUp;
+
+    protected override void Change(WorkflowStore workflows, WorkItem lease)
+    {
+        if (lease.State == WorkState.GivenUp)
+        {
+            workflows.Activities.Report(lease, Token, result: null);
+        }
+        else
+        {
+            workflows.Redelivery.Abandon(lease, Reason);
+        }
+    }
+}
+
+/// <summary>Takes back an activity that a circuit breaker has refused. No worker has seen it, so it uses no attempt.</summary>
+internal sealed record PostponeWork(WorkToken Token, long DueUnixMs) : LeaseOperation(Token, WorkKind.Activity)
+{
+    protected override void Change(WorkflowStore workflows, WorkItem lease) => workflows.Work.Delay(lease, DueUnixMs);
+}
+
+/// <summary>Stores a part of a response that is too large for one entry. It has no effect until <see cref="CompleteWork"/>.</summary>
+/// <param name="Token">The lease.</param>
+/// <param name="Kind">The item's kind.</param>
+/// <param name="Place">Orders the parts, and identifies one that is sent again.</param>
+/// <param name="Events">The part.</param>
+internal sealed record StageWork(WorkToken Token, WorkKind Kind, long Place, IReadOnlyList<WorkflowEvent> Events)
+    : LeaseOperation(Token, Kind)
+{
+    protected override void Change(WorkflowStore workflows, WorkItem lease)
+    {
+        var (key, part) = (WorkflowTables.KeyOf(lease.Number).Number(Place), new RecordWriter());
+        part.List(Events, EventCoding.Write);
+        var bytes = lease.PartBytes + part.Length - (workflows.Store.Get(WorkflowTables.Parts, key)?.Length ?? 0);
+        var most = workflows.Work.FindWorker(lease.Worker)!.Worker.Limits.MaxHistoryBytes;
+        if (bytes > most)
+        {
+            var refusal = WorkflowFailure.OfLimit("bytes in one response", bytes, "max-history-bytes", most);
+            new CompleteWork(Token, Kind, []) { Refusal = refusal }.Record(workflows, lease, []);
+            return;
+        }
+
+        workflows.Store.Put(WorkflowTables.Parts, key, part.Written.Span);
+        workflows.Work.Update(lease with { PartBytes = bytes });
+    }
+}
+
+/// <summary>A worker's response, or its last part. The response for an activity is one result.</summary>
+internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyList<WorkflowEvent> Events) : LeaseOperation(Token, Kind)
+{
+    /// <summary>Why the node has not accepted the response. It fails the activity, the entity's operation or the turn's instance.</summary>
+    public WorkflowFailure? Refusal { get; init; }
+
+    public void Record(WorkflowStore workflows, WorkItem lease, IReadOnlyList<WorkflowEvent> response)
+    {
+        switch (lease.Kind)
+        {
+            case WorkKind.Turn:
+                WorkflowInvariants.CheckCompletion(workflows.Work, lease);
+                new Turn(workflows, workflows.Instances.Find(lease.Key.Id)!).Record(lease, response, Refusal);
+                break;
+            case WorkKind.Entity:
+                WorkflowInvariants.CheckCompletion(workflows.Work, lease);
+                new EntityTurn(workflows, lease).Record(response, Refusal);
+                break;
+            case WorkKind.Activity when Refusal is null
+                && response is [{ Kind: WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ActivityFailed } result]:
+                workflows.Activities.Report(lease, Token, result);
+                break;
+            default:
+                FailActivity(workflows, lease, Refusal ?? WorkflowFailure.OfAction("an activity needs one result"));
+                break;
+        }
+    }
+
+    protected override bool TakesLate(WorkItem activity) => true;
+
+    protected override void Change(WorkflowStore workflows, WorkItem lease)
+    {
+        var parts = lease.PartBytes > 0 ? workflows.Store.RowsWithPrefix(WorkflowTables.Parts, WorkflowTables.KeyOf(lease.Number)) : null;
+        Record(workflows, lease, parts is null ? Events : [.. parts.SelectMany(EventsIn), .. Events]);
+
+        static List<WorkflowEvent> EventsIn(StoreRow part)
+        {
+            var reader = new CompactReader(part.Value);
+            return reader.List(EventCoding.Read);
+        }
+    }
+
+    /// <summary>Before log format 7, the instance fails too. The failure then stays in the inbox, so that a rewind finds it.</summary>
+    private void FailActivity(WorkflowStore workflows, WorkItem lease, WorkflowFailure failure)
+    {
+        failure = failure with { Message = $"activity '{lease.Name}': {failure.Message}" };
+        workflows.Activities.Report(lease, Token, Activities.Failed(failure));
+        if (!workflows.IsRevised && workflows.Instances.Find(lease.Key.Id) is { } instance
+            && instance.ExecutionId == lease.Key.ExecutionId && !instance.Status.IsEnded())
+        {
+            workflows.Lifecycle.Fail(instance, failure);
+        }
+    }
+}

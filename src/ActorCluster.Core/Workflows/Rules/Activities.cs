@@ -1,0 +1,202 @@
+using System.Text.Json;
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Rules;
+
+/// <summary>Opens activities, and closes each with one result: the first from any attempt, or a timeout's or an operator's.</summary>
+internal sealed class Activities(WorkflowStore workflows)
+{
+    private const int MaxReasonLength = 2000;
+
+    /// <summary>How long a step is remembered after it was given up, in case one of its attempts still reports.</summary>
+    private const long GivenUpForMs = 86_400_000;
+
+    private readonly Compensations _compensations = new(workflows);
+
+    private Dispatcher Work => workflows.Work;
+
+    public static WorkflowEvent Failed(WorkflowFailure failure) => new(WorkflowEventKind.ActivityFailed) { Failure = failure };
+
+    /// <param name="instance">The instance.</param>
+    /// <param name="action">The action.</param>
+    /// <param name="commits">The commits of the current entry.</param>
+    public void Schedule(Instance instance, WorkflowEvent action, TurnCommits commits)
+    {
+        var item = ItemOf(instance, action);
+        instance.OpenTasks++;
+        if (action.Name == WorkflowNames.Stuck)
+        {
+            Work.Park(item, ReasonIn(action.Data ?? ""));
+            return;
+        }
+
+        var result = workflows.IsRevised ? ResultWithoutRunning(instance, action) : null;
+        var heldUntilUnixMs = result is null ? _compensations.AwaitSteps(item) : null;
+        if (result is not null || (action.Name == WorkflowNames.Commit && heldUntilUnixMs is null))
+        {
+            workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, (result ?? commits.Apply(action)) with { TaskId = action.TaskId });
+            return;
+        }
+
+        workflows.Store.Put(WorkflowTables.Payloads, item.Key.Encode(), EventCoding.Encode(action).Span);
+        if (heldUntilUnixMs is { } unixMs)
+        {
+            Work.Delay(item with { Cause = WorkCause.AwaitsStep, LastError = "a step that it compensates still runs" }, unixMs);
+        }
+        else
+        {
+            Work.Offer(item);
+        }
+    }
+
+    public WorkItem ItemOf(Instance instance, WorkflowEvent action)
+    {
+        var key = new WorkKey(instance.Id, instance.ExecutionId, action.TaskId);
+        var item = new WorkItem(key, WorkKind.Activity, action.Name!, action.Version ?? "");
+        if (!workflows.IsRevised)
+        {
+            return item;
+        }
+
+        var inherits = action.Version is null && !string.IsNullOrEmpty(instance.Version);
+        return item with
+        {
+            Hub = instance.Hub,
+            Version = inherits ? instance.Version! : item.Version,
+            VersionRule = inherits ? VersionRule.Inherited : instance.RuleOf(item.Version),
+            TimeoutMs = action.Milliseconds(WorkflowTags.Timeout) ?? 0,
+            HeartbeatTimeoutMs = action.Milliseconds(WorkflowTags.HeartbeatTimeout) ?? 0,
+            Scope = action.Tag(WorkflowTags.Scope),
+            Undoes = action.Tag(WorkflowTags.Undoes),
+        };
+    }
+
+    /// <summary>Runs an activity whose delay is over. Returns false for a commit that must wait for the next entry.</summary>
+    public bool Resume(WorkItem item, TurnCommits commits)
+    {
+        if (item.Name != WorkflowNames.Commit)
+        {
+            Work.Offer(item.Cause == WorkCause.AwaitsStep ? item with { Cause = WorkCause.None, LastError = "" } : item);
+            return true;
+        }
+
+        var action = workflows.Store.Payload(item.Key.Encode())!;
+        if (commits.Overlaps(action))
+        {
+            return false;
+        }
+
+        Close(item, commits.Apply(action));
+        return true;
+    }
+
+    /// <summary>An attempt has ended. Its result is the activity's, unless that was given up; only then may it be null.</summary>
+    public void Report(WorkItem item, WorkToken attempt, WorkflowEvent? result)
+    {
+        var isCurrent = item.State == WorkState.Leased && item.Token == attempt;
+        item = Work.Late.Forget(item, attempt);
+        _compensations.RepeatAfter(item);
+        if (item.State != WorkState.GivenUp)
+        {
+            Finish(isCurrent ? item : Work.Late.Keep(item), result!, parksRepeat: true);
+        }
+        else if (item.LateAttempts.Count > 0)
+        {
+            Work.Update(item);
+        }
+        else
+        {
+            Work.Remove(item);
+            _compensations.ReleaseAfter(item);
+        }
+    }
+
+    /// <summary>Gives an open activity a result that no attempt has sent. An attempt that runs is told to stop when it next asks.</summary>
+    public void Close(WorkItem item, WorkflowEvent result) => Finish(Work.Late.Keep(item), result, parksRepeat: false);
+
+    /// <summary>Fails the activities of a worker whose time is over. Returns how many there were.</summary>
+    public int TimeOut(WorkerSlots worker)
+    {
+        var now = workflows.NowUnixMs;
+        var overdue = worker.After(0).Where(item => item.Kind == WorkKind.Activity && worker.DeadlineOf(item) <= now).ToList();
+        var count = 0;
+        foreach (var item in overdue.Select(each => worker.Find(each.Number)).OfType<WorkItem>())
+        {
+            // If the worker was lost first, the activity gets another attempt.
+            var deadline = worker.DeadlineOf(item);
+            var setting = item.TimeoutMs > 0 ? "" : " (actorcluster.workflows.activity-timeout)";
+            var problem = deadline == item.SinceUnixMs + worker.TimeoutMsOf(item)
+                    ? $"gave no result within {worker.TimeoutMsOf(item)} ms{setting}"
+                : deadline == WorkerSlots.HeartbeatDueOf(item) ? $"sent no heartbeat for {item.HeartbeatTimeoutMs} ms"
+                : null;
+            if (problem is not null)
+            {
+                Finish(Work.Late.Keep(item), Failed(WorkflowFailure.OfTimeout($"activity '{item.Name}' {problem}")), parksRepeat: true);
+                count++;
+            }
+        }
+
+        return count;
+    }
+
+    /// <summary>The input is <c>{"reason": "…"}</c>, which the .NET SDK puts into an array. Any other input is shown as it is.</summary>
+    private static string ReasonIn(string input)
+    {
+        string reason;
+        try
+        {
+            var json = JsonElement.Parse(input);
+            json = json.ValueKind == JsonValueKind.Array && json.GetArrayLength() == 1 ? json[0] : json;
+            reason = json.ValueKind == JsonValueKind.Object && json.TryGetProperty("reason", out var given) ? given.ToString() : input;
+        }
+        catch (Exception cause) when (cause is JsonException or InvalidOperationException)
+        {
+            reason = input;
+        }
+
+        return reason[..Math.Min(reason.Length, MaxReasonLength)];
+    }
+
+    private static WorkflowEvent? ResultWithoutRunning(Instance instance, WorkflowEvent action)
+    {
+        if (instance.NextResult is { } decided && string.Equals(decided.Name, action.Name, StringComparison.OrdinalIgnoreCase))
+        {
+            instance.NextResult = null;
+            return decided with { Name = null };
+        }
+
+        if (action.Milliseconds(WorkflowTags.Timeout) is null || action.Milliseconds(WorkflowTags.HeartbeatTimeout) is null)
+        {
+            return Failed(WorkflowFailure.OfAction($"activity '{action.Name}': a timeout must be a positive number of milliseconds"));
+        }
+
+        return action.Tag(WorkflowTags.TooLate) != "" ? Compensations.Refusal
+            : instance.Cancel == CancelStage.Requested && action.Tag(WorkflowTags.Undoes) == "" ? Failed(Cancellation.FailureOf(instance))
+            : null;
+    }
+
+    /// <param name="item">Has every attempt that may still run among its late ones.</param>
+    /// <param name="result">The result.</param>
+    /// <param name="parksRepeat">Whether an operator must see a failure that no code awaits.</param>
+    private void Finish(WorkItem item, WorkflowEvent result, bool parksRepeat)
+    {
+        if (item.IsRepeat && parksRepeat && result.Failure is { } failure)
+        {
+            var reason = $"the compensation was repeated after a late step, and has failed: {failure.Message}";
+            Work.Park(item, reason[..Math.Min(reason.Length, MaxReasonLength)]);
+        }
+        else if (item is { Scope: not "", LateAttempts.Count: > 0 })
+        {
+            WorkflowInvariants.CheckResult(Work, item);
+            Work.Delay(item, workflows.NowUnixMs + GivenUpForMs, WorkState.GivenUp);
+            workflows.Store.Delete(WorkflowTables.Payloads, item.Key.Encode());
+            workflows.Inboxes.Respond(item.Key.Id, item.Key.ExecutionId, result with { TaskId = item.Key.TaskId });
+        }
+        else
+        {
+            workflows.Inboxes.Resolve(item, result);
+            _compensations.ReleaseAfter(item);
+        }
+    }
+}

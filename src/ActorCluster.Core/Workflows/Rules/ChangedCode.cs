@@ -1,0 +1,59 @@
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Rules;
+
+/// <summary>
+/// Recognizes the response of code that does not match its instance's history. An SDK reports that as the instance's failure, and still
+/// sends the actions of the changed code with it. None of them may be performed.
+/// </summary>
+internal static class ChangedCode
+{
+    private const int MaxErrorLength = 1000;
+
+    /// <summary>The error types of the SDKs for .NET and Java, and for JavaScript and Python, without their namespaces.</summary>
+    private static readonly string[] Mismatches =
+        ["NonDeterministicOrchestrationException", "NonDeterministicOrchestratorException", "NonDeterminismError"];
+
+    private static readonly string[] MissingCode = ["OrchestratorTaskNotFound", "OrchestratorNotRegisteredError"];
+
+    /// <summary>Whether an SDK reports non-determinism with this failure.</summary>
+    public static bool IsMismatch(WorkflowFailure? failure) =>
+        failure is not null && Mismatches.Contains(failure.Type[(failure.Type.LastIndexOf('.') + 1)..]);
+
+    /// <summary>What shows that the code has changed; null if nothing does.</summary>
+    public static string? ErrorIn(IReadOnlyList<WorkflowEvent> response, Instance instance, IStoreReader store)
+    {
+        var failure = response.LastOrDefault(each => each.Kind == WorkflowEventKind.Ended)?.Failure;
+        if (IsMismatch(failure) || (instance.HasHadTurn && MissingCode.Contains(failure?.Type)))
+        {
+            return Shorten(failure!.Message);
+        }
+
+        var detail = failure is null ? "" : $", and failed: {Shorten(failure.Message)}";
+        return ReusedNumber(response, instance, store) is { } number ? $"the code has used action number {number} again{detail}" : null;
+    }
+
+    /// <summary>Sets <see cref="Instance.NextTask"/> if it is not known, and returns it.</summary>
+    public static long NextTaskOf(Instance instance, IStoreReader store) => instance.NextTask = instance.NextTask > 0
+        ? instance.NextTask
+        : NumbersIn(instance, store).Select(number => number + 1L).Append(0).Max();
+
+    private static int? ReusedNumber(IReadOnlyList<WorkflowEvent> response, Instance instance, IStoreReader store)
+    {
+        // An end takes the next number too, unless the SDK has made it up. So one with a used number was reached before the history's end.
+        var numbered = response.Where(each => each is { IsAction: true, TaskId: >= 0 } or { Kind: WorkflowEventKind.Ended, TaskId: > 0 });
+        List<int> numbers = [.. numbered.Select(each => each.TaskId)];
+
+        // After a rewind, the code fills the gaps among the recorded numbers.
+        var taken = numbers.Count == 0 || numbers.Min() >= NextTaskOf(instance, store) ? [] : NumbersIn(instance, store).ToHashSet();
+        return numbers.Where(number => !taken.Add(number)).Select(number => (int?)number).FirstOrDefault();
+    }
+
+    private static IEnumerable<int> NumbersIn(Instance instance, IStoreReader store) =>
+        instance.History.Page(store).Events.Where(each => each.IsAction).Select(each => each.TaskId);
+
+    private static string Shorten(string text) => text.Length <= MaxErrorLength
+        ? text
+        : text[..(char.IsHighSurrogate(text[MaxErrorLength - 1]) ? MaxErrorLength - 1 : MaxErrorLength)] + "…";
+}

@@ -1,0 +1,37 @@
+using System.Globalization;
+
+namespace ActorCluster.Core.Workflows;
+
+/// <summary>The tags with which a workflow's code, in any SDK, describes an activity to the cluster.</summary>
+internal static class WorkflowTags
+{
+    public const string Timeout = "actorcluster.timeout-ms";
+    public const string HeartbeatTimeout = "actorcluster.heartbeat-timeout-ms";
+
+    /// <summary>The activity is a step of this compensation scope. Scope "1/2" is inside scope "1".</summary>
+    public const string Scope = "actorcluster.scope";
+
+    /// <summary>The activity compensates the steps of this scope.</summary>
+    public const string Undoes = "actorcluster.undoes";
+
+    /// <summary>The activity is a step of a scope whose compensation has begun, such as a further attempt of a retry policy.</summary>
+    public const string TooLate = "actorcluster.too-late";
+
+    /// <summary>The rules put this one on a message to an entity.</summary>
+    private const string Hub = "actorcluster.hub";
+
+    private const long MaxTimeoutMs = 3650 * 86_400_000L;
+
+    /// <summary>Empty if the event lacks the tag.</summary>
+    public static string Tag(this WorkflowEvent item, string tag) => item.Tags?.GetValueOrDefault(tag) ?? "";
+
+    /// <summary>0 if the event lacks the tag, and null if its value is invalid.</summary>
+    public static long? Milliseconds(this WorkflowEvent item, string tag) => item.Tags?.GetValueOrDefault(tag) is not { } text ? 0
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && ms > 0 ? Math.Min(ms, MaxTimeoutMs)
+        : null;
+
+    public static string HubOf(WorkflowEvent message) => message.Tag(Hub);
+
+    public static WorkflowEvent InHub(this WorkflowEvent message, string hub) =>
+        hub == "" ? message : message with { Tags = new Dictionary<string, string> { [Hub] = hub } };
+}

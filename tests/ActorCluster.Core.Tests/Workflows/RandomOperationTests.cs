@@ -1,0 +1,60 @@
+using ActorCluster.Core.Workflows;
+using Xunit;
+
+namespace ActorCluster.Core.Tests.Workflows;
+
+public sealed class RandomOperationTests
+{
+    /// <summary>The hashes are those that release 0.6.0 gives for the entries' bytes, their rejections and the rows.</summary>
+    [Theory]
+    [InlineData(1, "711e6e17f61d0a34")]
+    [InlineData(3, "328ac7122353b895")]
+    public void Entries_before_the_agreement_leave_the_rows_of_the_earlier_release(int seed, string expected)
+    {
+        var rig = new WorkflowRig(isRevised: false);
+        var operations = new RandomOperations(rig, seed);
+        var hash = 0UL;
+        for (var step = 0; step < 4000; step++)
+        {
+            var operation = operations.Next();
+            var rejection = rig.Apply(operation).Rejection;
+            string[] rows = step % 10 == 0 ? [.. rig.Rows()] : [];
+            hash = StableId.Of([$"{hash} {rejection?.Message}", Convert.ToHexString(WorkflowCoding.Encode(operation).Span), .. rows]);
+        }
+
+        Assert.Equal(expected, $"{hash:x16}");
+    }
+
+    [Fact]
+    public void No_order_of_operations_breaks_an_invariant_or_leaves_rows_behind() =>
+        Assert.All(Enumerable.Range(1, Tier.Pick(4, 300)), seed => Run(seed, agreedAt: seed % 2 * 200));
+
+    private static void Run(int seed, int agreedAt)
+    {
+        var rig = new WorkflowRig(isRevised: false);
+        var operations = new RandomOperations(rig, seed);
+        for (var step = 0; step < 2000; step++)
+        {
+            if (step == agreedAt)
+            {
+                rig.Agree();
+            }
+
+            rig.Apply(step < agreedAt ? operations.Next() : operations.NextRevised());
+            if (step % 500 == 499)
+            {
+                rig.Restart();
+            }
+        }
+
+        foreach (var id in Enumerable.Range(0, 6).Select(number => $"w{number}"))
+        {
+            rig.Apply(new TerminateWorkflow(id, null));
+            rig.Apply(new PurgeWorkflow(id));
+        }
+
+        // The rows of entities, whose IDs begin with '@', stay.
+        var left = rig.Rows().Where(row => row[..3] is "144" or "145" or "146" or "147" or "148" or "168" or "169" or "170");
+        Assert.All(left, row => Assert.StartsWith("40", row[4..]));
+    }
+}
