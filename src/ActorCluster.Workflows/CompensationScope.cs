@@ -7,6 +7,10 @@ public sealed class CompensationScope
 {
     /// <summary>The cluster parks this activity, and completes it with the operator's decision.</summary>
     private const string StuckActivity = "actorcluster.stuck";
+
+    /// <summary>The cluster does not end a canceled instance between these two events.</summary>
+    private const string CompensatingEvent = "actorcluster.compensating";
+    private const string CompensatedEvent = "actorcluster.compensated";
     private const string Skip = "skip";
     private const int MaxReasonLength = 500;
 
@@ -15,9 +19,37 @@ public sealed class CompensationScope
     private readonly Stack<(string Name, Func<Task> Undo)> _compensations = [];
     private readonly TaskOrchestrationContext _context;
     private readonly int _maxAttempts;
-    private bool _hasEnded;
+    private readonly Task _canceled;
 
-    internal CompensationScope(TaskOrchestrationContext context, int maxAttempts) => (_context, _maxAttempts) = (context, maxAttempts);
+    /// <summary>The scope among whose steps this one is.</summary>
+    private readonly CompensationScope? _outer;
+    private readonly HashSet<Task> _innerEnds = [];
+    private readonly TaskCompletionSource _ended = new();
+
+    /// <summary>A scope that cleans up, within a compensation or after the cancellation, runs to its end.</summary>
+    private readonly bool _cleansUp;
+    private bool _isInterrupted;
+    private bool _isCompensating;
+
+    internal CompensationScope(TaskOrchestrationContext context, int maxAttempts)
+    {
+        var state = OrchestratorState.Of(context);
+        var part = ScopePart.Current;
+        _context = context;
+        _maxAttempts = maxAttempts;
+        _canceled = state.Canceled;
+        _outer = part is { IsCompensation: false } ? part.Scope : null;
+        _cleansUp = _canceled.IsCompleted || part is { IsCompensation: true } || _outer is { _cleansUp: true };
+        Path = _outer is null ? $"{state.NextScope()}" : $"{_outer.Path}/{state.NextScope()}";
+    }
+
+    /// <summary>The same in each replay. It begins with the path of the outer scope.</summary>
+    internal string Path { get; }
+
+    internal bool IsCanceled => _isInterrupted || _outer is { IsCanceled: true };
+
+    /// <summary>Whether a further step would never be undone.</summary>
+    internal bool HasGivenUpSteps => _isInterrupted || _isCompensating || _outer is { HasGivenUpSteps: true };
 
     /// <summary>
     /// Registers a compensation. Add it before an activity, because an activity that fails may have done part of its work. Add it after a
@@ -30,7 +62,7 @@ public sealed class CompensationScope
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         ArgumentNullException.ThrowIfNull(undo);
-        if (_hasEnded)
+        if (_ended.Task.IsCompleted)
         {
             throw new InvalidOperationException($"the compensation '{name}' was added after its scope had ended; await every step in it");
         }
@@ -38,7 +70,50 @@ public sealed class CompensationScope
         _compensations.Push((name, undo));
     }
 
-    internal async Task CompensateAsync()
+    internal async Task<T> RunAsync<T>(Func<CompensationScope, Task<T>> steps)
+    {
+        _outer?._innerEnds.Add(_ended.Task);
+        try
+        {
+            ScopePart.Current = new(this, IsCompensation: false);
+            var running = steps(this);
+            if (!_cleansUp && await Task.WhenAny(running, _canceled) != running)
+            {
+                _isInterrupted = true;
+                await Task.WhenAll([.. _innerEnds]);
+                throw OrchestratorState.CanceledException();
+            }
+
+            return await running;
+        }
+        catch (Exception failure) when (failure is not OutOfMemoryException)
+        {
+            ScopePart.Current = new(this, IsCompensation: true);
+            _isCompensating = _compensations.Count > 0;
+            await OutlastCancellationAsync(CompensateAsync());
+            throw;
+        }
+        finally
+        {
+            _outer?._innerEnds.Remove(_ended.Task);
+            _ended.SetResult();
+        }
+    }
+
+    private async Task OutlastCancellationAsync(Task compensating)
+    {
+        if (await Task.WhenAny(_canceled, compensating) == compensating)
+        {
+            await compensating;
+            return;
+        }
+
+        _context.SendEvent(_context.InstanceId, CompensatingEvent, Path);
+        await compensating;
+        _context.SendEvent(_context.InstanceId, CompensatedEvent, Path);
+    }
+
+    private async Task CompensateAsync()
     {
         while (_compensations.TryPop(out var compensation))
         {
@@ -55,8 +130,6 @@ public sealed class CompensationScope
             }
         }
     }
-
-    internal void End() => _hasEnded = true;
 
     private static string Shorten(string text) => text.Length <= MaxReasonLength
         ? text

@@ -35,7 +35,14 @@ public static class WorkflowExtensions
         }
     }
 
-    /// <summary>Runs steps. If they throw, runs their compensations in reverse order and then rethrows the exception.</summary>
+    /// <summary>
+    /// Runs steps. If they throw, runs their compensations in reverse order and then rethrows the exception. If the instance is canceled,
+    /// that exception is a <see cref="TaskFailedException"/> with the error type "Canceled".
+    /// </summary>
+    /// <remarks>
+    /// On a worker of <see cref="WorkflowServices.AddWorkflows"/>, a compensation's activities wait up to 10 s for activities of the steps
+    /// that still run, and run again if one of those ends later.
+    /// </remarks>
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="steps">The steps, each of which adds its compensation to the scope.</param>
     /// <param name="maxAttempts">
@@ -48,20 +55,7 @@ public static class WorkflowExtensions
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(steps);
         ArgumentOutOfRangeException.ThrowIfLessThan(maxAttempts, 1);
-        var scope = new CompensationScope(context, maxAttempts);
-        try
-        {
-            return await steps(scope);
-        }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
-        {
-            await scope.CompensateAsync();
-            throw;
-        }
-        finally
-        {
-            scope.End();
-        }
+        return await new CompensationScope(context, maxAttempts).RunAsync(steps);
     }
 
     /// <inheritdoc cref="WithCompensationAsync{T}"/>
@@ -79,6 +73,17 @@ public static class WorkflowExtensions
     }
 
     /// <summary>
+    /// Completes when an operator has canceled the instance. Code outside <see cref="WithCompensationAsync{T}"/> can await this beside a
+    /// timer or an event, and then clean up. The instance is terminated when the tasks that it has begun since then are done.
+    /// </summary>
+    /// <param name="context">The orchestrator's context.</param>
+    public static Task WaitForCancelAsync(this TaskOrchestrationContext context)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        return OrchestratorState.Of(context).Canceled;
+    }
+
+    /// <summary>
     /// Options that run an activity through one of the cluster's circuit breakers. A failed attempt counts against the breaker. While the
     /// breaker is open, the activity waits in the cluster without using an attempt.
     /// </summary>
@@ -88,8 +93,6 @@ public static class WorkflowExtensions
     {
         ArgumentNullException.ThrowIfNull(options);
         ArgumentException.ThrowIfNullOrEmpty(breaker);
-        var tags = options.Tags?.ToDictionary() ?? [];
-        tags[BreakerTag] = breaker;
-        return options with { Tags = tags };
+        return options.WithTag(BreakerTag, breaker);
     }
 }

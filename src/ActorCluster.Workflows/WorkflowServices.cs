@@ -1,4 +1,6 @@
 using ActorCluster.Hosting;
+using ActorCluster.Workflows.Worker;
+using Grpc.Core.Interceptors;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Client.Grpc;
@@ -6,6 +8,7 @@ using Microsoft.DurableTask.Worker;
 using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Workflows;
 
@@ -16,7 +19,10 @@ namespace ActorCluster.Workflows;
 /// </summary>
 public static class WorkflowServices
 {
-    /// <summary>Adds a worker and a <see cref="DurableTaskClient"/>. The worker receives only work for its own tasks.</summary>
+    /// <summary>
+    /// Adds a worker and a <see cref="DurableTaskClient"/>. The worker receives only work for its own tasks, in versions up to the one that
+    /// <c>UseVersioning</c> declares. When the host stops, it first finishes the activities that it runs.
+    /// </summary>
     /// <param name="services">The host's services.</param>
     /// <param name="tasks">Registers orchestrators, activities and entities.</param>
     /// <returns>The worker's builder, for the SDK's options such as versions and concurrency.</returns>
@@ -26,11 +32,32 @@ public static class WorkflowServices
         services.AddWorkflowClient();
         services.TryAddSingleton<HostedWorker>();
         var worker = services.AddDurableTaskWorker().UseGrpc().AddTasks(tasks).UseWorkItemFilters();
-        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
-            .Configure<ClusterChannel>((options, channel) => options.CallInvoker = channel.Invoker);
+        services.TryAddSingleton<HeldWork>();
+        services.AddHostedService<WorkReporter>();
+        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).Configure<ClusterChannel, IServiceProvider>(
+            (options, channel, provider) => options.CallInvoker = channel.Invoker.Intercept(new WorkerInterceptor(
+                channel.Invoker,
+                provider.GetRequiredService<HeldWork>(),
+                () => WorkerVersions.NewestOf(provider, worker.Name),
+                provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None)));
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
-            .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true));
+            .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true))
+            .PostConfigure(options => options.DataConverter = options.DataConverter as ScopeTags ?? new ScopeTags(options.DataConverter));
         services.AddOptions<DurableTaskRegistry>(worker.Name).PostConfigure<IServiceProvider>(FaultyActivities.WrapAll);
+        return worker;
+    }
+
+    /// <summary>
+    /// Sets how long a stopping host waits for the worker's running activities: 20 s by default. It then cancels them, and they run again
+    /// on another worker. The host's own <c>ShutdownTimeout</c> must be longer.
+    /// </summary>
+    /// <param name="worker">The result of <see cref="AddWorkflows"/>.</param>
+    /// <param name="timeout">The time; zero to cancel them at once.</param>
+    public static IDurableTaskWorkerBuilder UseStopTimeout(this IDurableTaskWorkerBuilder worker, TimeSpan timeout)
+    {
+        ArgumentNullException.ThrowIfNull(worker);
+        ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
+        worker.Services.Configure<WorkerStopOptions>(options => options.Timeout = timeout);
         return worker;
     }
 

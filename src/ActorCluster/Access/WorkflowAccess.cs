@@ -46,7 +46,8 @@ internal static class WorkflowAccess
         ["AbandonTaskOrchestratorWorkItem"] = Worker,
         ["AbandonTaskActivityWorkItem"] = Worker,
         ["AbandonTaskEntityWorkItem"] = Worker,
-    }.Select(rule => KeyValuePair.Create(ResponseEndpoint.Service + rule.Key, rule.Value));
+    }.Select(rule => KeyValuePair.Create(ResponseEndpoint.Service + rule.Key, rule.Value))
+        .Append(new(WorkersService.ReportPath, Local(Worker)));
 
     private static AccessRule OfAll(KeyAccess access) => Request((caller, _) => caller.Require(access, WorkflowPermissions.All));
 

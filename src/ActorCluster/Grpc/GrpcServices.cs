@@ -27,6 +27,8 @@ internal static class GrpcServices
         Service.Of<TopicsService>(TopicsService.Bind, () => Client.Wire.Topics.TopicsReflection.Descriptor.Services[0]),
         Service.Of<HealthService>(Health.BindService, () => Health.Descriptor),
         Service.Of<DurableTask.TaskHubService>(TaskHub.BindService, () => TaskHub.Descriptor),
+        Service.Of<DurableTask.WorkersService>(
+            DurableTask.WorkersService.Bind, () => Client.Wire.Workers.WorkersReflection.Descriptor.Services[0]),
     ];
 
     private static readonly HashSet<string> Paths = [.. All.SelectMany(service => service.Paths)];

@@ -14,9 +14,18 @@ internal sealed class WorkflowModule : IFeatureModule
         new HandCodedKind<WorkflowOperation>(WorkflowCommands.Kind, WorkflowCoding.Decode)
         {
             Format = LogFormat.CheckedOutcomes,
-            Cost = operation => new() { NeedsHeap = operation is StartWorkflow or RaiseWorkflowEvent or SignalEntity },
+            RevisedIn = WorkflowStore.RevisedFormat,
+            Cost = CostOf,
+        },
+        new HandCodedKind<WorkflowOperation>(WorkflowCommands.RevisedKind, WorkflowCoding.Decode)
+        {
+            Format = LogFormat.SafeDeployments,
+            Cost = CostOf,
         },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
+
+    private static OperationCost CostOf(WorkflowOperation operation) =>
+        new() { NeedsHeap = operation is StartWorkflow or RaiseWorkflowEvent or SignalEntity };
 }

@@ -59,7 +59,7 @@ internal sealed class WorkResponses(WorkflowService service)
         var (began, mayBeApplied) = (Stopwatch.GetTimestamp(), false);
         for (var pause = FirstPause; ; pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
         {
-            var failure = (await service.SubmitAsync([operation])).Failure;
+            var failure = (await service.SubmitAsync([(WorkflowCommands.Kind, operation)], CancellationToken.None)).Failure;
             if (failure is null || (failure.Code == Code.NotFound && mayBeApplied))
             {
                 return;

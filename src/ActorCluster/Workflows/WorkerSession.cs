@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Threading.Channels;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Dispatch;
 
 namespace ActorCluster.Workflows;
 
@@ -13,42 +14,83 @@ namespace ActorCluster.Workflows;
 /// <param name="streamsHistory">Whether the worker can fetch a long history by itself.</param>
 internal sealed class WorkerSession(WorkflowService service, Worker worker, bool streamsHistory)
 {
+    private static readonly TimeSpan DisconnectWithin = TimeSpan.FromMilliseconds(750);
+
     private readonly Channel<bool> _wakes =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
     private long _lastSentLease;
+    private int _isPingDue;
+    private bool _isRevised;
 
-    /// <summary>The first ping tells the worker that it is registered.</summary>
-    private int _isPingDue = 1;
+    /// <summary>Whether the log has the worker's hub and version. It cannot have them while a member runs release 0.6.</summary>
+    private bool _isDescribed;
 
     /// <summary>Sends items to the worker. An empty list asks for a ping.</summary>
     public delegate ValueTask Sender(IReadOnlyList<LeasedItem> items, CancellationToken cancellation);
 
+    /// <summary>The worker's current ID.</summary>
+    public long Id { get; private set; }
+
     public void Wake() => _wakes.Writer.TryWrite(true);
 
     /// <summary>Runs until it is canceled or fails.</summary>
+    /// <param name="send">Writes to the stream.</param>
+    /// <param name="judgeEnd">Tells how the stream has ended.</param>
+    /// <param name="cancellation">Ends the stream.</param>
     /// <exception cref="CommandFailedException">The worker cannot be registered now.</exception>
-    public async Task RunAsync(Sender send, CancellationToken cancellation)
+    public async Task RunAsync(Sender send, Func<Ending> judgeEnd, CancellationToken cancellation)
     {
         using var pings = service.Time.CreateTimer(_ => AskForPing(), null, service.Settings.PingInterval, service.Settings.PingInterval);
 
         // The leader expires the workers of a node that it cannot hear. When the node is back, the stream goes on as a new worker.
         while (true)
         {
-            var id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
-            (service.Sessions[id], _lastSentLease) = (this, 0);
+            var id = Id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
+            service.Sessions[id] = this;
+            _lastSentLease = 0;
+            _isPingDue = 1; // The first ping tells the worker that it is registered.
             try
             {
-                await service.ExecuteAsync(new ConnectWorker(worker with { Id = id }), cancellation);
+                _isDescribed = !worker.HasRevisedFields || await service.CanReviseAsync(cancellation);
+                var registered = _isDescribed ? worker : worker with { Hub = "", NewestVersion = null };
+                await service.ExecuteAsync(new ConnectWorker(registered with { Id = id }), cancellation);
                 await SendLeasesAsync(id, send, cancellation);
             }
             finally
             {
-                // If this command fails, WorkerUpkeep finds the worker without a session.
-                _ = service.SubmitAsync([new DisconnectWorker(id, _lastSentLease)], CancellationToken.None);
-                service.Sessions.TryRemove(id, out _);
-                service.Breakers.KeepOnly(id, leases: []);
+                await DisconnectAsync(id, judgeEnd());
             }
+        }
+    }
+
+    /// <summary>If the command fails, <see cref="WorkerUpkeep"/> finds the worker without a session.</summary>
+    private async Task DisconnectAsync(long id, Ending ending)
+    {
+        var isOrderly = ending.IsOrderly && _isRevised;
+        Task closing = service.SubmitAsync([new DisconnectWorker(id, _lastSentLease) { IsOrderly = isOrderly }], CancellationToken.None);
+        if (ending.IsByNode)
+        {
+            // A node that stops waits for its calls, but not for its commands.
+            await closing.WaitAsync(DisconnectWithin).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        service.Sessions.TryRemove(id, out _);
+        service.Breakers.KeepOnly(id, leases: []);
+        if (isOrderly && ending.Gone.CanBeCanceled)
+        {
+            _ = ReleaseWhenGoneAsync(id, closing, ending.Gone);
+        }
+    }
+
+    /// <summary>If the command fails, the worker's activities wait for the end of their grace.</summary>
+    private async Task ReleaseWhenGoneAsync(long id, Task closing, CancellationToken gone)
+    {
+        await Task.WhenAll(closing, Task.Delay(TimeSpan.FromMilliseconds(Redelivery.OrderlyGraceMs), gone))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (gone.IsCancellationRequested && !service.Changes.IsClosed)
+        {
+            await service.SubmitAsync([new StopWorker(id, HasStopped: true)], CancellationToken.None);
         }
     }
 
@@ -63,6 +105,15 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
         while (await service.AskAsync<LeasedWork>(new LeasedWorkQuery(id, _lastSentLease, streamsHistory), Consistency.Local, cancellation)
             is { IsGone: false } leased)
         {
+            _isRevised = leased.IsRevised;
+            if (!_isDescribed && _isRevised)
+            {
+                // This takes back the leases that are not for the worker, so they must be read again.
+                await service.ExecuteAsync(new ConnectWorker(worker with { Id = id }), cancellation);
+                _isDescribed = true;
+                continue;
+            }
+
             if (Interlocked.Exchange(ref _isPingDue, 0) == 1)
             {
                 await send([], cancellation);
@@ -127,5 +178,13 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
             var duties = await service.AskAsync<WorkflowDuties>(query, Consistency.Local, cancellation);
             service.Breakers.KeepOnly(id, [.. duties.Leases.Select(lease => lease.Number)]);
         }
+    }
+
+    /// <param name="IsOrderly">Whether the node or the worker has ended the stream on purpose.</param>
+    /// <param name="IsByNode">Whether the node has.</param>
+    public readonly record struct Ending(bool IsOrderly, bool IsByNode = false)
+    {
+        /// <summary>Canceled when a worker that stops can send no more results.</summary>
+        public CancellationToken Gone { get; init; }
     }
 }

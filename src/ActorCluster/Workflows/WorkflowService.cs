@@ -45,12 +45,15 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
 
     /// <summary>Sends operations as one command. A failure is in the answer.</summary>
     public Task<Answer> SubmitAsync(IEnumerable<WorkflowOperation> operations, CancellationToken cancellation = default) =>
-        SubmitAsync(operations.Select(WorkflowCoding.Encode), cancellation);
+        SubmitAsync(operations.Select(each => (WorkflowCommands.KindOf(each), WorkflowCoding.Encode(each))), cancellation);
 
-    public Task<Answer> SubmitAsync(IEnumerable<ReadOnlyMemory<byte>> encoded, CancellationToken cancellation = default) =>
-        replica.ExecuteAsync(
-            CommandBytes.Join(time.GetUtcNow().ToUnixTimeMilliseconds(), encoded.Select(each => (WorkflowCommands.Kind, each))),
-            cancellation);
+    public Task<Answer> SubmitAsync(IEnumerable<(int Kind, ReadOnlyMemory<byte> Bytes)> encoded, CancellationToken cancellation) =>
+        replica.ExecuteAsync(CommandBytes.Join(time.GetUtcNow().ToUnixTimeMilliseconds(), encoded), cancellation);
+
+    /// <summary>Whether operations may be <see cref="WorkflowOperation.IsRevised"/>. False while a member is older.</summary>
+    /// <exception cref="ReadUnavailableException">The members have not agreed yet, and no majority answers.</exception>
+    public ValueTask<bool> CanReviseAsync(CancellationToken cancellation) =>
+        replica.CanUseFormatAsync(LogFormat.SafeDeployments, cancellation);
 
     /// <exception cref="CommandFailedException">The query was rejected.</exception>
     /// <exception cref="ReadUnavailableException">This node cannot answer at that level now.</exception>
@@ -97,6 +100,8 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
         SuspendWorkflow suspend => CheckPayload("reason", suspend.Reason),
         ResumeWorkflow resume => CheckPayload("reason", resume.Reason),
         RewindWorkflow rewind => CheckPayload("reason", rewind.Reason),
+        CancelWorkflow cancel => CheckPayload("reason", cancel.Reason),
+        ResolveWork resolution => CheckPayload("result or reason", resolution.Text),
         _ => null,
     };
 }

@@ -79,6 +79,7 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("/TaskHubSidecarService/AbandonTaskOrchestratorWorkItem", "readwrite +workflows/*"),
         new("/TaskHubSidecarService/AbandonTaskActivityWorkItem", "readwrite +workflows/*"),
         new("/TaskHubSidecarService/AbandonTaskEntityWorkItem", "readwrite +workflows/*"),
+        new("/actorcluster.workflows.Workers/ReportWork", "readwrite +workflows/*"),
         new("/TaskHubSidecarService/CreateTaskHub", Root),
         new("/TaskHubSidecarService/DeleteTaskHub", Root),
         new("/TaskHubSidecarService/SkipGracefulOrchestrationTerminations", Root),

@@ -1,6 +1,7 @@
 using System.Buffers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rules;
 using ActorCluster.Workflows;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -11,7 +12,7 @@ namespace ActorCluster.Grpc.DurableTask;
 
 /// <summary>
 /// Serves the three methods that complete work items. They accept larger messages than other methods: a fan-out can take several log
-/// entries, and an oversized result must reach the rules to fail its instance.
+/// entries, and an oversized result must reach the rules to fail its activity.
 /// </summary>
 internal sealed class ResponseEndpoint
 {
@@ -21,6 +22,7 @@ internal sealed class ResponseEndpoint
 
     private static readonly P.CompleteTaskResponse Done = new();
 
+    private readonly ClusterNode _node;
     private readonly WorkResponses _responses;
     private readonly CommitActions _commits;
     private readonly Dictionary<string, GrpcRead> _methods;
@@ -29,7 +31,9 @@ internal sealed class ResponseEndpoint
 
     public ResponseEndpoint(ClusterNode node, AnswerLimit answers, CommitReader readCommit)
     {
-        (_responses, _commits) = (new(node.WorkflowService), new(node, readCommit));
+        _node = node;
+        _responses = new(node.WorkflowService);
+        _commits = new(node, readCommit);
         _maxBytes = (int)Math.Max(MinMessageBytes, 2 * node.Settings.Workflows.Limits.MaxHistoryBytes);
         _methods = new()
         {
@@ -95,6 +99,14 @@ internal sealed class ResponseEndpoint
             return;
         }
 
+        // The actions of changed code are not even read, so that none of them can fail the instance by a limit.
+        var failures = wire.Actions.Select(action => ProtocolValues.ToCore(action.CompleteOrchestration?.FailureDetails));
+        if (failures.FirstOrDefault(ChangedCode.IsMismatch) is { } mismatch)
+        {
+            await DropTurnAsync(wire.CompletionToken, mismatch);
+            return;
+        }
+
         var response = Read(wire.CompletionToken, WorkKind.Turn, () => WorkerActions.EventsOf(wire));
         List<WorkflowEvent> events = [];
         foreach (var item in response.Events)
@@ -106,6 +118,15 @@ internal sealed class ResponseEndpoint
 #pragma warning disable CS0612 // The protocol has deprecated chunks, but released workers send them.
         await _responses.RecordAsync(response with { Events = events }, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
 #pragma warning restore CS0612
+    }
+
+    /// <summary>The rules of release 0.6 would fail the instance. While they apply, the turn is given back instead.</summary>
+    private Task DropTurnAsync(string token, WorkflowFailure mismatch)
+    {
+        var end = new WorkflowEvent(WorkflowEventKind.Ended) { Status = WorkflowStatus.Failed, Failure = mismatch };
+        return _node.Log.Admission.AgreedFormat >= WorkflowStore.RevisedFormat
+            ? _responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]))
+            : AbandonAsync(token, WorkKind.Turn, ProtocolValues.ToWire(mismatch)!);
     }
 
     private Task CompleteActivityAsync(P.ActivityResponse wire, HttpContext call) =>

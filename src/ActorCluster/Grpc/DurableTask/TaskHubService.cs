@@ -15,7 +15,7 @@ namespace ActorCluster.Grpc.DurableTask;
 /// </summary>
 internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
 {
-    private const string Abandoned = "a worker has refused its version, or could not run it";
+    private const string Abandoned = "a worker has refused its version, was stopping, or could not run it";
 
     private readonly WorkflowService _service = node.WorkflowService;
 
@@ -30,6 +30,7 @@ internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.
             Tags = TagsOf(request.Tags),
             Trace = ToCore(request.ParentTraceContext),
             Replaces = request.OrchestrationIdReusePolicy is { } policy ? ToCore(policy.ReplaceableStatus) : WorkflowStatuses.Ended,
+            Hub = await ExplainAsync(HubAsync(WorkerStream.HubOf(context), context)),
         };
         await ExplainAsync(_service.ExecuteAsync(start, context.CancellationToken), ofConflict: GrpcStatusCode.AlreadyExists);
         return new() { InstanceId = start.Id };
@@ -42,6 +43,7 @@ internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.
         {
             Version = old.Version,
             Tags = old.Tags,
+            Hub = await ExplainAsync(HubAsync(WorkerStream.HubOf(context), context)),
         };
         return await ExecuteAsync(start, context, new P.RestartInstanceResponse { InstanceId = start.Id });
     }
@@ -101,15 +103,16 @@ internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.
         P.AbandonEntityTaskRequest request, ServerCallContext context) =>
         AbandonAsync<P.AbandonEntityTaskResponse>(request.CompletionToken, WorkKind.Entity, context);
 
-    public override Task<P.SignalEntityResponse> SignalEntity(P.SignalEntityRequest request, ServerCallContext context)
+    public override async Task<P.SignalEntityResponse> SignalEntity(P.SignalEntityRequest request, ServerCallContext context)
     {
         // The .NET worker parses the request's ID as a GUID.
         var signal = new SignalEntity(request.InstanceId, request.Name, request.Input)
         {
             RequestId = (Guid.TryParse(request.RequestId, out var given) ? given : Guid.NewGuid()).ToString(),
             DueUnixMs = DueOf(request.ScheduledTime),
+            Hub = await ExplainAsync(HubAsync(WorkerStream.HubOf(context), context)),
         };
-        return ExecuteAsync(signal, context, new P.SignalEntityResponse());
+        return await ExecuteAsync(signal, context, new P.SignalEntityResponse());
     }
 
     public override async Task<P.GetEntityResponse> GetEntity(P.GetEntityRequest request, ServerCallContext context)
@@ -129,6 +132,10 @@ internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.
     private static string NewId() => $"{Guid.CreateVersion7():N}";
 
     private static GrpcException NotFound(string id) => new(GrpcStatusCode.NotFound, WorkflowNames.NotFound(id).Message);
+
+    /// <summary>While a member runs release 0.6, work has no hub.</summary>
+    private async Task<string> HubAsync(string hub, ServerCallContext context) =>
+        hub != "" && await _service.CanReviseAsync(context.CancellationToken) ? hub : "";
 
     private InstanceLists Lists(ServerCallContext context) => new(_service, context.CancellationToken);
 

@@ -17,12 +17,23 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
 
     private readonly WorkflowService _service = node.WorkflowService;
 
+    /// <summary>The task hub that a call names, in lower case; empty for none.</summary>
+    /// <exception cref="GrpcException">The name is invalid.</exception>
+    public static string HubOf(ServerCallContext call)
+    {
+        var hub = call.GetHttpContext().Request.Headers["taskhub"].ToString().ToLowerInvariant();
+        return hub != "" && WorkflowNames.CheckName("task hub's name", hub) is { } invalid
+            ? throw new GrpcException(GrpcStatusCode.InvalidArgument, invalid.Message)
+            : hub;
+    }
+
     public async Task SendWorkAsync(P.GetWorkItemsRequest request, CancellationToken cancellation)
     {
         DropWhenUnreachable();
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
-        await new WorkerSession(_service, WorkerOf(request), streamsHistory).RunAsync(SendAsync, cancellation);
+        var session = new WorkerSession(_service, WorkerOf(request), streamsHistory);
+        await session.RunAsync(SendAsync, new StreamEnd(call).Judge, cancellation);
 
         async ValueTask SendAsync(IReadOnlyList<LeasedItem> items, CancellationToken sending)
         {
@@ -31,7 +42,7 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
                 throw new GrpcException(GrpcStatusCode.Unavailable, "this node has no leader: connect to another node");
             }
 
-            foreach (var item in items.Select(HistoryEvents.ToWire).DefaultIfEmpty(new() { HealthPing = new() }))
+            foreach (var item in items.Count > 0 ? items.Select(HistoryEvents.ToWire) : [PingOf(session.Id)])
             {
                 await writer.WriteAsync(item, sending);
             }
@@ -69,6 +80,9 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
             }
         }
     }
+
+    /// <summary>The token names the stream in the worker's reports.</summary>
+    private static P.WorkItem PingOf(long worker) => new() { HealthPing = new(), CompletionToken = new WorkToken(worker, 0).ToString() };
 
     /// <summary>A worker's read outlasts an election, because the worker would give up its turn.</summary>
     private async Task<WorkflowHistory> ReadFirstPageAsync(P.StreamInstanceHistoryRequest request, CancellationToken cancellation)
@@ -114,6 +128,10 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
             MaxTurns = Slots(request.MaxConcurrentOrchestrationWorkItems),
             MaxActivities = Slots(request.MaxConcurrentActivityWorkItems),
             MaxEntities = Slots(request.MaxConcurrentEntityWorkItems),
+            Hub = HubOf(call),
+            NewestVersion = call.RequestHeaders.GetValue(WorkerProtocol.NewestVersionHeader) is ['v', .. var version]
+                ? Uri.UnescapeDataString(version)
+                : null,
             Limits = _service.Settings.Limits,
             Filters =
             [

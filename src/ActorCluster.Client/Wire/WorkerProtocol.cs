@@ -1,0 +1,14 @@
+namespace ActorCluster.Client.Wire;
+
+/// <summary>The names that a workflow worker and a node share beside workers.proto.</summary>
+internal static class WorkerProtocol
+{
+    public const string Service = "actorcluster.workflows.Workers";
+    public const string ReportWork = nameof(ReportWork);
+
+    /// <summary>On <c>GetWorkItems</c>: the worker has no later version. The value is "v" and the percent-encoded version.</summary>
+    public const string NewestVersionHeader = "actorcluster-newest-version";
+
+    /// <summary>On <c>GetWorkItems</c>: the worker reports when it stops, so the node need not infer that from the stream's end.</summary>
+    public const string ReportsHeader = "actorcluster-reports-work";
+}

@@ -1,0 +1,41 @@
+using System.Runtime.CompilerServices;
+using Microsoft.DurableTask;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Worker;
+
+/// <summary>One attempt of an activity, from its arrival until the cluster has its result. Thread-safe.</summary>
+internal sealed class RunningActivity
+{
+    /// <summary>
+    /// The SDK gives an activity no token and no task number. But the context returns the very string that the request has as its instance
+    /// ID, and this table compares keys by reference.
+    /// </summary>
+    private static readonly ConditionalWeakTable<string, RunningActivity> ByInstanceId = [];
+
+    private readonly CancellationTokenSource _canceled = new();
+    private int _hasHeartbeat;
+
+    public RunningActivity(P.WorkItem item)
+    {
+        Token = item.CompletionToken;
+        var instance = item.ActivityRequest.OrchestrationInstance;
+        instance.InstanceId = new string(instance.InstanceId.AsSpan());
+        ByInstanceId.AddOrUpdate(instance.InstanceId, this);
+    }
+
+    public string Token { get; }
+
+    public CancellationToken Cancellation => _canceled.Token;
+
+    /// <summary>Null if the activity does not run on a worker of <see cref="WorkflowServices.AddWorkflows"/>.</summary>
+    public static RunningActivity? Of(TaskActivityContext context) =>
+        context.InstanceId is { } id && ByInstanceId.TryGetValue(id, out var running) ? running : null;
+
+    public void Heartbeat() => Volatile.Write(ref _hasHeartbeat, 1);
+
+    public bool TakeHeartbeat() => Interlocked.Exchange(ref _hasHeartbeat, 0) == 1;
+
+    /// <summary>The activity's callbacks run on another thread, so they cannot hold up the caller.</summary>
+    public void Cancel() => _ = _canceled.CancelAsync();
+}

@@ -1,0 +1,176 @@
+using ActorCluster.Client.Wire;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Worker;
+
+/// <summary>Stands between the SDK's worker and the cluster. It keeps <see cref="HeldWork"/> current, and amends the responses.</summary>
+/// <param name="calls">The calls to the cluster.</param>
+/// <param name="work">The worker's items.</param>
+/// <param name="newestVersion">See <see cref="WorkerVersions.NewestOf"/>.</param>
+/// <param name="hostStopping">Activities may observe this before the worker begins to stop.</param>
+internal sealed class WorkerInterceptor(CallInvoker calls, HeldWork work, Func<string?> newestVersion, CancellationToken hostStopping)
+    : Interceptor
+{
+    /// <summary>A node reads no larger message, so it could not tell the workflow.</summary>
+    private const int MaxResponseBytes = 64 << 20;
+
+    private readonly P.TaskHubSidecarService.TaskHubSidecarServiceClient _hub = new(calls);
+
+    public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation)
+    {
+        if (request is not P.GetWorkItemsRequest)
+        {
+            return continuation(request, context);
+        }
+
+        Metadata headers = [.. context.Options.Headers ?? [], new(WorkerProtocol.ReportsHeader, "true")];
+        if (newestVersion() is { } version)
+        {
+            headers.Add(WorkerProtocol.NewestVersionHeader, "v" + Uri.EscapeDataString(version));
+        }
+
+        var call = continuation(request, new(context.Method, context.Host, context.Options.WithHeaders(headers)));
+        var ending = work.Stopped.Token.Register(call.Dispose);
+        object items = new ItemReader((IAsyncStreamReader<P.WorkItem>)call.ResponseStream, work, GiveBackAsync);
+        return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
+        {
+            work.Stream = "";
+            ending.Dispose();
+            call.Dispose();
+        });
+    }
+
+    public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+    {
+        if (TokenOf(request) is not { } token)
+        {
+            return continuation(request, context);
+        }
+
+        // The SDK only awaits the response.
+        return new(RespondAsync(), Task.FromResult(Metadata.Empty), () => Status.DefaultSuccess, () => Metadata.Empty, () => { });
+
+        async Task<TResponse> RespondAsync()
+        {
+            try
+            {
+                if (request is P.ActivityResponse result)
+                {
+                    return (TResponse)(object)await CompleteAsync(result, context.Options).ConfigureAwait(false);
+                }
+
+                ScopeTags.AddTo(request as P.OrchestratorResponse);
+                using var call = continuation(request, context);
+                return await call.ResponseAsync.ConfigureAwait(false);
+            }
+            finally
+            {
+                work.Remove(token);
+            }
+        }
+    }
+
+    private static string? TokenOf(object request) => request switch
+    {
+        P.OrchestratorResponse turn => turn.CompletionToken,
+        P.ActivityResponse activity => activity.CompletionToken,
+        P.EntityBatchResult batch => batch.CompletionToken,
+        P.AbandonOrchestrationTaskRequest turn => turn.CompletionToken,
+        P.AbandonActivityTaskRequest activity => activity.CompletionToken,
+        P.AbandonEntityTaskRequest batch => batch.CompletionToken,
+        _ => null,
+    };
+
+    private async Task<P.CompleteTaskResponse> CompleteAsync(P.ActivityResponse result, CallOptions options)
+    {
+        if (result.CalculateSize() is > MaxResponseBytes and var bytes)
+        {
+            var message = $"bytes in the activity's result or failure: {bytes}; see actorcluster.workflows.max-payload-bytes";
+            result.Result = null;
+            result.FailureDetails = new() { ErrorType = "LimitExceeded", ErrorMessage = message, IsNonRetriable = true };
+        }
+
+        try
+        {
+            // A stop can make an activity fail in any way, so no failure counts during one.
+            if (result.FailureDetails is not null && (work.IsStopping || hostStopping.IsCancellationRequested))
+            {
+                var request = new P.AbandonActivityTaskRequest { CompletionToken = result.CompletionToken };
+                await _hub.AbandonTaskActivityWorkItemAsync(request, options).ConfigureAwait(false);
+                return new();
+            }
+
+            return await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
+        }
+        catch (RpcException late) when (late.StatusCode == StatusCode.NotFound)
+        {
+            return new(); // The activity has another result, such as its timeout. The SDK would log that as an unexpected error.
+        }
+    }
+
+    /// <summary>If this fails, the report that the worker has stopped gives the item back, or else the end of its stream.</summary>
+    private async Task GiveBackAsync(P.WorkItem item)
+    {
+        var token = item.CompletionToken;
+        Task call = item.RequestCase switch
+        {
+            P.WorkItem.RequestOneofCase.ActivityRequest =>
+                _hub.AbandonTaskActivityWorkItemAsync(new() { CompletionToken = token }).ResponseAsync,
+            P.WorkItem.RequestOneofCase.OrchestratorRequest =>
+                _hub.AbandonTaskOrchestratorWorkItemAsync(new() { CompletionToken = token }).ResponseAsync,
+            _ => _hub.AbandonTaskEntityWorkItemAsync(new() { CompletionToken = token }).ResponseAsync,
+        };
+        await call.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    /// <summary>Passes the stream's items to the SDK, until the worker stops.</summary>
+    private sealed class ItemReader(IAsyncStreamReader<P.WorkItem> items, HeldWork work, Func<P.WorkItem, Task> giveBack)
+        : IAsyncStreamReader<P.WorkItem>
+    {
+        public P.WorkItem Current => items.Current;
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            try
+            {
+                return await ReadAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (Exception ended) when (work.Stopped.IsCancellationRequested && ended is RpcException or ObjectDisposedException)
+            {
+                // The SDK would open another stream.
+                await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(false);
+                return false;
+            }
+        }
+
+        private async Task<bool> ReadAsync(CancellationToken cancellationToken)
+        {
+            while (await items.MoveNext(cancellationToken).ConfigureAwait(false))
+            {
+                if (Current.HealthPing is not null)
+                {
+                    work.Stream = Current.CompletionToken;
+                    return true;
+                }
+
+                if (!work.IsStopping)
+                {
+                    work.Add(Current);
+                    return true;
+                }
+
+                _ = giveBack(Current);
+            }
+
+            return false;
+        }
+    }
+}

@@ -1,0 +1,83 @@
+using System.Collections.Concurrent;
+using ActorCluster.Core;
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Testing;
+using ActorCluster.Workflows;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
+using Microsoft.DurableTask.Worker;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Xunit;
+
+namespace ActorCluster.Tests.Workflows.Package;
+
+/// <summary>A node without a worker, and the hosts of workers that a test starts and stops.</summary>
+public abstract class Deployments : IAsyncLifetime
+{
+    private readonly List<IHost> _workers = [];
+    private ActorClusterTestHost _node = null!;
+
+    protected ConcurrentQueue<string> Done { get; } = [];
+
+    protected string Steps => string.Join(", ", Done);
+
+    protected ClusterTestClock Clock => _node.Clock;
+
+    protected DurableTaskClient Client => _node.Services.GetRequiredService<DurableTaskClient>();
+
+    private WorkflowService Service => _node.Services.GetRequiredService<ClusterNode>().WorkflowService;
+
+    public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(services => services.AddWorkflowClient());
+
+    public async Task DisposeAsync()
+    {
+        _workers.ForEach(worker => worker.Dispose());
+        await _node.DisposeAsync();
+    }
+
+    /// <summary>The worker also has the activity "step", which notes its input. Returns once it is connected.</summary>
+    protected async Task<IHost> DeployAsync(Action<DurableTaskRegistry> tasks, Action<IDurableTaskWorkerBuilder>? configure = null)
+    {
+        var before = await WorkersAsync();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        var worker = builder.Services.AddSingleton(_node.Cluster)
+            .AddWorkflows(all => tasks(all.AddActivityFunc<string>("step", (_, step) => Done.Enqueue(step))));
+        configure?.Invoke(worker);
+        var host = builder.Build();
+        _workers.Add(host);
+        await Task.Run(() => host.StartAsync());
+        await Eventually.HoldsAsync("the worker is connected", async () => (await WorkersAsync()).Except(before).Any());
+        return host;
+    }
+
+    protected Task<string> StartAsync(string id = "a", string version = "") =>
+        Client.ScheduleNewOrchestrationInstanceAsync("flow", new StartOrchestrationOptions(id) { Version = version });
+
+    protected async Task<OrchestrationMetadata> EndAsync(string id = "a")
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        return await Client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true, timeout.Token);
+    }
+
+    protected Task CancelAsync(string id = "a") => Service.ExecuteAsync(new CancelWorkflow(id, "by a test"), default);
+
+    private protected Task AwaitItemAsync(string what, Predicate<WorkItem> matches, string id = "a") => Eventually.HoldsAsync(
+        what, async () => (await Service.AskAsync<Items>(new ItemsQuery(id), Consistency.Local, default)).All.Exists(matches));
+
+    private async Task<List<long>> WorkersAsync()
+    {
+        var duties = await Service.AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(0), Consistency.Local, default);
+        return [.. duties.Workers.Select(each => each.Id)];
+    }
+
+    private sealed record Items(List<WorkItem> All) : QueryResult;
+
+    private sealed record ItemsQuery(string Id) : RuleQuery
+    {
+        public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
+            (new Items(context.Open<WorkflowStore>().Work.ItemsOf(Id)), null);
+    }
+}
