@@ -149,6 +149,12 @@ internal static class GroupCommand
                 Stdio.Error.WriteLine($"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}' is paused");
             }
 
+            if (group.TryGetProperty("filterProblem", out var problem))
+            {
+                Stdio.Error.WriteLine(PlainText.OneLine(
+                    $"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}' skips events: {problem}"));
+            }
+
             if (group.TryGetProperty("failing", out var failing))
             {
                 Stdio.Error.WriteLine(PlainText.OneLine(
@@ -160,7 +166,7 @@ internal static class GroupCommand
 
     private static void Print(JsonElement group)
     {
-        PrintFields(group, [.. Fields, "expired", "paused", "kafka"]);
+        PrintFields(group, [.. Fields, "expired", "paused", "kafka", "filterProblem"]);
         if (group.TryGetProperty("failing", out var failing))
         {
             Stdio.Out.WriteLine("\nThe next event has failed:");

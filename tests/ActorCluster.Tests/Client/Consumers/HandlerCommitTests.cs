@@ -1,7 +1,12 @@
+using System.Net;
+using System.Net.Http.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
+using ReceiveResponse = ActorCluster.Client.Wire.Topics.ReceiveResponse;
+using WireEvent = ActorCluster.Client.Wire.Topics.Event;
 
 namespace ActorCluster.Tests.Client.Consumers;
 
@@ -111,6 +116,38 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         Assert.IsType<InvalidOperationException>(Assert.Single(Handled));
         Assert.Throws<InvalidOperationException>(() => kept.Delete("k"));
         Assert.Equal(1, (await cluster.Keys.GetAsync("k"))?.Version);
+    }
+
+    [Theory]
+    [InlineData(400, "invalid", "the body has \"acknowledge\", which is not known", "upgrade the nodes")]
+    [InlineData(403, "permission_denied", "write on k", "write on k")]
+    public async Task A_commit_that_the_cluster_cannot_take_uses_no_attempt(int status, string code, string error, string cause)
+    {
+        var node = new RefusingNode(status, code, error);
+        using var calls = new ClusterCalls(node, TimeSpan.Zero);
+        var answer = new ReceiveResponse { Generation = 1, RedeliverAfterMs = 30_000 };
+        answer.Events.Add(new WireEvent { Offset = 1, Delivery = 1 });
+        var received = new GroupReceiver.Batch(new(calls, "t", "g", "m", max: 1), "m", answer).Events().Single();
+        var runs = new HandlerRuns(new(Log, "t", "g"));
+
+        await runs.RunAsync(received, commit => Task.FromResult(commit.Put("k", "v")), CancellationToken.None);
+
+        Assert.Equal(["commit", "release"], node.Calls);
+        Assert.Contains(cause, runs.Obstacle);
+    }
+
+    /// <summary>Refuses commits, and accepts settlements.</summary>
+    private sealed class RefusingNode(int status, string code, string error) : HttpMessageHandler
+    {
+        public List<string> Calls { get; } = [];
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Calls.Add(request.RequestUri!.Segments[^1]);
+            return Task.FromResult(Calls[^1] == "commit"
+                ? new HttpResponseMessage((HttpStatusCode)status) { Content = JsonContent.Create(new { code, error }) }
+                : new HttpResponseMessage { Content = new StringContent("{}") });
+        }
     }
 
     private sealed class Balance
