@@ -15,9 +15,9 @@ replicas: 3
 # Before you lower `replicas`, remove the last members from the cluster, and list their names here.
 removedMembers: []
 
-# From Kubernetes 1.30 on, an admission policy pauses an upgrade while a member is down. Turn it off if you may not create cluster-wide
-# objects: the chart then checks the pods only when an upgrade begins.
-upgradeGuard: true
+# From Kubernetes 1.30 on, an admission policy pauses an upgrade while a member is down. Turn it on if you may create cluster-wide
+# objects. Without it, the chart checks the pods only when an upgrade begins.
+upgradeGuard: false
 
 # HOCON on top of the chart's settings. A change restarts the pods one by one.
 settings: ""

@@ -73,29 +73,37 @@ httpGet: { path: {{ .path }}, port: http, scheme: {{ ternary "HTTPS" "HTTP" .tls
 timeoutSeconds: 5
 {{- end }}
 
-{{/* Not empty if the chart has its admission policy. The value is missing after --reuse-values from a chart without it. */}}
+{{/* Not empty if the chart has its admission policy. */}}
 {{- define "actorcluster.hasUpgradeGuard" -}}
-{{- if and (ne (toString .Values.upgradeGuard) "false") (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}yes{{ end }}
+{{- if and .Values.upgradeGuard (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}yes{{ end }}
 {{- end }}
 
 {{/*
-The lowest ordinal that this upgrade may replace. Unless the admission policy is in force already, the ready pods are left alone if one
-of them would be replaced while a lower one is down.
+Not empty if this upgrade must leave the pods alone: the controller would replace a ready one while a lower one is down, and the admission
+policy is not in force yet. The pods are read only if one is down, because an installer may lack that right.
 */}}
-{{- define "actorcluster.partition" -}}
+{{- define "actorcluster.holdsPods" -}}
 {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- $replicas := dig "spec" "replicas" 0 $set }}
 {{- $isGuarded := and (include "actorcluster.hasUpgradeGuard" .) (dig "metadata" "annotations" "actorcluster/upgrade-guard" "" $set) }}
-{{- $partition := 0 }}
-{{- if not $isGuarded }}
+{{- if and (not $isGuarded) (lt (int (dig "status" "readyReplicas" 0 $set)) (int $replicas)) }}
   {{- $isLowerDown := false }}
-  {{- range $ordinal := until (int (min .Values.replicas (dig "spec" "replicas" 0 $set))) }}
+  {{- range $ordinal := until (int (min .Values.replicas $replicas)) }}
     {{- $pod := lookup "v1" "Pod" $.Release.Namespace (printf "%s-%d" $.Release.Name $ordinal) }}
     {{- $isReady := false }}
     {{- range dig "status" "conditions" list $pod }}
       {{- if and (eq .type "Ready") (eq .status "True") }}{{ $isReady = true }}{{ end }}
     {{- end }}
-    {{- if not $isReady }}{{ $isLowerDown = true }}{{ else if $isLowerDown }}{{ $partition = add1 $ordinal }}{{ end }}
+    {{- if not $isReady }}{{ $isLowerDown = true }}{{ else if $isLowerDown }}yes{{ end }}
   {{- end }}
 {{- end }}
-{{- $partition }}
+{{- end }}
+
+{{/*
+Not empty if the installed chart left the update strategy to Kubernetes. Server-side apply cannot remove that default partition, and
+OnDelete is invalid beside it.
+*/}}
+{{- define "actorcluster.hasDefaultStrategy" -}}
+{{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name }}
+{{- if semverCompare "<0.7.0-0" (dig "metadata" "labels" "app.kubernetes.io/version" "0.0.0" $set) }}yes{{ end }}
 {{- end }}

@@ -11,11 +11,20 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-members
   replicas: {{ int .Values.replicas }}
-  # No pod is ready until the others run, so they must start together. upgradeguard.yaml keeps an update from taking the majority.
+  # No pod is ready until the others run, so they must start together. The controller then replaces a pod while a lower one is down.
   podManagementPolicy: Parallel
   updateStrategy:
+    {{- if not (include "actorcluster.holdsPods" .) }}
     type: RollingUpdate
-    rollingUpdate: { partition: {{ include "actorcluster.partition" . }} }
+    rollingUpdate: { partition: 0 }
+    {{- else if include "actorcluster.hasDefaultStrategy" . }}
+    type: RollingUpdate
+    rollingUpdate: { partition: {{ int .Values.replicas }} }
+    {{- else }}
+    # Unlike a partition, this brings a deleted pod back with the new settings and release.
+    type: OnDelete
+    rollingUpdate: null
+    {{- end }}
   minReadySeconds: 10
   selector:
     matchLabels: {{- include "actorcluster.selector" . | nindent 6 }}
