@@ -70,6 +70,8 @@ public sealed class LastCopyTests : IAsyncLifetime
         await Eventually.HoldsAsync("nothing is left", () => SpaceCluster.FoldersOf(keeper, "a") is [] && !keeper.Warns("put aside"));
         Assert.Equal(1L, InJournal(keeper, $"SELECT COUNT(*) FROM journal WHERE {OfSpace}"));
         Assert.Equal("acknowledged", await Salvage.ValueAsync("k", "--from", moved));
+        await keeper.StopAsync();
+        Assert.False(File.ReadAllText(Path.Combine(keeper.Node.Settings.DataDirectory, "journal.db")).Contains("acknowledged"));
     }
 
     [Fact]

@@ -1,6 +1,8 @@
 using ActorCluster.Client;
 using ActorCluster.Storage;
 using ActorCluster.Upkeep;
+using Akka.Actor.Dsl;
+using Akka.Event;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Upkeep;
@@ -63,6 +65,25 @@ public sealed class ErasureTests
         await Eventually.HoldsAsync("the erasure has finished", () => File.Exists(record) && !Warns());
 
         bool Warns() => node.Status().Warnings.Any(warning => warning.StartsWith("erased events are still", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    [Long]
+    public async Task An_erasure_names_the_data_that_was_put_aside_instead_of_logging_success()
+    {
+        await using var served = await ServedNode.AloneAsync();
+        var aside = Directory.CreateDirectory(Path.Combine(served.Node.Settings.DataDirectory, "default-snapshot-9-1.put-aside"));
+        var logged = new TaskCompletionSource<LogEvent>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var listener = served.Node.System.ActorOf(dsl => dsl.Receive<LogEvent>(
+            line => $"{line.Message}".Contains("were erased up to"), (line, _) => logged.TrySetResult(line)));
+        served.Node.System.EventStream.Subscribe(listener, typeof(LogEvent));
+        await using var client = new ActorClusterClient(served.Client);
+        await client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
+
+        await client.Streams.EraseAsync("people", "ann");
+
+        var warning = Assert.IsType<Warning>(await logged.Task.WaitAsync(ServedNode.Patience));
+        Assert.Contains(aside.FullName, $"{warning.Message}");
     }
 
     private static bool Has(string file, string text)

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication;
 using ActorCluster.Snapshots;
 using ActorCluster.Storage;
 using Akka.Event;
@@ -20,10 +21,13 @@ internal sealed class Erasure(ClusterNode node)
 
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
 
-    private readonly string _record = Path.Combine(node.Settings.DataDirectory, RecordName);
     private long? _finished;
     private long _nextStepMs;
     private Round? _round;
+
+    /// <summary>Whether the replica has applied an erasure that no finished round covers.</summary>
+    public static async Task<bool> IsOpenAsync(ClusterNode node) =>
+        await LastIndexAsync(node) is > 0 and var last && last != ReadRecord(node);
 
     /// <exception cref="IOException">The files cannot be rewritten or deleted now. A later call tries again.</exception>
     public async Task RunOnceAsync()
@@ -36,8 +40,8 @@ internal sealed class Erasure(ClusterNode node)
         if (_round is not { } round)
         {
             // The work begins at the next call. By then a follower that is only a moment behind no longer needs the log before it.
-            var last = await node.InspectAsync(state => EraseStream.LastIndex(state.Store));
-            var isDue = last > 0 && last != (_finished ??= ReadRecord());
+            var last = await LastIndexAsync(node);
+            var isDue = last > 0 && last != (_finished ??= ReadRecord(node));
             _round = isDue ? new Round(last, node.View.Machine.Applied.Index) : null;
             return;
         }
@@ -113,11 +117,20 @@ internal sealed class Erasure(ClusterNode node)
 
     private async Task FinishAsync(Round round)
     {
-        await File.WriteAllTextAsync(_record, round.Index.ToString(CultureInfo.InvariantCulture));
+        await File.WriteAllTextAsync(RecordOf(node), round.Index.ToString(CultureInfo.InvariantCulture));
         _finished = round.Index;
         _round = null;
         _nextStepMs = Environment.TickCount64 + BetweenRoundsMs;
         node.View.ErasureProblem = null;
+        var nodeFolder = node.Settings.Replica?.NodeFolder ?? node.Settings.DataDirectory;
+        if (PutAsideData.OfSpace(nodeFolder, node.Scope.Space) is [_, ..] copies)
+        {
+            node.Scope.Log.Warning(
+                "Events that were erased up to entry {0} may still be in data that was put aside. To finish the erasure, delete {1}.",
+                round.Index, string.Join(" and ", copies));
+            return;
+        }
+
         node.Scope.Log.Info("Events that were erased up to entry {0} have left this node's files.", round.Index);
     }
 
@@ -142,8 +155,12 @@ internal sealed class Erasure(ClusterNode node)
     }
 
     /// <summary>A missing or torn record only costs a round.</summary>
-    private long ReadRecord() =>
-        File.Exists(_record) && long.TryParse(File.ReadAllText(_record), CultureInfo.InvariantCulture, out var index) ? index : 0;
+    private static long ReadRecord(ClusterNode node) => RecordOf(node) is var file && File.Exists(file)
+        && long.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var index) ? index : 0;
+
+    private static string RecordOf(ClusterNode node) => Path.Combine(node.Settings.DataDirectory, RecordName);
+
+    private static Task<long> LastIndexAsync(ClusterNode node) => node.InspectAsync(state => EraseStream.LastIndex(state.Store));
 
     /// <returns>False while a backup or a long read still uses the rows from before the erasure.</returns>
     private async Task<bool> CompactStoreAsync(Round round)

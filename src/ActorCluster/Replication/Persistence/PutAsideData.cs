@@ -21,6 +21,22 @@ internal static class PutAsideData
         return [.. earlier.Where(HasState).Concat(inside).Order(StringComparer.Ordinal)];
     }
 
+    /// <summary>Those of a node's folders that may have data of one space.</summary>
+    /// <param name="nodeFolder">The node's own data directory.</param>
+    /// <param name="space">Null for the default space.</param>
+    public static List<string> OfSpace(string nodeFolder, string? space) => Of(nodeFolder).FindAll(folder =>
+    {
+        var name = Path.GetFileName(folder);
+        if (!name.EndsWith(Suffix, StringComparison.Ordinal))
+        {
+            return space is null || FoldersIn(DataDirectory.SpacesFolder(folder), $"{space}.*").Length > 0;
+        }
+
+        return Path.GetDirectoryName(folder) == DataDirectory.SpacesFolder(nodeFolder)
+            ? name.Split('.')[0] == space
+            : name.StartsWith(space is null ? "default-" : $"space.{space}.", StringComparison.Ordinal);
+    });
+
     /// <summary>Whether the folder of a node or a replica shows that it has applied entries, whatever its journal has.</summary>
     public static bool HasState(string folder)
     {
@@ -55,7 +71,7 @@ internal static class PutAsideData
     }
 
     public static string WarningOf(string folder) =>
-        $"data that may be the last copy of some writes was put aside in {folder}. "
+        $"data that may be the last copy of some writes was put aside in {folder}. Erased events and deleted spaces stay in it. "
         + "Save it with 'actorcluster snapshot salvage FILE --from FOLDER' if the cluster lacks writes, and then delete that folder";
 
     private static string[] FoldersIn(string? parent, string pattern)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Replication;
 using Akka.Event;
@@ -11,6 +12,8 @@ namespace ActorCluster.Spaces;
 /// </summary>
 internal sealed class ReplicaDisposal(ClusterNode root)
 {
+    private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
+
     private readonly ConcurrentDictionary<ulong, bool> _deletedGroups = [];
     private volatile ReplicaFolder[] _putAside = [];
 
@@ -103,6 +106,13 @@ internal sealed class ReplicaDisposal(ClusterNode root)
         }
 
         await ReplicaJournal.EraseAsync(root.System, folder);
+
+        // Removing a folder that was put aside completes the erasures that it has missed, so no byte may stay in the journal's free pages.
+        if (folder == folder.AsDeleted && !await root.Log.PurgeJournalAsync(LogIndex.Zero, PurgeTimeout))
+        {
+            throw new IOException($"the journal cannot drop the events of {folder.PersistenceId} now");
+        }
+
         Directory.Delete(folder.AsDeleted.Path, recursive: true);
         root.System.Log.Info("{0} is deleted: this node no longer holds that replica.", folder.Path);
     }

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Settings;
+using ActorCluster.Upkeep;
 
 namespace ActorCluster.Spaces;
 
@@ -14,6 +15,7 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
 
     private volatile SpaceActivity _activity = new(HasWork: !folder.IsAsleep, long.MaxValue, 0);
     private volatile bool _isChecking;
+    private volatile bool _isErasing;
     private long _usedUntilMs;
     private long _checkDueMs = folder.Exists ? 0 : Environment.TickCount64 + (long)settings.Repair.CompareEvery.TotalMilliseconds;
 
@@ -31,7 +33,7 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
 
     /// <param name="node">The replica; null while it sleeps.</param>
     public bool IsNeeded(ClusterNode? node) =>
-        _isChecking || _activity.HasWork || Environment.TickCount64 < Volatile.Read(ref _usedUntilMs)
+        _isChecking || _isErasing || _activity.HasWork || Environment.TickCount64 < Volatile.Read(ref _usedUntilMs)
         || _activity.DueUnixMs <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
         || (node is not null && IsBusy(node));
 
@@ -40,6 +42,7 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
         if (node.WhenServing.IsCompletedSuccessfully)
         {
             _activity = (SpaceActivity)(await node.ReadAsync(new SpaceActivityQuery(), Consistency.Local, CancellationToken.None)).Result!;
+            _isErasing = await Erasure.IsOpenAsync(node);
         }
 
         if (node.Log.HasScrubbed)
