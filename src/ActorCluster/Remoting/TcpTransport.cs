@@ -25,7 +25,9 @@ internal sealed class TcpTransport : Transport
     private readonly TimeSpan _flushWait;
     private readonly CancellationTokenSource _stopping = new();
     private readonly ConcurrentDictionary<TcpAssociation, bool> _associations = new();
-    private readonly UngreetedSockets _ungreeted = new(OpenFiles.ForUngreeted);
+    private readonly UngreetedConnections<Socket> _ungreeted =
+        new(OpenFiles.ForUngreeted, socket => socket.SafeHandle.IsClosed, socket => socket.Dispose());
+
     private readonly PeerRestarts _restarts = new();
     private readonly PeerEncryption? _encryption;
     private readonly WrongAddresses _wrong;

@@ -26,7 +26,7 @@ internal static class AkkaConfiguration
     private static readonly Config DotNetty = ConfigurationFactory.ParseString("""
         akka.remote {
           retry-gate-closed-for = 1s
-          dot-netty.tcp.transport-class = "Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote"
+          dot-netty.tcp.transport-class = "ActorCluster.Remoting.LimitedDotNetty, ActorCluster"
         }
         """);
 

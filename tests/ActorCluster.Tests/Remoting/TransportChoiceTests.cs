@@ -11,7 +11,7 @@ namespace ActorCluster.Tests.Remoting;
 public sealed class TransportChoiceTests
 {
     private const string Own = "ActorCluster.Remoting.TcpTransport, ActorCluster";
-    private const string DotNetty = "Akka.Remote.Transport.DotNetty.TcpTransport, Akka.Remote";
+    private const string DotNetty = "ActorCluster.Remoting.LimitedDotNetty, ActorCluster";
 
     [Theory]
     [InlineData("", Own)]
