@@ -4,8 +4,8 @@ namespace ActorCluster.Storage;
 
 /// <summary>
 /// Lets RocksDB run on a file system that cannot flush a folder. RocksDB has no option for that, and its C API cannot replace the file
-/// system. So after the first such failure, its calls of <c>fsync</c> go through a function that ignores "not supported", as
-/// <see cref="DiskFlush.FlushFolder"/> does. Every flush is still made, and any other error still fails it.
+/// system. So after the first such failure, its calls of <c>fsync</c> go through a function that ignores "not supported" for a folder,
+/// as <see cref="DiskFlush.FlushFolder"/> does. Every flush is still made. Any other error, and any error of a file, still fails it.
 /// </summary>
 internal static unsafe class RocksFolderFlush
 {
@@ -38,7 +38,7 @@ internal static unsafe class RocksFolderFlush
     {
         var result = ((delegate* unmanaged<int, int>)s_fsync)(descriptor);
         var error = Marshal.GetLastSystemError();
-        var isDone = result == 0 || DiskFlush.IsUnsupportedForFolder(error);
+        var isDone = result == 0 || (DiskFlush.IsUnsupportedForFolder(error) && Directory.Exists($"/proc/self/fd/{descriptor}"));
         Marshal.SetLastSystemError(error);
         return isDone ? 0 : result;
     }

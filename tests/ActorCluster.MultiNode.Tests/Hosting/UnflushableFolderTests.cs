@@ -59,6 +59,23 @@ public sealed class UnflushableFolderTests
         folder.Delete();
     }
 
+    [Fact]
+    public unsafe void A_failed_flush_of_a_file_is_not_tolerated()
+    {
+        if (!IsSupported)
+        {
+            return;
+        }
+
+        FailFlushes("no folder", InvalidArgument);
+        Assert.True(RocksFolderFlush.TryTolerate());
+        var flush = (delegate* unmanaged<int, int>)*ImportTable.EntryOf(Rocks.Handle, "fsync");
+
+        // Linux refuses to flush this file with the error that a shared folder gives.
+        using var file = File.OpenHandle("/dev/null");
+        Assert.Equal(-1, flush((int)file.DangerousGetHandle()));
+    }
+
     private static unsafe void FailFlushes(string folder, int error)
     {
         s_folder = folder;
