@@ -8,6 +8,9 @@ namespace ActorCluster.Core.Workflows;
 
 internal sealed record EntityInfo(string Id, long UpdatedUnixMs, long Backlog, string? LockedBy, bool HasState, string? State)
 {
+    /// <summary>What its messages wait for, and its parked signals. Empty unless the query asks for waits.</summary>
+    public IReadOnlyList<Wait> Waits { get; init; } = [];
+
     public static EntityInfo Of(IStoreReader rows, Entity entity, bool withState) => new(
         entity.Id,
         entity.UpdatedUnixMs,
@@ -22,10 +25,21 @@ internal sealed record EntityPage(IReadOnlyList<EntityInfo> Entities, string? Ne
 /// <summary>Gives a page with the entity, or an empty one.</summary>
 internal sealed record EntityQuery(string Id, bool WithState) : RuleQuery
 {
+    public WaitDepth? Waits { get; init; }
+
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {
-        var found = WorkflowRows.Entity(context.Store, Id);
-        return (new EntityPage(found is null ? [] : [EntityInfo.Of(context.Store, found, WithState)], Next: null), null);
+        var items = Waits is null ? null : new ItemWaits(context.Store, Waits.HidesOthers);
+
+        // An entity that has nothing but a parked signal has no row.
+        var found = WorkflowRows.Entity(context.Store, Id) ?? (items?.ParkedOf(Id).Any() == true ? new Entity(Id) : null);
+        if (found is null)
+        {
+            return (new EntityPage([], Next: null), null);
+        }
+
+        var info = EntityInfo.Of(context.Store, found, WithState);
+        return (new EntityPage([items is null ? info : info with { Waits = items.Of(found, Waits!.Shown) }], Next: null), null);
     }
 }
 
@@ -43,6 +57,11 @@ internal sealed record EntitiesQuery(int Limit) : RuleQuery
     /// <summary>Whether to list entities that have only messages or a lock.</summary>
     public bool WithStateless { get; init; }
 
+    /// <summary>Whether each entity has its most serious wait.</summary>
+    public bool WithWaits { get; init; }
+
+    public bool OnlyLocked { get; init; }
+
     public string? After { get; init; }
 
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) => Base64Url.IsValid(After)
@@ -52,6 +71,7 @@ internal sealed record EntitiesQuery(int Limit) : RuleQuery
     private EntityPage Read(IStoreReader rows)
     {
         var (after, scanned, bytes) = (Base64Url.DecodeFromChars(After), 0, 0L);
+        var items = WithWaits ? new ItemWaits(rows, hidesOthers: false) : null;
         List<EntityInfo> page = [];
         foreach (var row in InstanceListing.RowsAfter(rows, WorkflowTables.Entities, IdPrefix, after))
         {
@@ -62,13 +82,17 @@ internal sealed record EntitiesQuery(int Limit) : RuleQuery
 
             after = row.Key;
             var entity = Entity.Decode(Encoding.UTF8.GetString(row.Key), row.Value);
-            if ((entity.HasState || WithStateless) && entity.UpdatedUnixMs >= UpdatedFromUnixMs && entity.UpdatedUnixMs <= UpdatedToUnixMs)
+            if (Matches(entity))
             {
-                page.Add(EntityInfo.Of(rows, entity, WithState));
+                var info = EntityInfo.Of(rows, entity, WithState);
+                page.Add(items is null ? info : info with { Waits = items.Of(entity, most: 1) });
                 bytes += InfoReader.SizeOf(entity.Id, page[^1].State);
             }
         }
 
         return new(page, null);
     }
+
+    private bool Matches(Entity entity) => (entity.HasState || WithStateless) && (!OnlyLocked || entity.LockedBy is not null)
+        && entity.UpdatedUnixMs >= UpdatedFromUnixMs && entity.UpdatedUnixMs <= UpdatedToUnixMs;
 }

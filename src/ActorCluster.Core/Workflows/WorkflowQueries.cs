@@ -19,6 +19,21 @@ internal sealed record WorkflowInfo(
     /// <summary>How many of its work items wait for an operator.</summary>
     public int Parked { get; init; }
 
+    /// <summary>The task hub under which it was started; empty for none.</summary>
+    public string Hub { get; init; } = "";
+
+    /// <summary>Whether it was canceled, and has not ended yet.</summary>
+    public bool IsCanceling { get; init; }
+
+    /// <summary>The most serious first. Empty unless the query asks for waits.</summary>
+    public IReadOnlyList<Wait> Waits { get; init; } = [];
+
+    /// <summary>How many waits it has, with those that are not shown.</summary>
+    public long WaitCount { get; init; }
+
+    /// <summary>Why it cannot be rewound, if the query asks for that.</summary>
+    public string? RewindObstacle { get; init; }
+
     public long HistoryEvents { get; init; }
 
     public long HistoryBytes { get; init; }
@@ -39,6 +54,15 @@ internal sealed record WorkflowQuery(string Id, bool WithPayloads) : RuleQuery
 {
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
         (new WorkflowFound(new InfoReader(context.Store, WithPayloads).Find(Id)), null);
+}
+
+/// <summary>Like <see cref="WorkflowQuery"/>, with what the instance waits for. That may take its whole history.</summary>
+internal sealed record WorkflowWaitsQuery(string Id, WaitDepth Waits, bool WithPayloads) : RuleQuery
+{
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
+        (new DeferredResult(context.Store, rows => (Read(rows), null)), null);
+
+    private WorkflowFound Read(IStoreReader rows) => new(new InfoReader(rows, WithPayloads) { Depth = Waits }.Find(Id));
 }
 
 internal sealed record WorkflowFound(WorkflowInfo? Workflow) : QueryResult;
@@ -63,8 +87,22 @@ internal sealed record WorkflowsQuery(int Limit) : RuleQuery
 
     public bool WithPayloads { get; init; }
 
+    /// <summary>Null to leave out what the instances wait for. The next two filters need it.</summary>
+    public WaitDepth? Waits { get; init; }
+
+    /// <summary>Only instances that have a wait with one of these problems.</summary>
+    public IReadOnlyList<WaitProblem>? Problems { get; init; }
+
+    /// <summary>Only instances that wait for an activity with this name, or for its retry.</summary>
+    public string? Activity { get; init; }
+
+    public bool WithRewindObstacles { get; init; }
+
     /// <summary>The <see cref="WorkflowPage.Next"/> of the page before.</summary>
     public string? After { get; init; }
+
+    public bool Selects(Wait wait) => (Problems is null || (wait.Problem is { } problem && Problems.Contains(problem)))
+        && (Activity is null || Activity.Equals(wait.Activity, StringComparison.OrdinalIgnoreCase));
 
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
         (new DeferredResult(context.Store, rows => new InstanceListing(rows, this).Read()), null);
@@ -85,7 +123,11 @@ internal sealed record WorkflowHistoryQuery(string Id, long From = 0) : RuleQuer
     private WorkflowHistory Read(IStoreReader rows, Instance instance)
     {
         var (events, next) = instance.History.Page(rows, Math.Max(0, From), PageBytes);
-        return new($"{instance.ExecutionId}/{instance.Rewinds}", events, next) { ExecutionId = instance.ExecutionId };
+        return new($"{instance.ExecutionId}/{instance.Rewinds}", events, next)
+        {
+            ExecutionId = instance.ExecutionId,
+            IsRewinding = instance.Rewinds > 0 && (instance.Inbox.Count > 0 || instance.Status == WorkflowStatus.Terminated),
+        };
     }
 }
 
@@ -93,6 +135,9 @@ internal sealed record WorkflowHistoryQuery(string Id, long From = 0) : RuleQuer
 internal sealed record WorkflowHistory(string Edition, IReadOnlyList<WorkflowEvent> Events, long? Next) : QueryResult
 {
     public string ExecutionId { get; init; } = "";
+
+    /// <summary>Whether a rewind may have removed actions that no turn has recorded again.</summary>
+    public bool IsRewinding { get; init; }
 }
 
 /// <summary>The parked items of one instance or entity, or of all if the ID is null.</summary>

@@ -86,6 +86,9 @@ internal sealed class NodeFeatures
 
     public WorkflowService Workflows { get => field ?? throw NotStarted(); private set; }
 
+    /// <summary>Null before the start.</summary>
+    public WorkflowHealth? WorkflowHealth { get; private set; }
+
     public ScheduleService Schedules { get => field ?? throw NotStarted(); private set; }
 
     public CircuitBreakers Breakers { get; } = new();
@@ -188,22 +191,20 @@ internal sealed class NodeFeatures
         void Subscribe<T>(IActorRef actor) => scope.Events.Subscribe(actor, typeof(T));
     }
 
-    /// <summary>Returns warnings for the node's regular checkup.</summary>
-    public IEnumerable<string> Check() => (_blocked?.Check() ?? [])
-        .Concat(_topics?.Calls.WebhookTroubles.Warnings() ?? [])
-        .Concat(_sagas?.Connections is { IsAwaited: true }
-            ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
-            : []);
+    /// <summary>Returns warnings for the node's regular checkup, which also paces the reading of workflows' problems.</summary>
+    public IEnumerable<string> Check()
+    {
+        WorkflowHealth?.Poll();
+        return (_blocked?.Check() ?? [])
+            .Concat(_topics?.Calls.WebhookTroubles.Warnings() ?? [])
+            .Concat(_sagas?.Connections is { IsAwaited: true }
+                ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
+                : []);
+    }
 
     public IEnumerable<string> ClassWarnings() => _models.OfType<ProjectionClass>().Select(model => model.Warning).OfType<string>();
 
-    public IEnumerable<string> Warnings() => _sharedParts switch
-    {
-        { HasFailed: true } => ["shared data cannot be used at this node: its log says why"],
-        { IsDiskFailing: true } => ["shared data cannot be written at this node: check its disk; its log says more"],
-        { IsStalled: true, Counts: false } => ["this node's copy of shared data is new, and too few members answer to fill it"],
-        _ => [],
-    };
+    public IEnumerable<string> Warnings() => SharedDataWarnings().Concat(WorkflowHealth?.Warnings().Select(each => each.Text) ?? []);
 
     /// <summary>Copies a leaving member's shared data, and checks that another member has its tables of read models.</summary>
     /// <returns>Why the member cannot be removed yet; null if it can.</returns>
@@ -268,9 +269,18 @@ internal sealed class NodeFeatures
         Breakers.Start(system, _settings.Breakers);
     }
 
+    private IEnumerable<string> SharedDataWarnings() => _sharedParts switch
+    {
+        { HasFailed: true } => ["shared data cannot be used at this node: its log says why"],
+        { IsDiskFailing: true } => ["shared data cannot be written at this node: check its disk; its log says more"],
+        { IsStalled: true, Counts: false } => ["this node's copy of shared data is new, and too few members answer to fill it"],
+        _ => [],
+    };
+
     private void StartWorkflows(LogScope scope, ClusterNode node, TimeProvider time)
     {
         Workflows = new WorkflowService(node.Log, _settings, time, Breakers);
+        WorkflowHealth = new(Workflows, () => node.View.Machine.Applied.Index.Value, () => node.Gate.ShowsCauses);
         scope.OnStop(Workflows.Changes.Close);
         var actor = scope.ActorOf(WorkflowsActor.Props(Workflows), WorkflowsActor.Name);
         foreach (var type in WorkflowsActor.Subscriptions)

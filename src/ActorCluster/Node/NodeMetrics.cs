@@ -4,6 +4,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.ReadModels;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
@@ -49,6 +50,10 @@ internal sealed class NodeMetrics : IDisposable
 
     /// <summary>The names of the read models that an operator has paused.</summary>
     public IEnumerable<string> PausedModels => Models.Where(state => state.Control is { IsPaused: true }).Select(state => state.Model.Name);
+
+    /// <summary>The warnings of workflows, each with its view in the dashboard.</summary>
+    public IEnumerable<Concern> WorkflowConcerns =>
+        _features.WorkflowHealth?.Warnings().Select(warning => new Concern(warning.Text, warning.View)) ?? [];
 
     public IReadOnlyList<Metric> Definitions => _metrics.Value;
 
@@ -123,6 +128,11 @@ internal sealed class NodeMetrics : IDisposable
             StepFailures, "definition", "step"),
         Some("workflows", "{instance}", "Workflow instances by status.", Workflows, "status"),
         Some("workflow.items", "{item}", "Work items of workflows by state: queued, leased or parked.", WorkItems, "state"),
+        Some("workflow.problems", "{problem}", "Parked items, mismatched instances, unserved queues and instances that keep retrying.",
+            WorkflowProblems, "problem"),
+        Some("workflow.queue.age", "s", "Time for which the oldest item of a queue has waited for a worker.",
+            QueueAges, "kind", "name", "version", "hub"),
+        Some("workflow.activity.age", "s", "Time for which the oldest running attempt of an activity has run.", ActivityAges, "name"),
         Some("workflow.workers", "{worker}", "Workers that are connected to any node.",
             () => _node.WorkflowService.Counts is { } counts ? [new Sample(counts.Workers)] : []),
         Some("schedules", "{schedule}", "Schedules by status.",
@@ -241,6 +251,21 @@ internal sealed class NodeMetrics : IDisposable
     private IEnumerable<Sample> WorkItems() => _node.WorkflowService.Counts is { } counts
         ? new (string State, long Count)[] { ("queued", counts.Queued), ("leased", counts.Leased), ("parked", counts.Parked) }
             .Select(each => new Sample(each.Count, new Tag("state", each.State)))
+        : [];
+
+    private IEnumerable<Sample> WorkflowProblems() => _features.WorkflowHealth is { } health
+        ? Enum.GetValues<WaitProblem>().Select(problem => new Sample(health.CountOf(problem), new Tag("problem", Words.Of(problem))))
+        : [];
+
+    private IEnumerable<Sample> QueueAges() => _features.WorkflowHealth is { } health
+        ? health.Ages.Queues.Select(each => new Sample(
+            health.AgeOf(each.SinceUnixMs).TotalSeconds,
+            new("kind", Words.Of(each.Queue.Kind)), new("name", each.Queue.Name), new("version", each.Queue.Version),
+            new("hub", each.Queue.Hub)))
+        : [];
+
+    private IEnumerable<Sample> ActivityAges() => _features.WorkflowHealth is { } health
+        ? health.Ages.Running.Select(each => new Sample(health.AgeOf(each.SinceUnixMs).TotalSeconds, new Tag("name", each.Activity)))
         : [];
 
     private IEnumerable<Sample> ByWord<T>(string label, Func<StateCounts, T, double> countOf)

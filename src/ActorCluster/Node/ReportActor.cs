@@ -95,6 +95,8 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
         var status = node.Status();
         var withCauses = node.Gate.ShowsCauses;
         var ofBreakers = node.Breakers.Warnings(withCauses);
+        List<Concern> ofWorkflows = [.. node.Metrics.WorkflowConcerns];
+        var linked = ofBreakers.Concat(ofWorkflows.Select(concern => concern.Text));
         var failed = Requests(node, RequestOutcome.Failed).Sum();
         var all = Requests(node, Enum.GetValues<RequestOutcome>());
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
@@ -103,11 +105,11 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
             LogFormat = ClusterNode.KnownLogFormat,
             Release = Releases.Own,
             Kafka = node.Root.View.KafkaAddress,
-            Concerns = [.. FailingSteps(node, withCauses).Take(MaxSteps), .. PausedModels(node), .. SkippingModels(node)],
+            Concerns = [.. FailingSteps(node, withCauses).Take(MaxSteps), .. PausedModels(node), .. SkippingModels(node), .. ofWorkflows],
             Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 
-            // The overview has lines of its own for breakers and stuck sagas, with links.
-            Warnings = [.. status.Warnings.Except(ofBreakers).Where(text => !text.Contains("--status stuck"))],
+            // The overview has lines of its own for breakers, workflows and stuck sagas, with links.
+            Warnings = [.. status.Warnings.Except(linked).Where(text => !text.Contains("--status stuck"))],
             Breakers = [.. breakers.Select(each => new BreakerReport(
                 each.Dependency, $"{each.State}".ToLowerInvariant(), each.Reason, each.Active, each.Succeeded, each.Failed, each.Refused))],
         };

@@ -53,13 +53,12 @@ internal sealed record Overview(
         bool Answers(NodeId member) => reports.Any(report => report.Name == member.Name);
     }
 
-    /// <summary>Adds the concerns about workflows and schedules.</summary>
-    public Overview With(long failingSchedules, long parkedItems) => this with
+    /// <summary>Adds the concerns about schedules.</summary>
+    public Overview With(long failingSchedules) => this with
     {
         Concerns =
         [
             .. Concerns,
-            .. IfAny(parkedItems, "item of a workflow is parked", "items of workflows are parked", "workers"),
             .. IfAny(failingSchedules, "schedule is failing", "schedules are failing", "schedules"),
         ],
     };

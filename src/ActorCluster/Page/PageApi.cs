@@ -45,7 +45,7 @@ internal sealed class PageApi(ClusterNode node)
         var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
         var shown = reports.OfType<MemberReport>().Select(report => node.Gate.HidesDetails(context) ? report.WithoutReasons() : report);
         var overview = Overview.Of(node.Name, members, [.. shown], sagas, counts?.GroupPositions() ?? []);
-        overview = overview.With(counts?.Schedules[Core.Schedules.ScheduleState.Failing] ?? 0, node.WorkflowService.Counts?.Parked ?? 0);
+        overview = overview.With(counts?.Schedules[Core.Schedules.ScheduleState.Failing] ?? 0);
         overview = overview with { HasSpaces = node.Root.Spaces?.Plan.Current.Spaces.Count > 0 };
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
     }

@@ -65,6 +65,15 @@ groups:
         expr: max(actorcluster_sagas{status="stuck"}) > 0
         annotations:
           summary: "{{ $value }} sagas need an operator: actorcluster saga list --status stuck"
+      - alert: WorkflowsStuck
+        expr: max by (problem) (actorcluster_workflow_problems) > 0
+        for: 5m
+        annotations:
+          summary: "Workflows need an operator: actorcluster workflow list --problem {{ $labels.problem }}"
+      - alert: WorkflowQueueOld
+        expr: max by (kind, name) (actorcluster_workflow_queue_age_seconds) > 300
+        annotations:
+          summary: "{{ $labels.name }} has waited for a worker for {{ $value }} seconds: actorcluster workflow workers"
       - alert: BackupOld
         expr: min(actorcluster_backup_age_seconds) > 3 * 3600
         for: 15m

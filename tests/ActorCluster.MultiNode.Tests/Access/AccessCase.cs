@@ -203,7 +203,12 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
         new("GET /v1/workflows/{id}", "read +workflows/order"),
         new("GET /v1/workflows/{id}/history", "read +workflows/order"),
         new("GET /v1/workflows/{id}/parked", "read +workflows/order"),
-        .. "signal suspend resume rewind retry skip terminate".Split(' ')
+        new("GET /v1/workflows/{id}/export", "read +workflows/order"),
+        new("GET /v1/entities", "read +workflows/*"),
+        new("GET /v1/entities/{id}?refused", "read +workflows/order"),
+        .. "retry rewind cancel terminate".Split(' ')
+            .Select(verb => new AccessCase($"POST /v1/workflow-changes/{verb}?refused", "readwrite +workflows/*")),
+        .. "signal suspend resume rewind retry fail skip cancel terminate".Split(' ')
             .Select(verb => new AccessCase($"POST /v1/workflows/{{id}}/{verb}?refused", "write +workflows/order")),
         new("DELETE /v1/workflows/{id}?refused", "write +workflows/order"),
         new("GET /v1/parked-work", "read +workflows/*"),

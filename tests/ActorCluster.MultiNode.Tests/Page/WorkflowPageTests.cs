@@ -42,7 +42,7 @@ public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassF
         await page.ShowsAsync("127.0.0.1");
         await page.FollowAsync("a/b?");
         await page.ShowsAsync("onerror=alert(1)", ".timeline");
-        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["started", "completed", "fired", "completed", "running"]);
+        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["started", "completed", "fired", "completed", "waiting"]);
 
         await page.PushAsync("Skip…");
         await page.PushAsync("Skip");

@@ -123,12 +123,12 @@ public sealed partial class NodeMetricsSpec
         Assert.InRange(after[Series(node, "raft_last_commit_age_seconds")]!.Value, 0, 60);
         Assert.True(after[Series(node, "journal_size_bytes")] > 0);
 
-        // This cluster has no TLS or spaces, and repeats no step; IncidentTests and SpaceRoutingTests have them.
+        // This cluster has no TLS, spaces or workflows, and repeats no step; other tests have them.
         string[] idle =
         [
             "actorcluster_backup_age_seconds", "actorcluster_tls_expiry_timestamp_seconds", "actorcluster_saga_step_failures",
             "actorcluster_spaces", "actorcluster_space_has_leader", "actorcluster_space_is_leader", "actorcluster_space_applied_index",
-            "actorcluster_space_size_bytes",
+            "actorcluster_space_size_bytes", "actorcluster_workflow_queue_age_seconds", "actorcluster_workflow_activity_age_seconds",
         ];
         Assert.Equal(idle.Order(), after.Types.Keys.Where(name => after.Types[name] != "histogram" && after.Of(name).Count == 0).Order());
 

@@ -9,14 +9,25 @@ internal sealed class InfoReader(IStoreReader rows, bool withPayloads)
     /// <summary>With one more instance, a page still fits the 4 MB that gRPC clients accept.</summary>
     public const int PageBytes = 512 << 10;
 
+    /// <summary>Finding waits takes several rows for each instance. This bounds the time for a page.</summary>
+    private const int PageWaitCost = 20_000;
+
     private readonly bool _hasParked = new Totals(rows).Parked > 0;
     private long _bytes;
 
-    public bool IsPageFull => _bytes >= PageBytes;
+    public bool IsPageFull => _bytes >= PageBytes || Waits?.Cost >= PageWaitCost;
 
-    public WorkflowInfo? Find(string id) => WorkflowRows.Instance(rows, id) is { } instance ? Describe(instance) : null;
+    /// <summary>Null if descriptions have no waits.</summary>
+    public WaitDepth? Depth { get; init; }
 
-    public WorkflowInfo Describe(Instance instance)
+    private WaitReader? Waits => field ??= Depth is null ? null : new(rows, Depth);
+
+    public WorkflowInfo? Find(string id) =>
+        WorkflowRows.Instance(rows, id) is { } instance ? Describe(instance, WaitsOf(instance)) : null;
+
+    public List<Wait> WaitsOf(Instance instance) => instance.Status.IsEnded() && !_hasParked ? [] : Waits?.Read(instance) ?? [];
+
+    public WorkflowInfo Describe(Instance instance, List<Wait> waits)
     {
         var (id, status) = (instance.Id, instance.Status);
         var start = rows.Payload(id, PayloadSlot.Start)!;
@@ -28,6 +39,10 @@ internal sealed class InfoReader(IStoreReader rows, bool withPayloads)
             EndedUnixMs = instance.EndedUnixMs,
             ParentId = instance.Parent?.Id,
             Parked = _hasParked ? rows.RowsWithPrefix(WorkflowTables.Parked, WorkflowTables.KeyOf(id)).Count() : 0,
+            Hub = instance.Hub,
+            IsCanceling = instance.Cancel != CancelStage.None && !status.IsEnded(),
+            Waits = Depth is null ? [] : [.. waits.Take(Depth.Shown)],
+            WaitCount = Depth is null || status.IsEnded() ? waits.Count : Math.Max(waits.Count, instance.OpenTasks),
             HistoryEvents = instance.History.Events,
             HistoryBytes = instance.History.Bytes,
             Tags = start.Tags,
@@ -38,6 +53,7 @@ internal sealed class InfoReader(IStoreReader rows, bool withPayloads)
         };
         _bytes += SizeOf(id, info.Name, info.Input, info.Output, info.CustomStatus, info.Failure?.Message, info.Failure?.StackTrace)
             + (info.Failure?.Details.Length ?? 0) + (info.Tags?.Sum(tag => SizeOf(tag.Key, tag.Value)) ?? 0);
+        _bytes += info.Waits.Sum(wait => SizeOf(wait.Text));
         return info;
     }
 

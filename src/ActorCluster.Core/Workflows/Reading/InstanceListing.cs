@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rows;
+using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Workflows.Reading;
 
@@ -20,7 +21,9 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
             return (null, BadToken);
         }
 
-        var (after, infos, scanned) = (Base64Url.DecodeFromChars(query.After), new InfoReader(rows, query.WithPayloads), 0);
+        var after = Base64Url.DecodeFromChars(query.After);
+        var infos = new InfoReader(rows, query.WithPayloads) { Depth = query.Waits };
+        var scanned = 0;
         List<WorkflowInfo> page = [];
         foreach (var (position, instance) in query.IdPrefix is null or "" ? NewestFirst(after) : ById(after))
         {
@@ -30,9 +33,11 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
             }
 
             after = position;
-            if (Matches(instance))
+            if (Matches(instance) && Chosen(infos.WaitsOf(instance)) is { } waits)
             {
-                page.Add(infos.Describe(instance));
+                var obstacle = query.WithRewindObstacles ? Rewind.Obstacle(rows, instance) : null;
+                scanned += query.WithRewindObstacles ? (int)instance.History.Events : 0;
+                page.Add(infos.Describe(instance, waits) with { RewindObstacle = obstacle });
             }
         }
 
@@ -50,6 +55,12 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
         && (query.Name is null || query.Name.Equals(instance.Name, StringComparison.OrdinalIgnoreCase))
         && instance.CreatedUnixMs >= query.CreatedFromUnixMs && instance.CreatedUnixMs <= query.CreatedToUnixMs
         && instance.EndedUnixMs >= query.EndedFromUnixMs && instance.EndedUnixMs <= query.EndedToUnixMs;
+
+    /// <summary>Puts the waits that the query asks for first. Returns null if there is none.</summary>
+    private List<Wait>? Chosen(List<Wait> waits) =>
+        query is { Problems: null, Activity: null } ? waits
+        : waits.Exists(query.Selects) ? [.. waits.OrderByDescending(query.Selects)]
+        : null;
 
     private IEnumerable<(byte[], Instance)> ById(byte[] after) => RowsAfter(rows, WorkflowTables.Instances, query.IdPrefix!, after)
         .Select(row => (row.Key, Instance.Decode(Encoding.UTF8.GetString(row.Key), row.Value)));

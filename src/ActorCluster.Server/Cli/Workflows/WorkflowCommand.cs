@@ -8,29 +8,28 @@ using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster workflow</c>: starts instances and changes them. <see cref="WorkflowViews"/> shows them.</summary>
+/// <summary><c>actorcluster workflow</c>: starts, signals and exports instances. <see cref="WorkflowViews"/> shows them.</summary>
 internal static class WorkflowCommand
 {
     internal static readonly Argument<string> Id = new("id") { Description = "The instance" };
 
-    private static readonly Option<string?> Reason = new("--reason") { Description = "Why; it is kept in the history" };
-    private static readonly Option<bool> Recursive = new("--recursive") { Description = "Its children too" };
-
-    public static Command Create() => new("workflow", "Starts workflows, shows their instances and workers, and changes them by hand")
+    public static Command Create()
     {
-        Start(), WorkflowViews.List(), WorkflowViews.Show(), WorkflowViews.History(), Signal(),
-        Change(new("suspend", "Holds an instance") { Id, Reason }, "is suspended"),
-        Change(new("resume", "Lets a suspended instance go on") { Id, Reason }, "is resumed"),
-        Change(new("terminate", "Ends an instance without compensation") { Id, Reason, Recursive }, "is terminated"),
-        Change(new("rewind", "Repeats what made an instance fail") { Id, Reason }, "is rewound"),
-        Change(new("retry", "Hands the parked work of an instance or entity out again") { Id }, "has its parked work handed out again"),
-        Change(new("skip", "Gives up the parked work of an instance or entity") { Id }, "goes on without its parked work"),
-        Change(new("purge", "Deletes an instance that has ended") { Id, Recursive }, "is purged"),
-        WorkflowViews.Parked(), WorkflowViews.Workers(),
-        WorkflowSubscriptionCommands.Subscribe(), WorkflowSubscriptionCommands.Unsubscribe(), WorkflowSubscriptionCommands.List(),
-    };
+        var command = new Command("workflow", "Starts workflows, shows their instances and workers, and changes them by hand");
+        Command[] subcommands =
+        [
+            Start(), WorkflowViews.List(), WorkflowViews.Show(), WorkflowViews.History(), Export(), Signal(),
+            .. WorkflowChangeCommands.Create(),
+            WorkflowViews.Parked(), WorkflowViews.Workers(), WorkflowViews.Entities(), WorkflowViews.Entity(),
+            WorkflowSubscriptionCommands.Subscribe(), WorkflowSubscriptionCommands.Unsubscribe(), WorkflowSubscriptionCommands.List(),
+        ];
+        Array.ForEach(subcommands, command.Subcommands.Add);
+        return command;
+    }
 
-    internal static string PathOf(ParseResult parsed) => $"/v1/workflows/{ApiRequest.Escape("workflow", parsed.GetValue(Id)!)}";
+    internal static string PathOf(ParseResult parsed) => PathOf(parsed.GetValue(Id)!);
+
+    internal static string PathOf(string id) => $"/v1/workflows/{ApiRequest.Escape("workflow", id)}";
 
     private static Command Start()
     {
@@ -60,13 +59,35 @@ internal static class WorkflowCommand
         });
     }
 
-    private static Command Change(Command command, string done) => command.Printing(async (client, parsed, cancellation) =>
+    private static Command Export()
     {
-        var query = (parsed.GetValue(Reason) is { } reason ? $"reason={Uri.EscapeDataString(reason)}&" : "")
-            + (parsed.GetValue(Recursive) ? "recursive=true" : "");
-        var (method, verb) = command.Name == "purge" ? (HttpMethod.Delete, "") : (HttpMethod.Post, $"/{command.Name}");
-        var reply = await client.CallAsync(method, $"{PathOf(parsed)}{verb}?{query}", null, cancellation);
-        var (id, isChanged) = (parsed.GetValue(Id), reply.GetProperty("changed").GetInt32() > 0);
-        return new Printout(reply, isChanged ? $"{id} {done}" : $"{id}: there was nothing to {command.Name}");
-    });
+        var id = new Argument<string?>("id") { Description = "One instance, instead of filters", Arity = ArgumentArity.ZeroOrOne };
+        var limit = new Option<int>("--limit") { Description = "At most so many, the newest first. Default: all" }.Between(1, int.MaxValue);
+        var command = new Command("export", "Prints histories for a replay in a unit test, one on each line") { id, limit }.WithFilter();
+        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        {
+            if (parsed.GetValue(id) is { } one)
+            {
+                if (WorkflowFilter.Given(parsed).Any())
+                {
+                    throw new FormatException("give an instance's ID or filters, not both");
+                }
+
+                Stdio.Out.WriteLine(await HistoryExport.ReadAsync(client, one, cancellation));
+                return ExitCodes.Ok;
+            }
+
+            var histories = HistoryExport.ListAsync(client, WorkflowFilter.QueryOf(parsed), cancellation);
+            var count = 0;
+            await foreach (var line in parsed.GetValue(limit) is > 0 and var most ? histories.Take(most) : histories)
+            {
+                Stdio.Out.WriteLine(line);
+                count++;
+            }
+
+            Stdio.Error.WriteLine($"{PlainText.Count(count, "history", "histories")} exported");
+            return ExitCodes.Ok;
+        });
+        return command;
+    }
 }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Client.Wire;
 using ActorCluster.Http;
 using ActorCluster.Http.Workflows;
 using ActorCluster.Server.Client;
@@ -10,40 +11,79 @@ namespace ActorCluster.Server.Cli;
 internal static class WorkflowViews
 {
     private const int MaxPayloadShown = 200;
+    private const int MaxWaitShown = 400;
     private const int MaxParkedShown = 1000;
 
-    public static Command List()
-    {
-        Option<string?>[] filters =
-        [
-            new("--status") { Description = "Only those: pending, running, suspended, completed, failed or terminated" },
-            new("--name") { Description = "Only those of this workflow" },
-            new("--prefix") { Description = "Only those whose ID begins with this, ordered by ID" },
-        ];
-        var limit = new Option<int>("--limit") { Description = "At most so many", DefaultValueFactory = _ => 100 }.Between(1, int.MaxValue);
-        var command = new Command("list", "Lists instances, the newest first") { filters[0], filters[1], filters[2], limit };
-        return command.Printing(async (client, parsed, cancellation) =>
+    private static readonly Option<int> Limit =
+        new Option<int>("--limit") { Description = "At most so many", DefaultValueFactory = _ => 100 }.Between(1, int.MaxValue);
+
+    public static Command List() => new Command("list", "Lists instances and what they wait for, the newest first") { Limit }
+        .WithFilter().Printing(async (client, parsed, cancellation) =>
         {
-            var query = string.Join('&', filters.Select(each => $"{each.Name[2..]}={Uri.EscapeDataString(parsed.GetValue(each) ?? "")}"));
-            var workflows = await client.TakeAsync($"/v1/workflows?{query}", "workflows", parsed.GetValue(limit), cancellation);
+            var path = $"/v1/workflows?{WorkflowFilter.QueryOf(parsed)}";
+            var workflows = await client.TakeAsync(path, "workflows", parsed.GetValue(Limit), cancellation);
             return new Printout(new { workflows }, () => PrintTable<WorkflowReply>(
                 workflows,
-                ["id", "workflow", "status", "created", "updated", "problem"],
-                each => [each.Id, each.Name, each.Status, $"{each.CreatedAt:u}", $"{each.UpdatedAt:u}", Short(ProblemOf(each))]));
+                ["id", "workflow", "status", "created", "updated", "problem", "waits for"],
+                each =>
+                [
+                    each.Id, each.Name, StatusOf(each), $"{each.CreatedAt:u}", $"{each.UpdatedAt:u}", Short(ProblemOf(each)),
+                    each.Waits is [var first, ..] ? Line(first, MaxWaitShown) + (each.WaitCount > 1 ? $", {More(each, 1)}" : "") : "",
+                ]));
         });
-    }
 
-    public static Command Show() => new Command("show", "Shows an instance with its input and output") { WorkflowCommand.Id }.Printing(
+    public static Command Show() => new Command("show", "Shows an instance with what it waits for") { WorkflowCommand.Id }.Printing(
         async (client, parsed, cancellation) =>
         {
             var json = await client.CallAsync(HttpMethod.Get, WorkflowCommand.PathOf(parsed), null, cancellation);
             var found = json.Deserialize<WorkflowReply>(HttpReplies.Json)!;
+            var waits = found.Waits ?? []; // A node of an earlier release sends none.
             return new Printout(json, () => Fields.Print(
-                ("id", found.Id), ("workflow", found.Name), ("version", found.Version), ("status", found.Status),
-                ("problem", ProblemOf(found)), ("custom", found.CustomStatus), ("parent", found.Parent),
+            [
+                ("id", found.Id), ("workflow", found.Name), ("version", found.Version), ("task hub", found.TaskHub),
+                ("status", StatusOf(found)), ("problem", ProblemOf(found)), .. FieldsOf(waits), ("", More(found, waits.Count)),
+                ("custom", found.CustomStatus), ("parent", found.Parent),
                 ("created", $"{found.CreatedAt:u}"), ("updated", $"{found.UpdatedAt:u}"),
-                ("history", PlainText.Count(found.HistoryEvents, "event", "events")), ("input", found.Input), ("output", found.Output)));
+                ("history", PlainText.Count(found.HistoryEvents, "event", "events")), ("input", found.Input), ("output", found.Output),
+            ]));
         });
+
+    public static Command Entities()
+    {
+        var prefix = new Option<string?>("--prefix") { Description = "Only those whose ID begins with this, such as @account@" };
+        var locked = new Option<bool>("--locked") { Description = "Only those that an instance has locked" };
+        var command = new Command("entities", "Lists entities by ID, with their locks") { prefix, locked, Limit };
+        return command.Printing(async (client, parsed, cancellation) =>
+        {
+            var path = $"/v1/entities?prefix={Uri.EscapeDataString(parsed.GetValue(prefix) ?? "")}&locked={parsed.GetValue(locked)}";
+            var entities = await client.TakeAsync(path, "entities", parsed.GetValue(Limit), cancellation);
+            return new Printout(new { entities }, () => PrintTable<EntityReply>(
+                entities,
+                ["id", "updated", "messages", "locked by", "waits for"],
+                each =>
+                [
+                    each.Id, $"{each.UpdatedAt:u}", $"{each.Backlog}", each.LockedBy ?? "",
+                    each.Waits is [var first, ..] ? Line(first, MaxWaitShown) : "",
+                ]));
+        });
+    }
+
+    public static Command Entity()
+    {
+        var id = new Argument<string>("id") { Description = "The entity, as @name@key" };
+        return new Command("entity", "Shows an entity with its state and lock") { id }.Printing(async (client, parsed, cancellation) =>
+        {
+            var path = $"/v1/entities/{ApiRequest.Escape("entity", parsed.GetValue(id)!)}";
+            var json = await client.CallAsync(HttpMethod.Get, path, null, cancellation);
+            var found = json.Deserialize<EntityReply>(HttpReplies.Json)!;
+            return new Printout(json, () => Fields.Print(
+            [
+                ("id", found.Id), ("updated", $"{found.UpdatedAt:u}"), ("messages", $"{found.Backlog}"),
+                ("locked by", found.LockedBy ?? (found.IsLocked ? "another instance" : null)), .. FieldsOf(found.Waits),
+                ("state", found.State),
+            ]));
+        });
+    }
 
     public static Command History() => new Command("history", "Lists what an instance has done") { WorkflowCommand.Id }.Printing(
         async (client, parsed, cancellation) =>
@@ -80,17 +120,34 @@ internal static class WorkflowViews
                     each.Accepts.Count == 0 ? "all" : Short(string.Join(", ", each.Accepts)),
                 ]);
             Stdio.Out.WriteLine($"{PlainText.Count(json.GetProperty("queued").GetInt64(), "item waits", "items wait")} for a worker");
-            foreach (var (kind, name, version) in json.GetProperty("unserved").Deserialize<UnservedWork[]>(HttpReplies.Json)!)
+            foreach (var queue in QueuesOf(json.Deserialize<WorkersReply>(HttpReplies.Json)!))
             {
-                var what = $"{(kind == "turn" ? "workflow" : kind)} '{name}'{(version is null ? "" : $" in version '{version}'")}";
-                Stdio.Out.WriteLine(PlainText.OneLine($"no worker accepts the {what}"));
+                var problem = queue.IsUnserved ? "no worker accepts" : "no worker has room for";
+                var age = queue.Since is null ? "" : $", queued since {queue.Since:u}";
+                Stdio.Out.WriteLine(PlainText.OneLine($"{problem} the {queue.Work}{age}"));
             }
         }));
+
+    /// <summary>A node of an earlier release sends only the unserved work.</summary>
+    private static IEnumerable<QueueReply> QueuesOf(WorkersReply reply) => reply.Queues
+        ?? reply.Unserved.Select(each => new QueueReply($"{each.Kind} '{each.Name}' {each.Version}".TrimEnd(), null, IsUnserved: true));
+
+    private static string StatusOf(WorkflowReply workflow) => workflow.IsCanceling ? $"{workflow.Status}, canceled" : workflow.Status;
 
     private static string ProblemOf(WorkflowReply workflow) =>
         workflow.Failure is { } failure ? $"{failure.Type}: {failure.Message}"
         : workflow.Parked > 0 ? $"{PlainText.Count(workflow.Parked, "item is", "items are")} parked"
+        : workflow.Waits is [{ Problem: { } problem }, ..] ? problem
         : "";
+
+    private static IEnumerable<(string, string?)> FieldsOf(IEnumerable<WaitReply> waits) => waits.Select((wait, place) =>
+        (place == 0 ? "waits for" : "", (string?)$"{(wait.TaskId is { } task ? $"task {task}: " : "")}{Line(wait, int.MaxValue)}"));
+
+    private static string Line(WaitReply wait, int maxLength) => Sagas.SagaText.Short(wait.Text, maxLength)
+        + (wait.Until is { } until ? $" (until {until:u})" : wait.Since is { } since ? $" (since {since:u})" : "");
+
+    private static string? More(WorkflowReply workflow, int shown) =>
+        workflow.WaitCount > shown ? $"and {workflow.WaitCount - shown} more" : null;
 
     private static string Short(string text) => Sagas.SagaText.Short(text, MaxPayloadShown);
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
 
 namespace ActorCluster.Http.Workflows;
 
@@ -16,16 +17,30 @@ internal sealed record WorkflowFailureReply(string Type, string Message, string?
         failure is null ? null : new(failure.Type, failure.Message, failure.StackTrace);
 }
 
-/// <summary>An instance. In a list it has no payloads.</summary>
+/// <summary>What an instance or an entity waits for. <c>Text</c> completes "It waits for", and <c>TaskId</c> names an activity.</summary>
+internal sealed record WaitReply(
+    string Kind, string Text, string? Problem, DateTimeOffset? Since, DateTimeOffset? Until, int? TaskId, string? Activity, string? Target,
+    string? LockHolder)
+{
+    public static WaitReply Of(Wait wait) => new(
+        Words.Of(wait.Kind), wait.Text, wait.Problem is { } problem ? Words.Of(problem) : null, TimeOf(wait.SinceUnixMs),
+        TimeOf(wait.UntilUnixMs), wait.TaskId, wait.Activity, wait.Target, wait.LockHolder);
+
+    public static DateTimeOffset? TimeOf(long unixMs) =>
+        unixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())) : null;
+}
+
+/// <summary>An instance. In a list it has no payloads, and only the most serious of its <c>WaitCount</c> waits.</summary>
 internal sealed record WorkflowReply(
     string Id, string Name, string? Version, string Status, DateTimeOffset CreatedAt, DateTimeOffset UpdatedAt, string? Parent,
     int Parked, long HistoryEvents, long HistoryBytes, IReadOnlyDictionary<string, string>? Tags, WorkflowFailureReply? Failure,
-    string? Input, string? Output, string? CustomStatus)
+    string? Input, string? Output, string? CustomStatus, string? TaskHub, bool IsCanceling, IReadOnlyList<WaitReply> Waits, long WaitCount)
 {
     public static WorkflowReply Of(WorkflowInfo info) => new(
         info.Id, info.Name, info.Version, Words.Of(info.Status), DateTimeOffset.FromUnixTimeMilliseconds(info.CreatedUnixMs),
         DateTimeOffset.FromUnixTimeMilliseconds(info.UpdatedUnixMs), info.ParentId, info.Parked, info.HistoryEvents, info.HistoryBytes,
-        info.Tags, WorkflowFailureReply.Of(info.Failure), info.Input, info.Output, info.CustomStatus);
+        info.Tags, WorkflowFailureReply.Of(info.Failure), info.Input, info.Output, info.CustomStatus, info.Hub is "" ? null : info.Hub,
+        info.IsCanceling, [.. info.Waits.Select(WaitReply.Of)], info.WaitCount);
 }
 
 internal sealed record WorkflowList(IReadOnlyList<WorkflowReply> Workflows, string? Next);
@@ -43,6 +58,27 @@ internal sealed record HistoryEventReply(
 }
 
 internal sealed record HistoryPage(IReadOnlyList<HistoryEventReply> Events, string? Next);
+
+/// <summary>Events are <c>HistoryEvent</c> messages of the Durable Task protocol, in protobuf's JSON.</summary>
+internal sealed record ExportPage(IReadOnlyList<JsonElement> Events, bool IsRewinding, string? Next);
+
+/// <summary>An instance that a filter matches. If it is not changed, or would not be in a dry run, <c>Obstacle</c> says why.</summary>
+internal sealed record BulkItemReply(string Id, string Name, bool IsChanged, string? Obstacle);
+
+/// <summary>One page of a change of many instances. Repeat the request with <c>after</c> until <c>Next</c> is null.</summary>
+internal sealed record BulkReply(IReadOnlyList<BulkItemReply> Workflows, bool IsDryRun, string? Next);
+
+/// <summary>An entity. In a list it has no <c>State</c>. <c>Backlog</c> counts the messages that wait.</summary>
+internal sealed record EntityReply(
+    string Id, DateTimeOffset? UpdatedAt, long Backlog, bool IsLocked, string? LockedBy, bool HasState, string? State,
+    IReadOnlyList<WaitReply> Waits)
+{
+    public static EntityReply Of(EntityInfo info) => new(
+        info.Id, WaitReply.TimeOf(info.UpdatedUnixMs), info.Backlog, info.LockedBy is not null, info.LockedBy, info.HasState, info.State,
+        [.. info.Waits.Select(WaitReply.Of)]);
+}
+
+internal sealed record EntityList(IReadOnlyList<EntityReply> Entities, string? Next);
 
 internal sealed record ParkedItemReply(string Id, string Kind, string Name, string Reason);
 
@@ -62,7 +98,14 @@ internal sealed record WorkerReply(
 /// <summary>Work that waits because no connected worker accepts its name and version.</summary>
 internal sealed record UnservedWork(string Kind, string Name, string? Version);
 
-internal sealed record WorkersReply(IReadOnlyList<WorkerReply> Workers, long Queued, IReadOnlyList<UnservedWork> Unserved);
+/// <summary>Work that waits for a worker, and when its oldest item was queued.</summary>
+internal sealed record QueueReply(string Work, DateTimeOffset? Since, bool IsUnserved)
+{
+    public static QueueReply Of(QueueAge age) => new(WaitText.Queue(age.Queue), WaitReply.TimeOf(age.SinceUnixMs), age.IsUnserved);
+}
+
+internal sealed record WorkersReply(
+    IReadOnlyList<WorkerReply> Workers, long Queued, IReadOnlyList<UnservedWork> Unserved, IReadOnlyList<QueueReply> Queues);
 
 internal sealed record SubscriptionBody(
     string Workflow, string? Action = null, string? EventType = null, string? Version = null, bool IdFromKey = false,

@@ -2,10 +2,12 @@ using System.Text.Json;
 using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Http.Routing;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using static ActorCluster.Http.Workflows.WorkflowRequest;
 
 namespace ActorCluster.Http.Workflows;
 
@@ -15,14 +17,23 @@ internal static class WorkflowRoutes
     private const string One = "/v1/workflows/{id}";
 
     private static readonly AccessRule ReadsAll = RouteChecks.Needs(KeyAccess.Read, "+workflows/*");
+    private static readonly AccessRule ChangesAll = RouteChecks.Needs(KeyAccess.ReadWrite, "+workflows/*");
     private static readonly AccessRule Reads = OfInstance(KeyAccess.Read);
     private static readonly AccessRule Writes = OfInstance(KeyAccess.Write);
     private static readonly QueryParameter Limit = new("limit", typeof(int));
     private static readonly QueryParameter Recursive = new("recursive", typeof(bool)) { Description = "true: its children too" };
 
+    private static readonly QueryParameter[] Filters =
+    [
+        QueryParameter.OneOf("status", Words.All<WorkflowStatus>()), "name", "prefix",
+        QueryParameter.OneOf("problem", [AnyProblem, .. Words.All<WaitProblem>()]), "activity", "after", Limit,
+    ];
+
     public static void Map(IEndpointRouteBuilder web, WorkflowsApi api)
     {
         MapReads(web, api);
+        MapActivityChanges(web, api);
+        MapBulkChanges(web, api);
         web.Strict("POST", "/v1/workflows", api.StartAsync, AccessRule.Request(CheckStartAsync),
             new("startWorkflow", "Starts an instance whose ID is not taken", typeof(WorkflowChangeReply), typeof(StartWorkflowBody))
             {
@@ -34,19 +45,62 @@ internal static class WorkflowRoutes
                 Query = [QueryParameter.Required("name")],
                 IsBodyOptional = true,
             });
-        MapChange("suspend", "Holds an instance", ["reason"], (id, request) => new SuspendWorkflow(id, ReasonOf(request)));
-        MapChange("resume", "Lets a suspended instance go on", ["reason"], (id, request) => new ResumeWorkflow(id, ReasonOf(request)));
-        MapChange("rewind", "Repeats what made an instance fail", ["reason"], (id, request) => new RewindWorkflow(id, ReasonOf(request)));
-        MapChange("retry", "Hands the parked work of an instance or entity out again", [], (id, _) => new RetryParkedWork(id));
-        MapChange("skip", "Gives up the parked work of an instance or entity", [], (id, _) => new RetryParkedWork(id) { Skips = true });
-        MapChange("terminate", "Ends an instance without compensation", ["reason", Recursive], (id, request) =>
-            new TerminateWorkflow(id, ReasonOf(request) is { } reason ? JsonText.Of(reason) : null) { IsRecursive = IsRecursive(request) });
-        web.Strict("DELETE", One, api.Changing((id, request) => new PurgeWorkflow(id) { IsRecursive = IsRecursive(request) }), Writes,
+        MapChange("suspend", "Holds an instance", (id, reason) => new SuspendWorkflow(id, reason));
+        MapChange("resume", "Lets a suspended instance go on", (id, reason) => new ResumeWorkflow(id, reason));
+        MapChange("rewind", "Repeats what made an instance fail", (id, reason) => new RewindWorkflow(id, reason));
+        MapChange("cancel", "Ends an instance after its compensations", (id, reason) => new CancelWorkflow(id, reason));
+        web.Strict("POST", $"{One}/terminate", api.Changing(WorkflowChanges.TerminationOf), Writes,
+            new("terminateWorkflow", "Ends an instance without compensation", typeof(WorkflowChangeReply))
+            {
+                Query = ["reason", Recursive],
+            });
+        web.Strict("DELETE", One, api.Changing((id, call) => new PurgeWorkflow(id) { IsRecursive = FlagOf(call, "recursive") }), Writes,
             new("purgeWorkflow", "Deletes an instance that has ended", typeof(WorkflowChangeReply)) { Query = [Recursive] });
 
-        void MapChange(string verb, string summary, QueryParameter[] query, Func<string, HttpRequest, WorkflowOperation> change) =>
-            web.Strict("POST", $"{One}/{verb}", api.Changing(change), Writes,
-                new($"{verb}Workflow", summary, typeof(WorkflowChangeReply)) { Query = query });
+        void MapChange(string verb, string summary, Func<string, string?, WorkflowOperation> change) =>
+            web.Strict("POST", $"{One}/{verb}", api.Changing((id, context) => change(id, TextOf(context, "reason"))), Writes,
+                new($"{verb}Workflow", summary, typeof(WorkflowChangeReply)) { Query = ["reason"] });
+    }
+
+    private static void MapActivityChanges(IEndpointRouteBuilder web, WorkflowsApi api)
+    {
+        QueryParameter[] choice =
+        [
+            new("task", typeof(int)) { Description = "The taskId of one wait. Default: the parked work, else the only open activity" },
+            new("activity", typeof(string)) { Description = "All open activities with this name" },
+        ];
+        var reply = typeof(WorkflowChangeReply);
+        web.Strict("POST", $"{One}/retry", context => api.Changes.ResolveAsync(context, WorkAction.Retry), Writes,
+            new("retryWorkflow", "Starts a new attempt at an activity or at parked work", reply) { Query = choice });
+        web.Strict("POST", $"{One}/fail", context => api.Changes.ResolveAsync(context, WorkAction.Fail), Writes,
+            new("failWorkflowActivity", "Fails an open activity, without a retry", reply) { Query = [.. choice, "reason"] });
+        web.Strict("POST", $"{One}/skip", context => api.Changes.ResolveAsync(context, WorkAction.Skip), Writes,
+            new("skipWorkflow", "Completes an open activity with the body, or gives up parked work", reply, typeof(JsonElement))
+            {
+                Query = choice,
+                IsBodyOptional = true,
+            });
+    }
+
+    private static void MapBulkChanges(IEndpointRouteBuilder web, WorkflowsApi api)
+    {
+        QueryParameter[] query =
+        [
+            .. Filters,
+            new("all", typeof(bool)) { Description = "true: no filter is needed" },
+            new("dryRun", typeof(bool)) { Description = "true: changes nothing" },
+        ];
+        MapBulk(BulkChange.Retry, "Retries the stuck work of", query);
+        MapBulk(BulkChange.Rewind, "Rewinds", [.. query, "reason"]);
+        MapBulk(BulkChange.Cancel, "Cancels", [.. query, "reason"]);
+        MapBulk(BulkChange.Terminate, "Terminates", [.. query, "reason", Recursive]);
+
+        void MapBulk(BulkChange change, string verb, QueryParameter[] parameters) =>
+            web.Strict("POST", $"/v1/workflow-changes/{Words.Of(change)}", call => api.Changes.ChangeAllAsync(call, change), ChangesAll,
+                new($"{Words.Of(change)}Workflows", $"{verb} a page of the instances that a filter matches", typeof(BulkReply))
+                {
+                    Query = parameters,
+                });
     }
 
     private static void MapReads(IEndpointRouteBuilder web, WorkflowsApi api)
@@ -54,12 +108,22 @@ internal static class WorkflowRoutes
         web.Strict("GET", "/v1/workflows", api.ListAsync, ReadsAll,
             new("listWorkflows", "Lists instances, the newest first; with a prefix, by ID", typeof(WorkflowList))
             {
-                Query = [QueryParameter.OneOf("status", Words.All<WorkflowStatus>()), "name", "prefix", "after", Limit],
+                Query = Filters,
                 IsRead = true,
             });
         web.Strict("GET", One, api.ShowAsync, Reads, new("getWorkflow", "Shows an instance", typeof(WorkflowReply)) { IsRead = true });
         web.Strict("GET", $"{One}/history", api.HistoryAsync, Reads,
             new("getWorkflowHistory", "Reads a page of a history", typeof(HistoryPage)) { Query = ["after"], IsRead = true });
+        web.Strict("GET", $"{One}/export", api.ExportAsync, Reads,
+            new("exportWorkflow", "Reads a page of a history for a replay", typeof(ExportPage)) { Query = ["after"], IsRead = true });
+        web.Strict("GET", "/v1/entities", api.ListEntitiesAsync, ReadsAll,
+            new("listEntities", "Lists the entities of workflows by ID", typeof(EntityList))
+            {
+                Query = ["prefix", new("locked", typeof(bool)) { Description = "true: only locked ones" }, "after", Limit],
+                IsRead = true,
+            });
+        web.Strict("GET", "/v1/entities/{id}", api.ShowEntityAsync, Reads,
+            new("getEntity", "Shows an entity with its state and lock", typeof(EntityReply)) { IsRead = true });
         web.Strict("GET", $"{One}/parked", api.ParkedAsync, Reads,
             new("getParkedWork", "Lists the parked work of an instance", typeof(ParkedList)) { Query = [Limit], IsRead = true });
         web.Strict("GET", "/v1/parked-work", api.ParkedAsync, ReadsAll,
@@ -67,10 +131,6 @@ internal static class WorkflowRoutes
         web.Strict("GET", "/v1/workers", api.WorkersAsync, ReadsAll,
             new("listWorkers", "Lists the connected workers of all nodes", typeof(WorkersReply)) { IsRead = true });
     }
-
-    private static string? ReasonOf(HttpRequest request) => request.Query["reason"].ToString() is { Length: > 0 } reason ? reason : null;
-
-    private static bool IsRecursive(HttpRequest request) => QueryParameters.Flag(request, "recursive") ?? false;
 
     private static AccessRule OfInstance(KeyAccess access) => AccessRule.Request(
         ValueTask (caller, context) => WorkflowPermissions.RequireInstanceAsync(caller, access, context.NameInPath("id")));

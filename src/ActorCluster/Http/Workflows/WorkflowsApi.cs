@@ -1,18 +1,22 @@
 using System.Globalization;
+using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Grpc.DurableTask;
 using ActorCluster.Telemetry;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using static ActorCluster.Http.Workflows.WorkflowRequest;
 
 namespace ActorCluster.Http.Workflows;
 
 /// <summary>Answers the <see cref="WorkflowRoutes"/>.</summary>
 internal sealed class WorkflowsApi(ClusterNode node)
 {
-    private const int DefaultLimit = 100;
-    private const int LargestPage = 1000;
-
     private static readonly Rejection Replaced = new(RejectionReason.Conflict, "the history was replaced meanwhile: read it again");
+
+    public WorkflowChanges Changes => new(node.WorkflowService);
 
     /// <summary>A start over HTTP never replaces an instance, so that a repeated request cannot run the workflow again.</summary>
     public static StartWorkflow StartOf(StartWorkflowBody body, string fallbackId) =>
@@ -32,46 +36,60 @@ internal sealed class WorkflowsApi(ClusterNode node)
     public async Task SignalAsync(HttpContext context)
     {
         var name = TextOf(context, "name") ?? throw new BadRequestException("give the event's name in the query parameter name");
-        var text = await JsonBodies.TextAsync(context);
-        if (text.Length > 0 && JsonText.ProblemIn(System.Text.Encoding.UTF8.GetBytes(text)) is { } problem)
-        {
-            throw new BadRequestException($"the body is not JSON: {problem}");
-        }
-
-        await ChangeAsync(context, IdOf(context), new RaiseWorkflowEvent(IdOf(context), name, text.Length == 0 ? null : text));
+        await ChangeAsync(context, IdOf(context), new RaiseWorkflowEvent(IdOf(context), name, await JsonOfAsync(context)));
     }
 
-    public RequestDelegate Changing(Func<string, HttpRequest, WorkflowOperation> change) =>
-        context => ChangeAsync(context, IdOf(context), change(IdOf(context), context.Request));
+    public RequestDelegate Changing(Func<string, HttpContext, WorkflowOperation> change) =>
+        context => ChangeAsync(context, IdOf(context), change(IdOf(context), context));
 
     public Task ListAsync(HttpContext context)
     {
-        var query = new WorkflowsQuery(LimitOf(context))
-        {
-            Statuses = Choices.Parse<WorkflowStatus>("status", TextOf(context, "status"))?.AsSet() ?? WorkflowStatuses.All,
-            Name = TextOf(context, "name"),
-            IdPrefix = TextOf(context, "prefix"),
-            After = TextOf(context, "after"),
-        };
+        var query = FilterOf(context);
+        var isFilteredByWaits = query is not { Problems: null, Activity: null };
+        query = query with { Waits = isFilteredByWaits ? WaitDepth.ForChange with { Shown = 1 } : WaitDepth.ForList };
         return ReadAsync<WorkflowPage>(context, query, page => new WorkflowList([.. page.Workflows.Select(WorkflowReply.Of)], page.Next));
     }
 
     public Task ShowAsync(HttpContext context) => ReadAsync<WorkflowFound>(
-        context, new WorkflowQuery(IdOf(context), WithPayloads: true), found => found.Workflow is { } info ? WorkflowReply.Of(info) : null);
+        context,
+        new WorkflowWaitsQuery(IdOf(context), DepthOf(context), WithPayloads: true),
+        found => found.Workflow is { } info ? WorkflowReply.Of(info) : null);
 
-    /// <summary>A position is <c>EVENTS.EDITION</c>, so that the pages of one reader never mix two histories.</summary>
-    public Task HistoryAsync(HttpContext context)
+    public Task HistoryAsync(HttpContext context) =>
+        ReadHistoryAsync(context, (page, next) => new HistoryPage([.. page.Events.Select(HistoryEventReply.Of)], next));
+
+    /// <summary>The events are those that a worker gets.</summary>
+    public Task ExportAsync(HttpContext context) => ReadHistoryAsync(context, (page, next) =>
     {
-        var (from, edition) = TextOf(context, "after")?.Split('.', 2) switch
+        var events = HistoryEvents.ForWorker(page.Events, new() { InstanceId = IdOf(context), ExecutionId = page.ExecutionId });
+        return new ExportPage([.. events.Select(JsonOf)], page.IsRewinding, next);
+    });
+
+    public Task ListEntitiesAsync(HttpContext context)
+    {
+        var query = new EntitiesQuery(LimitOf(context))
         {
-            null => (0L, (string?)null),
-            [var count, var name] when long.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var at) => (at, name),
-            _ => throw new BadRequestException("after must be the next of an earlier page"),
+            IdPrefix = TextOf(context, "prefix") ?? "",
+            OnlyLocked = FlagOf(context, "locked"),
+            WithStateless = true,
+            WithWaits = true,
+            After = TextOf(context, "after"),
         };
-        var query = new WorkflowHistoryQuery(IdOf(context), from);
-        return ReadAsync<WorkflowHistory>(context, query, page => page.Edition == (edition ?? page.Edition)
-            ? new HistoryPage([.. page.Events.Select(HistoryEventReply.Of)], page.Next is { } next ? $"{next}.{page.Edition}" : null)
-            : throw new CommandFailedException(Failures.Of(Replaced)));
+        return ReadAsync<EntityPage>(context, query, page => new EntityList([.. page.Entities.Select(EntityReply.Of)], page.Next));
+    }
+
+    public Task ShowEntityAsync(HttpContext context)
+    {
+        if (WorkflowNames.CheckEntityId(IdOf(context)) is { } rejection)
+        {
+            throw new BadRequestException(rejection.Message);
+        }
+
+        var depth = DepthOf(context);
+        return ReadAsync<EntityPage>(
+            context,
+            new EntityQuery(IdOf(context), WithState: true) { Waits = depth },
+            page => page.Entities is [var one] ? EntityReply.Of(one) with { LockedBy = depth.HidesOthers ? null : one.LockedBy } : null);
     }
 
     public Task ParkedAsync(HttpContext context) => ReadAsync<ParkedWork>(
@@ -82,18 +100,31 @@ internal sealed class WorkflowsApi(ClusterNode node)
     public async Task WorkersAsync(HttpContext context)
     {
         var counts = (WorkflowCounts)(await node.ReadAsync(context, new WorkflowCountsQuery())).Result!;
+        var ages = (WorkAges)(await node.ReadAsync(context, new WorkAgesQuery())).Result!;
         await ReadAsync<WorkerList>(context, new WorkersQuery(), list => new WorkersReply(
             [.. list.Workers.Where(each => !each.Worker.IsClosed).Select(WorkerReply.Of)],
             counts.Queued,
-            [.. list.Unserved.Select(each => new UnservedWork(Words.Of(each.Kind), each.Name, each.Version is "" ? null : each.Version))]));
+            [.. list.Unserved.Select(each => new UnservedWork(Words.Of(each.Kind), each.Name, each.Version is "" ? null : each.Version))],
+            [.. ages.Queues.Select(QueueReply.Of)]));
     }
 
-    private static string IdOf(HttpContext context) => context.NameInPath("id");
+    private static JsonElement JsonOf(IMessage message) =>
+        JsonElement.Parse(JsonFormatter.Default.Format(message), Client.Wire.NodeCalls.AnyDepth);
 
-    private static int LimitOf(HttpContext context) => Choices.Count(context, "limit", DefaultLimit, 1, LargestPage);
-
-    private static string? TextOf(HttpContext context, string name) =>
-        context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
+    /// <summary>A position is <c>EVENTS.EDITION</c>, so that the pages of one reader never mix two histories.</summary>
+    private Task ReadHistoryAsync(HttpContext context, Func<WorkflowHistory, string?, object> replyOf)
+    {
+        var (from, edition) = TextOf(context, "after")?.Split('.', 2) switch
+        {
+            null => (0L, (string?)null),
+            [var count, var name] when long.TryParse(count, NumberStyles.None, CultureInfo.InvariantCulture, out var at) => (at, name),
+            _ => throw new BadRequestException("after must be the next of an earlier page"),
+        };
+        var query = new WorkflowHistoryQuery(IdOf(context), from);
+        return ReadAsync<WorkflowHistory>(context, query, page => page.Edition == (edition ?? page.Edition)
+            ? replyOf(page, page.Next is { } next ? $"{next}.{page.Edition}" : null)
+            : throw new CommandFailedException(Failures.Of(Replaced)));
+    }
 
     private async Task ChangeAsync(HttpContext context, string id, WorkflowOperation change, int status = StatusCodes.Status200OK)
     {
@@ -110,6 +141,6 @@ internal sealed class WorkflowsApi(ClusterNode node)
         var answer = await node.ReadAsync(context, query);
         await (answer.Result is T result && replyOf(result) is { } reply
             ? HttpReads.WriteAsync(context, answer, reply)
-            : HttpReplies.FailAsync(context, new Rejection(RejectionReason.NotFound, $"workflow '{IdOf(context)}' does not exist")));
+            : HttpReplies.FailAsync(context, NotFound(IdOf(context))));
     }
 }

@@ -8,6 +8,7 @@ import { hasToken, logIn, logOut, space } from './api.js';
 import { breakers } from './breakers.js';
 import { askCluster, cluster, watchCluster } from './cluster.js';
 import { h, patch } from './dom.js';
+import { entities, entity } from './entities.js';
 import { time } from './format.js';
 import { key, keys } from './keys.js';
 import { models } from './models.js';
@@ -24,7 +25,7 @@ import { workers, workflows } from './workflows.js';
 
 const views = new Map(Object.entries({
   '': overview, keys, key, topics, topic, stream, sagas, saga, workflows, workflow, workers, schedules, schedule, breakers, models, query,
-  spaces,
+  spaces, entities, entity,
 }));
 const tabs = ['', 'keys', 'topics', 'sagas', 'workflows', 'schedules', 'breakers', 'models', 'query'];
 const unknown = { tab: 'Not found', head: () => heading('Not found'), body: () => empty('This page has no such view.') };

@@ -1,36 +1,20 @@
 // One workflow instance as a timeline, with what a person can do to it.
 
 import { action, confirmed } from './actions.js';
-import { get, path, post, remove } from './api.js';
+import { get, path, remove } from './api.js';
 import { h } from './dom.js';
 import { bytes, duration, number, time, visible } from './format.js';
-import { address, badge, bar, block, facts, field, folded, heading, link, pager, section, table, toneOf } from './parts.js';
+import { address, badge, bar, block, facts, field, folded, heading, link, pager, section, toneOf } from './parts.js';
+import { change, waitTable } from './waits.js';
 
 const stepsShown = 200;
 const ended = ['completed', 'failed', 'terminated'];
 
 /** The events that begin a step, with its state until a result follows. */
-const beginnings = { activityScheduled: 'running', childStarted: 'running', timerCreated: 'waiting' };
+const beginnings = { activityScheduled: 'waiting', childStarted: 'running', timerCreated: 'waiting' };
 const results = {
   activityCompleted: 'completed', activityFailed: 'failed', childCompleted: 'completed', childFailed: 'failed', timerFired: 'fired',
 };
-
-const change = (id, verb, query, body) => post(path`v1/workflows/${id}/${verb}`, query, body);
-
-const retryButton = id => action('Retry', `The parked work of ${id} is handed out again.`, async () => change(id, 'retry'));
-
-const skipButton = id => confirmed('Skip', {
-  question: `Give up the parked work of ${id}?`,
-  effect: 'A stuck compensation counts as done, so do that by hand first. An activity or an entity operation fails.',
-  done: `${id} goes on.`,
-}, () => change(id, 'skip'));
-
-export const parkedTable = items => table([
-  ['Instance', each => each.kind === 'entity' ? visible(each.id) : link(visible(each.id), 'workflow', { id: each.id }), 'text'],
-  ['Work', each => `${each.kind} ${visible(each.name)}`, 'text'],
-  ['Reason', each => folded(each.reason), 'text main'],
-  ['Actions', each => [retryButton(each.id), each.kind !== 'turn' && skipButton(each.id)], 'actions'],
-], items, null, 'Nothing is parked.');
 
 const withReason = (id, label, effect, done) => confirmed(
   label, { question: `${label} ${id}?`, effect, input: field('Reason', 'reason'), done },
@@ -49,11 +33,12 @@ const purgeButton = id => confirmed('Purge', {
   done: `${id} is purged.`,
 }, () => remove(path`v1/workflows/${id}`).then(() => { location.hash = address('workflows'); }));
 
-const buttons = ({ id, status }) => ended.includes(status)
+const buttons = ({ id, status, isCanceling }) => ended.includes(status)
   ? [status === 'failed' && withReason(id, 'Rewind', 'What made it fail runs again.', `${id} goes on.`), purgeButton(id)]
   : [
     signalButton(id),
     action(status === 'suspended' ? 'Resume' : 'Suspend', 'Done.', async () => change(id, status === 'suspended' ? 'resume' : 'suspend')),
+    !isCanceling && withReason(id, 'Cancel', 'Its compensations run, and then it ends. So do its children.', `${id} is canceled.`),
     withReason(id, 'Terminate', 'It ends at once. No compensation runs, and its children go on.', `${id} is terminated.`),
   ];
 
@@ -100,24 +85,27 @@ export const workflow = {
   head: () => null,
   async load({ id, after }) {
     const [found, history] = await Promise.all([get(path`v1/workflows/${id}`), get(path`v1/workflows/${id}/history`, { after })]);
-    return { found, history, parked: found.parked > 0 ? (await get(path`v1/workflows/${id}/parked`)).items : [] };
+    return { found, history };
   },
-  body({ found, history, parked }, values) {
+  body({ found, history }, values) {
     const isEnded = ended.includes(found.status);
     const [began, end] = [Date.parse(found.createdAt), Math.max(Date.parse(found.updatedAt), isEnded ? 0 : Date.now())];
     const [steps, from] = [stepsOf(history.events), Number(values.from) || 0];
     return [
-      heading(visible(found.id), badge(found.status), h('div', { class: 'buttons' }, buttons(found))),
+      heading(visible(found.id), badge(found.status), found.isCanceling && badge('canceled'),
+        h('div', { class: 'buttons' }, buttons(found))),
       found.failure && h('p', { class: 'note bad' }, visible(`${found.failure.type}: ${found.failure.message}`)),
       h('div', { class: 'card' }, facts({
         'Workflow': link(visible(found.name), 'workflows', { name: found.name }),
         'Version': found.version ? visible(found.version) : undefined,
+        'Task hub': found.taskHub ? visible(found.taskHub) : undefined,
         'Created': time(began),
         'Duration': duration(end - began),
         'History': `${number(found.historyEvents)} events, ${bytes(found.historyBytes)}`,
         'Parent': found.parent ? link(visible(found.parent), 'workflow', { id: found.parent }) : undefined,
       })),
-      parked.length > 0 && section('Parked work', parkedTable(parked)),
+      found.waits.length > 0 && section('Waits for', waitTable(found.id, found.waits),
+        found.waitCount > found.waits.length && h('p', {}, `And ${number(found.waitCount - found.waits.length)} more.`)),
       found.customStatus && section('Custom status', block(found.customStatus)),
       steps.length > 0 && section('Timeline', h('ol', { class: 'card timeline' },
         steps.slice(from, from + stepsShown).map(step => timelineItem(step, began, end, isEnded || Boolean(history.next))))),

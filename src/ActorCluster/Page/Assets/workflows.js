@@ -1,34 +1,107 @@
 // The list of workflow instances, and the workers with the parked work and the subscriptions.
 
-import { get } from './api.js';
+import { confirmed } from './actions.js';
+import { get, post } from './api.js';
 import { h } from './dom.js';
-import { number, shorten, time, visible } from './format.js';
+import { duration, number, shorten, time, visible } from './format.js';
 import { address, badge, field, folded, heading, link, pager, search, section, table } from './parts.js';
-import { parkedTable } from './workflow.js';
+import { parkedTable, problems, summary } from './waits.js';
 
 const statuses = ['pending', 'running', 'suspended', 'completed', 'failed', 'terminated'];
+const pageSize = 50;
 
-const problem = ({ failure, parked }) => failure ? visible(shorten(`${failure.type}: ${failure.message}`)) : parked > 0 && badge('parked');
+/** A node ends a page after a while, however few instances match. The list asks for so many before it offers "More". */
+const maxRequests = 10;
+
+const bulkEffects = {
+  Retry: 'Their parked, failing and mismatched work gets a new attempt; with an activity in the filter, also its running attempts.',
+  Rewind: 'What made them fail runs again.',
+  Cancel: 'Their compensations run, and then they end. So do their children.',
+  Terminate: 'They end at once. No compensation runs, and their children go on.',
+};
+
+const filterOf = ({ status, problem, prefix, name, activity }) =>
+  ({ status, problem, prefix, name: name?.trim(), activity: activity?.trim() });
+
+/** Goes through all pages of a change while `element` is shown, and keeps the count in it. */
+async function changeAll(verb, query, element, words) {
+  let [changed, matched, after] = [0, 0, null];
+  do {
+    const page = await post(`v1/workflow-changes/${verb.toLowerCase()}`, { ...query, after, limit: 500 });
+    changed += page.workflows.filter(each => each.isChanged).length;
+    matched += page.workflows.length;
+    after = page.next;
+    element.textContent = `${words} ${number(changed)} of ${number(matched)} matching instances${after ? ' so far…' : '.'}`;
+  } while (after && element.isConnected);
+}
+
+/** Its dialog shows a dry run. */
+function bulkButton(verb, filter) {
+  const [preview, progress, done] = [h('b', {}, 'Counting…'), h('span'), h('span')];
+  const button = confirmed(`${verb} all`, {
+    question: `${verb} all matching instances?`,
+    effect: [bulkEffects[verb], ' ', preview],
+    input: [verb !== 'Retry' && field('Reason', 'reason'), progress],
+    done,
+  }, async ({ reason }) => {
+    await changeAll(verb, { ...filter, reason }, progress, 'Changed');
+    done.textContent = progress.textContent;
+  });
+  const open = button.onclick;
+  button.onclick = () => {
+    open();
+    changeAll(verb, { ...filter, dryRun: true }, preview, 'This would change').catch(error => { preview.textContent = error.message; });
+  };
+  return button;
+}
+
+function bulkButtons(filter) {
+  const verbs = { failed: ['Rewind'], completed: [], terminated: [] }[filter.status] ?? ['Retry', 'Cancel', 'Terminate'];
+  return Object.values(filter).some(Boolean) && verbs.map(verb => bulkButton(verb, filter));
+}
+
+const choices = (filter, name, words, labelOf) => words.map(each =>
+  h('a', { 'href': address('workflows', { ...filter, [name]: each }), 'aria-current': each === filter[name] }, labelOf(each)));
+
+const stateOf = ({ failure, waits, waitCount }) => failure && waits.length === 0
+  ? h('span', { class: 'error' }, visible(shorten(`${failure.type}: ${failure.message}`)))
+  : summary(waits, waitCount);
 
 export const workflows = {
   tab: 'Workflows',
-  head: ({ status, prefix, name }) => [
-    heading('Workflows', link('Workers, parked work and subscriptions', 'workers'),
-      search('workflows', { status }, 'Show', field('ID begins with', 'prefix', prefix), field('Workflow', 'name', name))),
-    h('p', { class: 'filters' }, [undefined, ...statuses].map(each =>
-      h('a', { 'href': address('workflows', { status: each, prefix, name }), 'aria-current': each === status }, each ?? 'all'))),
-  ],
-  load: ({ status, prefix, name, after }) => get('v1/workflows', { status, prefix, name: name?.trim(), after, limit: 50 }),
+  head(values) {
+    const filter = filterOf(values);
+    const { status, problem, prefix, name, activity } = filter;
+    return [
+      heading('Workflows', link('Workers, parked work and subscriptions', 'workers'), '·', link('Entities', 'entities'),
+        search('workflows', { status, problem }, 'Show',
+          field('ID begins with', 'prefix', prefix), field('Workflow', 'name', name), field('Activity', 'activity', activity))),
+      h('p', { class: 'filters' }, choices(filter, 'status', [undefined, ...statuses], each => each ?? 'all')),
+      h('p', { class: 'filters' }, h('small', {}, 'Problem'),
+        choices(filter, 'problem', [undefined, 'any', ...Object.keys(problems)], each => each ?? 'no filter')),
+    ];
+  },
+  async load(values) {
+    const page = { workflows: [], next: values.after };
+    let requests = 0;
+    do {
+      const more = await get('v1/workflows', { ...filterOf(values), after: page.next, limit: pageSize - page.workflows.length });
+      page.workflows.push(...more.workflows);
+      page.next = more.next;
+    } while (page.next && page.workflows.length < pageSize && ++requests < maxRequests);
+    return page;
+  },
   body: (page, values) => [
     table([
       ['Instance', each => link(visible(each.id), 'workflow', { id: each.id }), 'text'],
       ['Workflow', each => visible(each.name), 'text'],
-      ['Status', each => badge(each.status)],
+      ['Status', each => [badge(each.status), each.isCanceling && badge('canceled')]],
       ['Created', each => time(each.createdAt)],
       ['Updated', each => time(each.updatedAt)],
-      ['Problem', problem, 'text main'],
+      ['Waits for, or failure', stateOf, 'text main'],
     ], page.workflows, each => each.id, page.next ? 'No instance matches so far.' : 'No instance matches.'),
     pager(
+      page.workflows.length > 0 && bulkButtons(filterOf(values)),
       values.after && link('First', 'workflows', { ...values, after: null }),
       page.next && link('More', 'workflows', { ...values, after: page.next })),
   ],
@@ -41,10 +114,8 @@ export const workers = {
   head: () => heading('Workers'),
   load: async () => Object.assign({}, ...await Promise.all(
     [get('v1/workers'), get('v1/parked-work', { limit: 50 }), get('v1/workflow-subscriptions')])),
-  body: ({ workers: connected, queued, unserved, items, subscriptions }) => [
+  body: ({ workers: connected, queued, queues, items, subscriptions }) => [
     queued > 0 && h('p', { 'class': 'note warn', 'data-key': 'queued' }, `Items that wait for a worker: ${number(queued)}`),
-    unserved.length > 0 && h('p', { 'class': 'note warn', 'data-key': 'unserved' },
-      `No worker accepts: ${visible(unserved.map(each => each.version ? `${each.name} (${each.version})` : each.name).join(', '))}`),
     table([
       ['Address', each => visible(each.address), 'text'],
       ['Node', each => each.node],
@@ -53,6 +124,11 @@ export const workers = {
       ...['Turns', 'Activities', 'Entities'].map(held),
       ['Accepts', each => each.accepts.length === 0 ? 'all' : folded(each.accepts.join(', ')), 'text main'],
     ], connected, null, 'No worker is connected.'),
+    queues.length > 0 && section('Queues', table([
+      ['Work', each => visible(each.work), 'text main'],
+      ['Cause', each => each.isUnserved ? badge('no worker accepts it', 'warn') : 'The workers have no room'],
+      ['Oldest item', each => each.since && duration(Math.max(0, Date.now() - Date.parse(each.since))), 'number'],
+    ], queues, each => each.work)),
     section('Parked work', parkedTable(items)),
     section('Subscriptions', table([
       ['Topic', each => link(each.topic, 'topic', { name: each.topic }), 'text'],

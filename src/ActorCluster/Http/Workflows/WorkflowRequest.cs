@@ -1,0 +1,64 @@
+using ActorCluster.Auth;
+using ActorCluster.Core;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Workflows;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Http.Workflows;
+
+/// <summary>Reads the parameters that the routes of workflows share.</summary>
+internal static class WorkflowRequest
+{
+    public const string AnyProblem = "any";
+
+    private const int DefaultLimit = 100;
+    private const int LargestPage = 1000;
+
+    public static string IdOf(HttpContext context) => context.NameInPath("id");
+
+    public static int LimitOf(HttpContext context) => Choices.Count(context, "limit", DefaultLimit, 1, LargestPage);
+
+    public static string? TextOf(HttpContext context, string name) =>
+        context.Request.Query[name].ToString() is { Length: > 0 } text ? text : null;
+
+    public static bool FlagOf(HttpContext context, string name) => QueryParameters.Flag(context.Request, name) ?? false;
+
+    /// <summary>The body, which must be JSON; null if there is none.</summary>
+    public static async Task<string?> JsonOfAsync(HttpContext context)
+    {
+        var text = await JsonBodies.TextAsync(context);
+        if (text.Length > 0 && JsonText.ProblemIn(System.Text.Encoding.UTF8.GetBytes(text)) is { } problem)
+        {
+            throw new BadRequestException($"the body is not JSON: {problem}");
+        }
+
+        return text.Length == 0 ? null : text;
+    }
+
+    /// <summary>One page of the instances that the request's filters match.</summary>
+    public static WorkflowsQuery FilterOf(HttpContext context) => new(LimitOf(context))
+    {
+        Statuses = Choices.Parse<WorkflowStatus>("status", TextOf(context, "status"))?.AsSet() ?? WorkflowStatuses.All,
+        Name = TextOf(context, "name"),
+        IdPrefix = TextOf(context, "prefix"),
+        Activity = TextOf(context, "activity"),
+        Problems = TextOf(context, "problem") switch
+        {
+            null => null,
+            AnyProblem => Enum.GetValues<WaitProblem>(),
+            var word => [Choices.Parse<WaitProblem>("problem", word)!.Value],
+        },
+        After = TextOf(context, "after"),
+    };
+
+    /// <summary>A user who may read only some workflows learns nothing of workers or of other instances.</summary>
+    public static WaitDepth DepthOf(HttpContext context) => WaitDepth.ForOne with
+    {
+        HidesOthers = context.Features.Get<Caller>()?.Grants.Allow(KeyAccess.Read, WorkflowPermissions.All) == false,
+    };
+
+    public static Rejection NotFound(string id) =>
+        new(RejectionReason.NotFound, $"{(WorkflowNames.IsEntity(id) ? "entity" : "workflow")} '{id}' does not exist");
+}

@@ -1,0 +1,81 @@
+// What a workflow instance or an entity waits for, and what a person can do about it. The node makes the text.
+
+import { action, confirmed } from './actions.js';
+import { path, post } from './api.js';
+import { h } from './dom.js';
+import { duration, number, shorten, time, visible } from './format.js';
+import { badge, field, folded, link, table } from './parts.js';
+
+export const problems = { parked: 'bad', mismatch: 'bad', unserved: 'warn', retrying: 'warn' };
+
+export const change = (id, verb, query, body) => post(path`v1/workflows/${id}/${verb}`, query, body);
+
+export const linkTo = id => link(visible(id), id.startsWith('@') ? 'entity' : 'workflow', { id });
+
+const problemOf = ({ problem }) => problem && badge(problem, problems[problem]);
+
+const timeOf = ({ since, until }) =>
+  until ? `until ${time(until)}` : since && `for ${duration(Math.max(0, Date.now() - Date.parse(since)))}`;
+
+/** The most serious wait, for a list. */
+export const summary = ([wait], count = 1) => wait && [
+  problemOf(wait), ' ', visible(shorten(wait.text, 300)),
+  h('div', {}, h('small', {}, [timeOf(wait), count > 1 && `and ${number(count - 1)} more`].filter(Boolean).join(', '))),
+];
+
+const retryButton = id => action('Retry', `The work of ${id} is handed out again.`, async () => change(id, 'retry'));
+
+const skipButton = id => confirmed('Skip', {
+  question: `Give up the parked work of ${id}?`,
+  effect: 'A stuck compensation counts as done, so do that by hand first. An activity or an entity operation fails.',
+  done: `${id} goes on.`,
+}, () => change(id, 'skip'));
+
+const parkedButtons = (id, kind) => [retryButton(id), kind !== 'turn' && skipButton(id)];
+
+/** Each attempt of a retry policy has a new task, which may come while a dialog is open. So the name is used where it is unique. */
+function activityButtons(id, { taskId: task, activity, problem }, waits) {
+  const choice = problem === 'retrying' && waits.filter(each => each.activity === activity).length === 1 ? { activity } : { task };
+  const [name, done] = [visible(activity), `${id} goes on.`];
+  const warning = 'An attempt that still runs may have its effect as well.';
+  return [
+    confirmed('Retry', { question: `Retry ${name}?`, effect: `A new attempt begins now. ${warning}`, done },
+      () => change(id, 'retry', choice)),
+    confirmed('Fail', {
+      question: `Fail ${name}?`,
+      effect: `The workflow gets an error that is not retried. ${warning}`,
+      input: field('Reason', 'reason'),
+      done,
+    }, ({ reason }) => change(id, 'fail', { ...choice, reason })),
+    confirmed('Skip', {
+      question: `Skip ${name}?`,
+      effect: `The workflow goes on as if it had succeeded. ${warning}`,
+      input: field('Result, if any (JSON)', 'result'),
+      done,
+    }, ({ result }) => change(id, 'skip', choice, result)),
+  ];
+}
+
+function buttonsOf(id, wait, waits) {
+  if (Number.isInteger(wait.taskId) && wait.activity !== 'actorcluster.stuck') {
+    return activityButtons(id, wait, waits);
+  }
+  // A wait for an entity has that entity's problem, whose page has the buttons.
+  return !wait.target && (wait.problem === 'parked' ? parkedButtons(id, wait.kind) : wait.problem === 'mismatch' && retryButton(id));
+}
+
+const linksOf = ({ target, lockHolder }) => [target, lockHolder].filter(Boolean).map(id => h('div', {}, linkTo(id)));
+
+export const waitTable = (id, waits) => table([
+  ['Kind', each => problemOf(each) || badge(each.kind, 'busy')],
+  ['What', each => [visible(each.text), linksOf(each)], 'text main'],
+  ['Time', timeOf],
+  ['Actions', each => buttonsOf(id, each, waits), 'actions'],
+], waits);
+
+export const parkedTable = items => table([
+  ['Instance', each => linkTo(each.id), 'text'],
+  ['Work', each => `${each.kind} ${visible(each.name)}`, 'text'],
+  ['Reason', each => folded(each.reason), 'text main'],
+  ['Actions', each => parkedButtons(each.id, each.kind), 'actions'],
+], items, null, 'Nothing is parked.');

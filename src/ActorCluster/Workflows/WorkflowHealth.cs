@@ -1,0 +1,152 @@
+using System.Diagnostics;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
+
+namespace ActorCluster.Workflows;
+
+/// <summary>A problem of workflows for a node's status, and the dashboard's view that lists it.</summary>
+internal sealed record WorkflowWarning(string Text, string View);
+
+/// <summary>
+/// The problems of workflows and the ages of their work, for status and metrics. Only histories show which instances keep retrying, so
+/// each poll reads one more page of the running instances. Any thread may read; one thread polls.
+/// </summary>
+/// <param name="service">The node's workflows.</param>
+/// <param name="appliedIndex">The last entry in this node's state.</param>
+/// <param name="showsNames">Whether warnings, which need no login, may have the names of workflows and activities.</param>
+internal sealed class WorkflowHealth(WorkflowService service, Func<long> appliedIndex, Func<bool> showsNames)
+{
+    /// <summary>The pause after a page is this many times as long as its read, so that the scan takes 2% of a core.</summary>
+    private const int PausePerRead = 50;
+    private const int MaxNamesShown = 3;
+
+    /// <summary>Longer than the restart of a worker.</summary>
+    private static readonly TimeSpan UnservedWarningAfter = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan QueueWarningAfter = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+
+    private static readonly WorkflowsQuery FirstPage = new(Limit: 1000)
+    {
+        Statuses = WorkflowStatuses.Running,
+        Waits = WaitDepth.ForList,
+        Problems = [WaitProblem.Retrying],
+    };
+
+    private volatile WorkAges _ages = new([], [], 0, 0);
+    private volatile int _retrying;
+    private volatile Exception? _failure;
+    private Task _poll = Task.CompletedTask;
+    private long _agesIndex;
+    private Scan _scan = new(Index: 0, Next: null, Found: 0);
+    private long _scanDueMs;
+
+    public WorkAges Ages => _ages;
+
+    public TimeSpan AgeOf(long sinceUnixMs) =>
+        TimeSpan.FromMilliseconds(Math.Max(0, service.Time.GetUtcNow().ToUnixTimeMilliseconds() - sinceUnixMs));
+
+    public long CountOf(WaitProblem problem) => problem switch
+    {
+        WaitProblem.Parked => _ages.Parked,
+        WaitProblem.Mismatch => _ages.Mismatched,
+        WaitProblem.Unserved => _ages.Queues.Count(each => each.IsUnserved),
+        _ => _retrying,
+    };
+
+    /// <summary>Begins to read in the background. It reads nothing while the state stays the same.</summary>
+    public void Poll()
+    {
+        if (_poll.IsCompleted)
+        {
+            _failure = _poll.Exception?.InnerException;
+            _poll = PollAsync(appliedIndex());
+        }
+    }
+
+    public IEnumerable<WorkflowWarning> Warnings()
+    {
+        if (_failure is { } failure)
+        {
+            yield return new($"the problems of workflows cannot be read{(showsNames() ? $": {failure.Message}" : "")}", "workflows");
+        }
+
+        var ages = _ages;
+        if (ages.Parked > 0)
+        {
+            var parked = PlainText.Count(ages.Parked, "item of a workflow is", "items of workflows are");
+            yield return new($"{parked} parked: see 'actorcluster workflow parked'", "workers");
+        }
+
+        if (ages.Mismatched > 0)
+        {
+            var waiting = PlainText.Count(ages.Mismatched, "workflow instance waits", "workflow instances wait");
+            yield return Listed($"{waiting} for code that matches the history, such as a rollback", WaitProblem.Mismatch);
+        }
+
+        if (Older(ages, isUnserved: true, UnservedWarningAfter) is { } unserved)
+        {
+            yield return Listed($"no connected worker offers {unserved}", WaitProblem.Unserved);
+        }
+
+        if (Older(ages, isUnserved: false, QueueWarningAfter) is { } queued)
+        {
+            yield return new($"workers have had no room for {queued} for over {QueueWarningAfter.Minutes} minutes: add workers", "workers");
+        }
+
+        if (_retrying is > 0 and var retrying)
+        {
+            var failing = PlainText.Count(retrying, "workflow instance keeps", "workflow instances keep");
+            yield return Listed($"{failing} retrying a step that fails", WaitProblem.Retrying);
+        }
+    }
+
+    private static WorkflowWarning Listed(string text, WaitProblem problem) =>
+        new($"{text}: see 'actorcluster workflow list --problem {Words.Of(problem)}'", $"workflows?problem={Words.Of(problem)}");
+
+    /// <summary>Names the queues beyond an age; null if there are none.</summary>
+    private string? Older(WorkAges ages, bool isUnserved, TimeSpan age)
+    {
+        List<string> names =
+        [
+            .. ages.Queues.Where(each => each.IsUnserved == isUnserved && AgeOf(each.SinceUnixMs) >= age)
+                .Select(each => WaitText.Queue(each.Queue)).Order(StringComparer.Ordinal),
+        ];
+        return names.Count == 0 ? null
+            : !showsNames() ? "some work of workflows"
+            : string.Join(", ", names.Take(MaxNamesShown)) + (names.Count > MaxNamesShown ? " and more" : "");
+    }
+
+    private async Task PollAsync(long index)
+    {
+        try
+        {
+            if (index != _agesIndex)
+            {
+                _ages = await service.AskAsync<WorkAges>(new WorkAgesQuery(), Consistency.Local, CancellationToken.None);
+                _agesIndex = index;
+            }
+
+            if ((_scan.Next is not null || index != _scan.Index) && Environment.TickCount64 >= _scanDueMs)
+            {
+                await ScanAsync(_scan.Next is null ? new(index, Next: null, Found: 0) : _scan);
+            }
+        }
+        catch (ReadUnavailableException)
+        {
+            // The node starts or stops, or warns of its disk. The next poll tries again.
+        }
+    }
+
+    private async Task ScanAsync(Scan scan)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var page = await service.AskAsync<WorkflowPage>(FirstPage with { After = scan.Next }, Consistency.Local, CancellationToken.None);
+        var pauseMs = Math.Min(PausePerRead * Stopwatch.GetElapsedTime(began).TotalMilliseconds, LongestPause.TotalMilliseconds);
+        _scanDueMs = Environment.TickCount64 + (long)pauseMs;
+        _scan = scan with { Next = page.Next, Found = scan.Found + page.Workflows.Count };
+        _retrying = page.Next is null ? _scan.Found : Math.Max(_retrying, _scan.Found);
+    }
+
+    /// <summary>One pass over the running instances, which began at an applied index. Next is null when it has ended.</summary>
+    private sealed record Scan(long Index, string? Next, int Found);
+}
