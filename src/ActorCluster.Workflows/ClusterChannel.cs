@@ -9,7 +9,7 @@ namespace ActorCluster.Workflows;
 /// <summary>A gRPC channel over the connections of the host's <see cref="IActorCluster"/>, shared by its worker and its client.</summary>
 internal sealed class ClusterChannel : IDisposable
 {
-    private readonly GrpcChannel _channel;
+    private readonly GrpcChannel? _channel;
 
     /// <exception cref="InvalidOperationException">The host has no cluster, or only a mock.</exception>
     public ClusterChannel(IServiceProvider services)
@@ -21,12 +21,22 @@ internal sealed class ClusterChannel : IDisposable
         _channel = GrpcChannel.ForAddress(
             "http://actorcluster.invalid", new() { HttpHandler = new FailoverHandler(cluster.Calls), MaxReceiveMessageSize = null });
         Invoker = _channel.CreateCallInvoker();
-        Values = services.GetService<DataConverter>() ?? new ClusterDataConverter(cluster.Calls.Values);
+        Values = ConverterOf(services, cluster.Calls.Values);
+    }
+
+    /// <summary>A channel whose calls reach no cluster, for a replay.</summary>
+    internal ClusterChannel(IServiceProvider services, CallInvoker invoker, ValueSerializer values)
+    {
+        Invoker = invoker;
+        Values = ConverterOf(services, values);
     }
 
     public CallInvoker Invoker { get; }
 
     public DataConverter Values { get; }
 
-    public void Dispose() => _channel.Dispose();
+    public void Dispose() => _channel?.Dispose();
+
+    private static DataConverter ConverterOf(IServiceProvider services, ValueSerializer values) =>
+        services.GetService<DataConverter>() ?? new ClusterDataConverter(values);
 }

@@ -1,0 +1,107 @@
+using System.Threading.Channels;
+using ActorCluster.Client;
+using Grpc.Core;
+using Microsoft.DurableTask;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Replay;
+
+/// <summary>The worker of <c>AddWorkflows</c> without a cluster. It gets one turn at a time, and its responses have no effect.</summary>
+internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
+{
+    private readonly Channel<P.WorkItem> _turns = Channel.CreateUnbounded<P.WorkItem>();
+
+    /// <summary>Null stands for a turn that the worker has given back.</summary>
+    private readonly Channel<P.OrchestratorResponse?> _responses = Channel.CreateUnbounded<P.OrchestratorResponse?>();
+    private readonly ServiceProvider _provider;
+    private readonly List<IHostedService> _started = [];
+
+    public ReplayWorker(Action<DurableTaskRegistry> tasks, WorkflowReplayOptions options)
+    {
+        var services = new ServiceCollection();
+        services.AddSingleton(provider => new ClusterChannel(provider, this, ValueSerializer.For(options.Json)));
+        var worker = services.AddWorkflows(tasks);
+        options.ConfigureWorker?.Invoke(worker);
+        services.TryAddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
+        services.TryAddSingleton(typeof(ILogger<>), typeof(Logger<>));
+        _provider = services.BuildServiceProvider();
+    }
+
+    public async Task StartAsync(CancellationToken cancellation)
+    {
+        foreach (var service in _provider.GetServices<IHostedService>())
+        {
+            await service.StartAsync(cancellation).ConfigureAwait(false);
+            _started.Add(service);
+        }
+    }
+
+    /// <summary>Returns the actions that the code asks for; null if the worker gives the turn back.</summary>
+    public async Task<List<P.OrchestratorAction>?> RunAsync(P.OrchestratorRequest turn, CancellationToken cancellation)
+    {
+        _turns.Writer.TryWrite(new() { OrchestratorRequest = turn, CompletionToken = "replay" });
+        List<P.OrchestratorAction> actions = [];
+        while (await _responses.Reader.ReadAsync(cancellation).ConfigureAwait(false) is { } response)
+        {
+            actions.AddRange(response.Actions);
+#pragma warning disable CS0612 // The protocol has deprecated chunks, but the SDK still sends a large response in them.
+            if (!response.IsPartial)
+#pragma warning restore CS0612
+            {
+                return actions;
+            }
+        }
+
+        return null;
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_started.Select(service => service.StopAsync(CancellationToken.None))).ConfigureAwait(false);
+        await _provider.DisposeAsync().ConfigureAwait(false);
+    }
+
+    public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request)
+    {
+        if (request is P.OrchestratorResponse or P.AbandonOrchestrationTaskRequest)
+        {
+            _responses.Writer.TryWrite(request as P.OrchestratorResponse);
+        }
+
+        var empty = Task.FromResult(Activator.CreateInstance<TResponse>());
+        return new(empty, Task.FromResult(Metadata.Empty), () => Status.DefaultSuccess, () => Metadata.Empty, () => { });
+    }
+
+    public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request)
+    {
+        var turns = (IAsyncStreamReader<TResponse>)(object)new TurnReader(_turns.Reader);
+        return new(turns, Task.FromResult(Metadata.Empty), () => Status.DefaultSuccess, () => Metadata.Empty, () => { });
+    }
+
+    public override TResponse BlockingUnaryCall<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, string? host, CallOptions options, TRequest request) => throw new NotSupportedException();
+
+    public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, string? host, CallOptions options) => throw new NotSupportedException();
+
+    public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
+        Method<TRequest, TResponse> method, string? host, CallOptions options) => throw new NotSupportedException();
+
+    private sealed class TurnReader(ChannelReader<P.WorkItem> turns) : IAsyncStreamReader<P.WorkItem>
+    {
+        public P.WorkItem Current { get; private set; } = new();
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            Current = await turns.ReadAsync(cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+    }
+}
