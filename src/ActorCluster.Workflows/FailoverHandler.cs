@@ -8,7 +8,7 @@ namespace ActorCluster.Workflows;
 
 /// <summary>
 /// Sends the SDK's calls by the client's rules: to one node as long as it answers, then to the next, and again only if that is safe. The
-/// SDK itself reopens a stream that breaks after its response has begun.
+/// SDK itself reopens a stream that breaks after its response has begun. A worker's stream is broken when its node is cut off.
 /// </summary>
 internal sealed class FailoverHandler(ClusterCalls cluster) : HttpMessageHandler
 {
@@ -17,8 +17,10 @@ internal sealed class FailoverHandler(ClusterCalls cluster) : HttpMessageHandler
 
     private static readonly string[] Reads = ["Hello", "Get", "List", "Query", "Stream", "WaitFor"];
 
-    /// <summary>The cluster accepts a completion token once.</summary>
-    private static readonly string[] Fenced = ["Complete", "Abandon"];
+    /// <summary>The cluster accepts a completion token once, and a worker's report says the same when it is repeated.</summary>
+    private static readonly string[] Fenced = ["Complete", "Abandon", "ReportWork"];
+
+    private readonly NodeWatch _watch = new(cluster);
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -36,12 +38,32 @@ internal sealed class FailoverHandler(ClusterCalls cluster) : HttpMessageHandler
         var attempts = new Attempts(cluster, repetition) { Call = path, Waits = StartsWithAny(method, "WaitFor", "GetWorkItems") };
         try
         {
-            return await attempts.RunAsync(node => AttemptAsync(node, call, attempts, cancellationToken), cancellationToken)
-                .ConfigureAwait(false);
+            return await attempts.RunAsync(WatchedAttemptAsync, cancellationToken).ConfigureAwait(false);
         }
         catch (ActorClusterException failure)
         {
             throw new RpcException(new Status(StatusOf(failure), failure.Message, failure));
+        }
+
+        // A node that is cut off would hold a result until the leader has given its activity to another worker.
+        async Task<HttpResponseMessage> WatchedAttemptAsync(NodeCalls node)
+        {
+            var cutOff = repetition == Repetition.OnlyIfNotDone ? CancellationToken.None : _watch.CutOffToken(node);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, cutOff);
+            try
+            {
+                var response = await AttemptAsync(node, call, attempts, either.Token).ConfigureAwait(false);
+                if (method == "GetWorkItems" && cluster.Count > 1)
+                {
+                    await WatchedStream.WrapAsync(response, _watch, node).ConfigureAwait(false);
+                }
+
+                return response;
+            }
+            catch (OperationCanceledException) when (cutOff.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+            {
+                throw CallFailedException.Lost(WatchedStream.CutOffMessage(node));
+            }
         }
     }
 

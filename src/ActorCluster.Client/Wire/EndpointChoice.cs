@@ -50,7 +50,7 @@ internal sealed class EndpointChoice(IReadOnlyList<NodeCalls> probed)
     }
 
     /// <returns>Null, <see cref="NoLeader"/>, or why there was no sign of life.</returns>
-    private static async Task<string?> ProblemOfAsync(NodeCalls node, CancellationToken cancellation)
+    public static async Task<string?> ProblemOfAsync(NodeCalls node, CancellationToken cancellation)
     {
         try
         {
