@@ -14,8 +14,12 @@ internal sealed class Charge(IKeysClient keys) : TaskActivity<Payment, bool>
     public const string Records = "billing/bank/";
     public const string ExpiringCard = "expires after 16 months";
 
+    private static readonly TimeSpan Latency = TimeSpan.FromMilliseconds(200);
+
     public override async Task<bool> RunAsync(TaskActivityContext context, Payment payment)
     {
+        Console.WriteLine($"{context.InstanceId}: charging month {payment.Month}");
+        await Task.Delay(Latency);
         if (payment is { Card: ExpiringCard, Month: > 16 })
         {
             return false;

@@ -27,6 +27,7 @@ internal static class Warehouse
     /// <returns>Whether the subscription now holds the item.</returns>
     public static async Task<bool> SetAsync(IActorCluster cluster, string subscription, string item, bool isHeld)
     {
+        Console.WriteLine($"{subscription}: {(isHeld ? "reserving" : "releasing")} {item}");
         var key = $"{Reservations}{subscription}/{item}";
         while (true)
         {
