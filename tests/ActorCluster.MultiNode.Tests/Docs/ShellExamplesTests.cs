@@ -17,7 +17,7 @@ public sealed partial class ShellExamplesTests
         Assert.NotEmpty(lines);
         Assert.All(lines, line =>
         {
-            var words = Word().Matches(line).Skip(1).TakeWhile(word => word.Value is not ("#" or "|"));
+            var words = Word().Matches(line).Skip(1).TakeWhile(word => word.Value is not ("#" or "|" or ">"));
             Assert.Empty(CommandTree.Parse([.. words.Select(word => word.Groups["text"].Value)]).Errors);
         });
     }
