@@ -21,6 +21,7 @@ internal sealed class InProcessCall
         var features = new FeatureCollection(initialCapacity: 16);
         features.Set<IHttpRequestFeature>(request);
         features.Set<IRequestBodyPipeFeature>(request);
+        features.Set<IHttpMaxRequestBodySizeFeature>(request.IsReadOnly ? null : request);
         features.Set<IHttpRequestLifetimeFeature>(this);
         features.Set<IHttpResponseFeature>(this);
         features.Set<IHttpResponseBodyFeature>(this);

@@ -7,8 +7,10 @@ using Microsoft.AspNetCore.Http.Features;
 namespace ActorCluster.Hosting.InProcess;
 
 /// <summary>A client's request in the form in which Kestrel would present it.</summary>
-internal sealed class InProcessRequest : HttpRequestFeature, IRequestBodyPipeFeature
+internal sealed class InProcessRequest : HttpRequestFeature, IRequestBodyPipeFeature, IHttpMaxRequestBodySizeFeature
 {
+    private readonly byte[]? _body;
+
     public InProcessRequest(HttpRequestMessage message, byte[] body, int maxBodyBytes)
     {
         var url = message.RequestUri!;
@@ -21,14 +23,30 @@ internal sealed class InProcessRequest : HttpRequestFeature, IRequestBodyPipeFea
         }
 
         Headers.ContentLength = body.Length;
-        Reader = body.Length <= maxBodyBytes ? PipeReader.Create(new ReadOnlySequence<byte>(body)) : TooLarge();
-        Body = Reader.AsStream();
+        _body = body;
+        MaxRequestBodySize = maxBodyBytes;
     }
 
     /// <summary>A request whose body arrives while it is answered. The caller sets the other properties.</summary>
     public InProcessRequest(PipeReader body) => (Protocol, Reader, Body) = (HttpProtocol.Http2, body, body.AsStream());
 
-    public PipeReader Reader { get; }
+    public PipeReader Reader { get; private set; } = null!;
+
+    /// <summary>The server that has accepted a streamed body also limits it.</summary>
+    public bool IsReadOnly => _body is null;
+
+    /// <summary>An endpoint may raise this before it reads, as the one for workers' responses does.</summary>
+    public long? MaxRequestBodySize
+    {
+        get;
+        set
+        {
+            var body = _body ?? throw new InvalidOperationException("the limit of a streamed body cannot be changed");
+            field = value;
+            Reader = body.Length > value ? TooLarge() : PipeReader.Create(new ReadOnlySequence<byte>(body));
+            Body = Reader.AsStream();
+        }
+    }
 
     /// <summary>A body that fails at its first read, where each protocol turns the failure into its own refusal.</summary>
     private static PipeReader TooLarge()
