@@ -18,23 +18,23 @@ public sealed class TaskHubTests(TaskHubTests.Hub hub) : IClassFixture<TaskHubTe
     }
 
     [Fact]
-    public async Task A_closed_stream_loses_its_activity_to_another_worker()
+    public async Task A_closed_stream_loses_its_activity_to_another_worker_and_the_first_result_counts()
     {
         using var first = await hub.ConnectAsync("moved");
         await first.StartAsync();
         await first.TurnAsync(Activity(0, "moved"));
-        var stale = await first.NextAsync();
+        var late = await first.NextAsync();
         first.Dispose();
         using var second = await hub.ConnectAsync("moved");
         var again = await second.NextAsync();
 
-        Assert.Equal(StatusCode.NotFound, (await Assert.ThrowsAsync<RpcException>(() => second.CompleteAsync(stale, "1"))).StatusCode);
-        await second.CompleteAsync(again, "2");
-        Assert.Equal("2", (await second.TurnAsync(End())).NewEvents[^1].TaskCompleted.Result);
+        await second.CompleteAsync(late, "1");
+        Assert.Equal(StatusCode.NotFound, (await Assert.ThrowsAsync<RpcException>(() => second.CompleteAsync(again, "2"))).StatusCode);
+        Assert.Equal("1", (await second.TurnAsync(End())).NewEvents[^1].TaskCompleted.Result);
     }
 
     [Fact]
-    public async Task An_oversized_input_is_refused_and_an_oversized_result_fails_its_instance()
+    public async Task An_oversized_input_is_refused_and_an_oversized_result_fails_its_activity()
     {
         using var worker = await hub.ConnectAsync("large");
         var refused = await Assert.ThrowsAsync<RpcException>(() => worker.StartAsync(new string('x', (1 << 20) + 1)));
@@ -45,7 +45,7 @@ public sealed class TaskHubTests(TaskHubTests.Hub hub) : IClassFixture<TaskHubTe
         Assert.Contains("max-payload-bytes allows 1048576", refused.Status.Detail);
         Assert.Equal(
             "activity 'large': bytes in the result: 5242880; actorcluster.workflows.max-payload-bytes allows 1048576",
-            (await worker.EndAsync()).FailureDetails.ErrorMessage);
+            (await worker.TurnAsync(End())).NewEvents[^1].TaskFailed.FailureDetails.ErrorMessage);
     }
 
     [Fact]

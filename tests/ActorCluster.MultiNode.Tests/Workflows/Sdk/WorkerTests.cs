@@ -84,7 +84,7 @@ public sealed class WorkerTests(SdkNode node)
 
     [Fact]
     [Long]
-    public async Task A_dead_workers_activity_goes_to_another_and_its_late_result_is_not_recorded()
+    public async Task A_dead_workers_activity_goes_to_another_and_the_first_result_is_recorded()
     {
         var held = new TaskCompletionSource();
         var late = new TaskCompletionSource<string>();
@@ -103,12 +103,12 @@ public sealed class WorkerTests(SdkNode node)
         {
             // The first worker comes back and reports before this one does.
             dying.Revive();
-            late.SetResult("stale");
+            late.SetResult("first");
             await Eventually.HoldsAsync("the first worker is back", () => dying.Completions > 0);
-            return "current";
+            return "second";
         }));
 
-        Assert.Equal("current", await Client.OutputOfAsync<string>(id));
+        Assert.Equal("first", await Client.OutputOfAsync<string>(id));
     }
 
     [Fact]
