@@ -241,7 +241,7 @@ internal sealed class GroupReceiver(
             }
         }
 
-        private int DeliveryOf(long offset) => answer.Events.First(each => each.Offset == offset).Delivery;
+        public int DeliveryOf(long offset) => answer.Events.First(each => each.Offset == offset).Delivery;
 
         /// <summary>A lost event comes again. Any other failure ends the member's loop at its next response.</summary>
         private async Task WatchAsync(Task<IReadOnlyList<long>> request)

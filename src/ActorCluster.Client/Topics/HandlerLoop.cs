@@ -5,6 +5,9 @@ internal interface IHeldEvent
 {
     bool IsSettled { get; }
 
+    /// <summary>More than 1 only if a test's fault mode has repeated the handler. Each run adds the time that a delivery has.</summary>
+    int Runs => 1;
+
     /// <summary>How long the member still holds the event, and the group's time for that.</summary>
     (TimeSpan Left, TimeSpan Whole) Hold { get; }
 
@@ -88,7 +91,7 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
         for (var began = Time.GetTimestamp(); !handled.IsCancellationRequested;)
         {
             // The handler may have extended the event itself during a wait, or its extension may have failed.
-            var ((left, whole), mayExtend) = (each.Hold, Time.GetElapsedTime(began) < ExtendFor);
+            var ((left, whole), mayExtend) = (each.Hold, Time.GetElapsedTime(began) / each.Runs < ExtendFor);
             if ((mayExtend ? left - (whole / 2) : left) is { TotalMilliseconds: >= 1 } wait)
             {
                 var lookAgain = (whole / 4) + TimeSpan.FromMilliseconds(1);

@@ -34,6 +34,8 @@ public sealed class ReceivedEvent : Event, IHeldEvent
 
     bool IHeldEvent.IsSettled => IsSettled;
 
+    int IHeldEvent.Runs => 1 + Delivery - _batch.DeliveryOf(Offset);
+
     (TimeSpan Left, TimeSpan Whole) IHeldEvent.Hold => _batch.HoldOf(Offset);
 
     void IHeldEvent.EnterLoop() => _batch.EnterLoop();
@@ -86,7 +88,9 @@ public sealed class ReceivedEvent : Event, IHeldEvent
 
     private Task RunWithFaultsAsync(FaultInjector faults, Func<Task> handle, CancellationToken cancellationToken)
     {
-        var work = new RepeatableWork($"group {_batch.Group}, event {Type}".TrimEnd(), Delivery) { IsRecorded = () => IsSettled };
+        // The group's own count, so that a handler that runs again after losing a race meets the same faults.
+        var attempt = _batch.DeliveryOf(Offset);
+        var work = new RepeatableWork($"group {_batch.Group}, event {Type}".TrimEnd(), attempt) { IsRecorded = () => IsSettled };
         return faults.RunAsync(work, RunOnceAsync, cancellationToken);
 
         async Task<bool> RunOnceAsync(bool isRepeat)

@@ -11,10 +11,13 @@ using Xunit;
 
 namespace ActorCluster.Tests.Testing.Faults;
 
-/// <summary>Idempotent code under faults. It has one attempt everywhere, and the clock never advances.</summary>
+/// <summary>Idempotent code under faults. The orders have one attempt everywhere, and their clock never advances.</summary>
 public sealed class CorrectCodeTests
 {
     private const int Orders = 6;
+
+    /// <summary>A seed under which group "g" handles each event of type "placed" three times.</summary>
+    private const int ThreeRuns = 14;
 
     [Fact]
     public async Task A_seed_injects_the_same_faults_whatever_the_IDs_and_the_timing()
@@ -51,6 +54,41 @@ public sealed class CorrectCodeTests
             Assert.True(injected.Any(fault => fault.StartsWith(work) && fault.EndsWith(outcome)), $"no seed had '{work}: {outcome}'");
         }
     }
+
+    [Fact]
+    [Long]
+    public Task Each_run_of_a_handler_has_the_whole_timeout() => FaultMode.RunSeedAsync(ThreeRuns, async faults =>
+    {
+        TimeProvider time = null!;
+        await using var host = await ActorClusterTestHost.StartAsync(services => ScriptedHandler.Add(
+            services,
+            (_, token) => Task.Delay(TimeSpan.FromMinutes(4), time, token),
+            options => options.Group = new() { MaxAttempts = 1 }));
+        time = host.Services.GetRequiredService<TimeProvider>();
+        await host.Cluster.Topics.PublishAsync("t", NewEvent.Of("placed", "k", 1));
+        await host.Clock.AdvanceAsync(TimeSpan.FromMinutes(13));
+
+        var status = (await host.Cluster.Topics.ListGroupsAsync("t")).Single();
+        Assert.Equal((0, 0), (status.Lag, status.DeadLetters));
+        Assert.Equal(2, faults.Injected.Count);
+    });
+
+    [Fact]
+    [Long]
+    public Task Handlers_that_race_commit_once_each_and_meet_the_same_faults() => FaultMode.RunSeedAsync(ThreeRuns, async faults =>
+    {
+        IStreamsClient streams = null!;
+        await using var host = await ActorClusterTestHost.StartAsync(services => ScriptedHandler.Add(
+            services,
+            async (received, _) => received.Commit.Append(await streams.LoadAsync<Tally>("tallies", "all"), new Counted()),
+            options => options.Concurrency = Orders));
+        streams = host.Cluster.Streams;
+        await host.Cluster.Topics.PublishAsync("t", [.. Enumerable.Range(0, Orders).Select(i => NewEvent.Of("placed", $"{i}", i))]);
+        await host.Clock.SettleAsync();
+
+        Assert.Equal(Orders, (await streams.LoadAsync<Tally>("tallies", "all")).State.Count);
+        Assert.Equal(2, faults.Injected.Count);
+    });
 
     private static async Task ProcessOrdersAsync(FaultMode faults)
     {
@@ -98,6 +136,15 @@ public sealed class CorrectCodeTests
     {
         await cluster.Topics.PublishAsync("done", NewEvent.Of("done", id, 1) with { MessageId = id });
         await cluster.Keys.PutAsync($"done/{id}", "yes");
+    }
+
+    private sealed record Counted;
+
+    private sealed class Tally
+    {
+        public int Count { get; private set; }
+
+        public void Apply(Counted counted) => Count++;
     }
 
     private sealed class UsedOnce

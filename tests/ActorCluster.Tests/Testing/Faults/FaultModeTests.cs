@@ -74,13 +74,7 @@ public sealed class FaultModeTests
     [Long]
     public async Task A_webhook_gets_an_event_again()
     {
-        var builder = WebApplication.CreateSlimBuilder();
-        builder.Logging.ClearProviders();
-        builder.WebHost.UseUrls("http://127.0.0.1:0");
-        await using var service = builder.Build();
-        service.MapPost("/", _ => ChargeAsync());
-        await service.StartAsync();
-
+        await using var service = await StartServiceAsync();
         await FindAsync("webhook of group g: run 1 succeeded", async _ =>
         {
             await using var host = await ActorClusterTestHost.StartAsync();
@@ -90,6 +84,31 @@ public sealed class FaultModeTests
             Assert.Equal(1, _charges);
         });
     }
+
+    [Fact]
+    [Long]
+    public async Task A_step_in_JSON_calls_its_service_again()
+    {
+        await using var service = await StartServiceAsync();
+        var order = $$"""{ "name": "order", "steps": [{ "name": "pay", "action": { "url": "{{service.Urls.Single()}}" } }] }""";
+        await FindAsync("saga order, step pay: run 1 succeeded", async _ =>
+        {
+            await using var host = await ActorClusterTestHost.StartAsync();
+            await host.Cluster.Sagas.WaitForEndAsync(await host.Cluster.Sagas.StartAsync(order));
+            Assert.Equal(1, _charges);
+        });
+    }
+
+    [Fact]
+    [Long]
+    public Task A_write_to_a_named_space_loses_its_response() => FindAsync("write 1 (/v1/topics/t/events)", async faults =>
+    {
+        await using var host = await ActorClusterTestHost.StartAsync();
+        await host.Cluster.Spaces.CreateAsync("tenant");
+        var topics = host.Cluster.InSpace("tenant").Topics;
+        await faults.RetryAsync(() => topics.PublishAsync("t", Placed));
+        Assert.Equal(1, await topics.ReadAsync("t").CountAsync());
+    });
 
     [Fact]
     [Long]
@@ -178,6 +197,17 @@ public sealed class FaultModeTests
         await using var host = await ActorClusterTestHost.StartAsync(services => services.AddActorCluster(node => node.AddSaga(order)));
         cluster = host.Cluster;
         return await cluster.Sagas.WaitForEndAsync(await cluster.Sagas.StartAsync("order"));
+    }
+
+    private async Task<WebApplication> StartServiceAsync()
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        var service = builder.Build();
+        service.MapPost("/", _ => ChargeAsync());
+        await service.StartAsync();
+        return service;
     }
 
     private async Task<SeedFailedException> FindAsync(string fault, Func<FaultMode, Task> test)
