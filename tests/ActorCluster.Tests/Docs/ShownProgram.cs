@@ -18,12 +18,12 @@ internal sealed class ShownProgram : IAsyncDisposable
     ];
 
     /// <summary>
-    /// The shop has its own class Program. A project sees System.Linq.Async through a reference assembly that hides its copy of LINQ.
+    /// Each example has a class Program. A project sees System.Linq.Async through a reference assembly that hides its copy of LINQ.
     /// </summary>
     private static readonly MetadataReference[] Libraries =
     [
         .. from library in ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-           where Path.GetFileName(library) is not ("ActorCluster.Shop.dll" or "System.Linq.Async.dll")
+           where Path.GetFileName(library) is not ("ActorCluster.Shop.dll" or "ActorCluster.Wallet.dll" or "System.Linq.Async.dll")
            select MetadataReference.CreateFromFile(library),
     ];
 

@@ -1,0 +1,23 @@
+namespace ActorCluster.Wallet;
+
+internal interface IDebit
+{
+    uint Amount { get; }
+}
+
+internal sealed record Sent(string To, uint Amount) : IDebit;
+internal sealed record Withdrawn(string Owner, string Iban, uint Amount) : IDebit;
+internal sealed record Credited(uint Amount);
+internal sealed class OverdraftException() : Exception("the balance is too low");
+
+/// <summary>The state of one stream in the topic "accounts".</summary>
+internal sealed class Account
+{
+    public long Balance { get; private set; }
+
+    public object[] Debit(IDebit debit) => debit.Amount <= Balance ? [debit] : throw new OverdraftException();
+
+    public void Apply(IDebit debit) => Balance -= debit.Amount;
+
+    public void Apply(Credited credit) => Balance += credit.Amount;
+}
