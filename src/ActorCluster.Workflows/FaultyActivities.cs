@@ -43,7 +43,7 @@ internal sealed class FaultyActivities(FaultInjector faults, DataConverter value
         return faults.RunAsync(
             new($"activity {context.Name.Name}", attempt),
             isRepeat => activity.RunInScopeAsync(context, isRepeat ? values.Deserialize(json, activity.InputType) : input),
-            CancellationToken.None);
+            context.GetCancellationToken());
     }
 
     private sealed class Wrapper(FaultyActivities all, Func<IServiceProvider, ITaskActivity> create, IServiceProvider services)
