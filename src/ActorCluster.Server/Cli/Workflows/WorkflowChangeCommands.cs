@@ -113,7 +113,8 @@ internal static class WorkflowChangeCommands
 
         var changed = workflows.Count(each => each.IsChanged);
         var matched = PlainText.Count(workflows.Count, "matching instance", "matching instances");
-        return new Printout(new { workflows, changed, isDryRun }, $"{(isDryRun ? "would be " : "")}{participle}: {changed} of {matched}");
+        var summary = FormattableString.Invariant($"{(isDryRun ? "would be " : "")}{participle}: {changed:N0} of {matched}");
+        return new Printout(new { workflows, changed, isDryRun }, summary);
     }
 
     private static string QueryOf(ParseResult parsed) =>
