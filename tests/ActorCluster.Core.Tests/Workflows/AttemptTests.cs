@@ -95,6 +95,15 @@ public sealed class AttemptTests
     }
 
     [Fact]
+    public void A_timeout_that_has_passed_during_an_outage_gives_another_attempt()
+    {
+        Begin(Activity(0));
+        _rig.Pass(2 * Limits.ActivityTimeoutMs);
+
+        Assert.True(_rig.Item("a", 0) is { State: WorkState.Leased, Attempt: 2 });
+    }
+
+    [Fact]
     public void Heartbeats_put_off_the_heartbeat_timeout()
     {
         var attempt = Begin(Tagged(0, "step", WorkflowTags.HeartbeatTimeout, "100"));

@@ -12,6 +12,9 @@ internal sealed class Activities(WorkflowStore workflows)
     /// <summary>How long a step is remembered after it was given up, in case one of its attempts still reports.</summary>
     private const long GivenUpForMs = 86_400_000;
 
+    /// <summary>A deadline that the leader notices this late has passed while the cluster was down, or before a backup's restore.</summary>
+    private const long OutageFromMs = 10_000;
+
     private readonly Compensations _compensations = new(workflows);
 
     private Dispatcher Work => workflows.Work;
@@ -123,8 +126,13 @@ internal sealed class Activities(WorkflowStore workflows)
         var count = 0;
         foreach (var item in overdue.Select(each => worker.Find(each.Number)).OfType<WorkItem>())
         {
-            // If the worker was lost first, the activity gets another attempt.
+            // The activity gets another attempt instead if its worker is lost, or the cluster could not have taken its result.
             var deadline = worker.DeadlineOf(item);
+            if ((worker.Worker.IsClosed && item.HeldUntilUnixMs <= now) || now - deadline > OutageFromMs)
+            {
+                continue;
+            }
+
             var setting = item.TimeoutMs > 0 ? "" : " (actorcluster.workflows.activity-timeout)";
             var problem = deadline == item.SinceUnixMs + worker.TimeoutMsOf(item)
                     ? $"gave no result within {worker.TimeoutMsOf(item)} ms{setting}"

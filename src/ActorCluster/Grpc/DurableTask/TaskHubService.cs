@@ -43,7 +43,7 @@ internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.
         {
             Version = old.Version,
             Tags = old.Tags,
-            Hub = await ExplainAsync(HubAsync(WorkerStream.HubOf(context), context)),
+            Hub = old.Hub != "" ? old.Hub : await ExplainAsync(HubAsync(WorkerStream.HubOf(context), context)),
         };
         return await ExecuteAsync(start, context, new P.RestartInstanceResponse { InstanceId = start.Id });
     }

@@ -34,6 +34,22 @@ public sealed class TaskHubTests(TaskHubTests.Hub hub) : IClassFixture<TaskHubTe
     }
 
     [Fact]
+    public async Task A_restarted_instance_stays_in_its_task_hub()
+    {
+        using var client = await hub.ConnectAsync("restarter");
+        await client.Hub.StartInstanceAsync(new() { InstanceId = "hosted", Name = "hosted" }, new Metadata { { "taskhub", "Production" } });
+        await client.Hub.TerminateInstanceAsync(new() { InstanceId = "hosted" });
+        await client.Hub.RestartInstanceAsync(new() { InstanceId = "hosted" });
+        await client.Hub.StartInstanceAsync(new() { InstanceId = "unhosted", Name = "hosted" });
+
+        var request = new P.GetWorkItemsRequest();
+        request.WorkItemFilters = new() { Orchestrations = { new P.OrchestrationFilter { Name = "hosted" } } };
+        using var staging = client.Hub.GetWorkItems(request, new Metadata { { "taskhub", "staging" } });
+        var oldest = await staging.ResponseStream.ReadAllAsync().FirstAsync(item => item.HealthPing is null);
+        Assert.Equal("unhosted", oldest.OrchestratorRequest.InstanceId);
+    }
+
+    [Fact]
     public async Task An_oversized_input_is_refused_and_an_oversized_result_fails_its_activity()
     {
         using var worker = await hub.ConnectAsync("large");
