@@ -71,7 +71,8 @@ public sealed class LastCopyTests : IAsyncLifetime
         Assert.Equal(1L, InJournal(keeper, $"SELECT COUNT(*) FROM journal WHERE {OfSpace}"));
         Assert.Equal("acknowledged", await Salvage.ValueAsync("k", "--from", moved));
         await keeper.StopAsync();
-        Assert.False(File.ReadAllText(Path.Combine(keeper.Node.Settings.DataDirectory, "journal.db")).Contains("acknowledged"));
+        var journal = File.ReadAllText(Path.Combine(keeper.Node.Settings.DataDirectory, "journal.db"));
+        Assert.DoesNotContain("acknowledged", journal, StringComparison.Ordinal);
     }
 
     [Fact]

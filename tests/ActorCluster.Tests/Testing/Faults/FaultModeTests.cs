@@ -205,7 +205,7 @@ public sealed class FaultModeTests
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0");
         var service = builder.Build();
-        service.MapPost("/", _ => ChargeAsync());
+        service.MapPost("/", async _ => await ChargeAsync());
         await service.StartAsync();
         return service;
     }
