@@ -96,8 +96,8 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
         {
             if (item.Kind == WorkKind.Timer)
             {
-                instance!.NextResult = Action == WorkAction.Retry ? null : Result with { Name = Activity };
-                workflows.Inboxes.Resolve(item, new(WorkflowEventKind.TimerFired) { DueUnixMs = item.Number });
+                var fired = new WorkflowEvent(WorkflowEventKind.TimerFired) { DueUnixMs = item.Number };
+                workflows.Inboxes.Resolve(item, Action == WorkAction.Retry ? fired : RetryDecisions.AddTo(fired, Activity!, Result));
             }
             else if (Action == WorkAction.Retry || item is not { Kind: WorkKind.Activity, Name: not WorkflowNames.Stuck })
             {

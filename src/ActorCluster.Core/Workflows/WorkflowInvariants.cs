@@ -39,7 +39,7 @@ internal static class WorkflowInvariants
     }
 
     public static void CheckAction(Dispatcher work, WorkKey key) =>
-        Require(work.Find(key) is null, 105, "an action takes the number of an open item", key);
+        Require(work.Find(key) is null or { State: WorkState.GivenUp }, 105, "an action takes the number of an open item", key);
 
     public static void CheckLease(WorkItem item, WorkerSlots worker) =>
         Require(worker.CanTake(QueueName.Of(item)), 106, "a worker gets an item that it cannot take", item.Key);

@@ -99,7 +99,7 @@ public sealed class CompensationTests
         _rig.Turn("a", Activity(0), CommitTests.Commit(1, 1), Child(2, "c"));
 
         Assert.Equal(("", 0), (_rig.Running(), _rig.State.Counts.LastOffsetOf("t").Value));
-        Assert.Equal("ActivityFailed 0, ActivityFailed 1, ChildFailed 2", _rig.Turn("a", End(WorkflowStatus.Failed)));
+        Assert.Equal("ActivityFailed 0, ActivityFailed 1, EventRaised", _rig.Turn("a", End(WorkflowStatus.Failed)));
         Assert.Equal((WorkflowStatus.Terminated, WorkflowStatus.Terminated), (_rig.Info("a")!.Status, _rig.Info("c")!.Status));
     }
 
@@ -115,6 +115,46 @@ public sealed class CompensationTests
         _rig.Finish("a", 5, Result());
         _rig.Turn("a");
         Assert.Equal(WorkflowStatus.Terminated, _rig.Info("a")!.Status);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_event_or_a_timer_after_a_cancellation_does_not_carry_the_instance_on(bool hasWorker)
+    {
+        _rig.Turn("a", Timer(0, _rig.NowUnixMs + 5));
+        _rig.Do(hasWorker ? new RenewWorkers("n1") : new StopWorker(1, HasStopped: true));
+        _rig.Do(new CancelWorkflow("a", null));
+        _rig.Do(new RaiseWorkflowEvent("a", "approved", null));
+        _rig.Pass(5);
+        _rig.Connect();
+
+        Assert.Equal(("EventRaised", WorkflowStatus.Terminated), (_rig.Turn("a"), _rig.Info("a")!.Status));
+    }
+
+    [Fact]
+    public void A_child_that_begins_after_a_cancellation_does_not_hold_back_the_event()
+    {
+        _rig.Turn("a", Child(0, "c"));
+        _rig.Turn("c");
+        _rig.Do(new CancelWorkflow("a", null));
+        _rig.Turn("c", End());
+        _rig.Turn("a", Child(1, "d"));
+
+        Assert.Equal(WorkflowNames.Cancel, _rig.TurnOf("a").New[^1].Name);
+    }
+
+    [Fact]
+    public void A_waiting_compensation_can_be_a_step_of_an_outer_scope()
+    {
+        _rig.Turn("a", Tagged(0, "charge", WorkflowTags.Scope, "1/2"));
+        var charge = Assert.Single(_rig.Held());
+        Poke(Tagged(1, "void", WorkflowTags.Undoes, "1/2", WorkflowTags.Scope, "1"));
+        _rig.Do(new AbandonWork(charge.Token, WorkKind.Activity, "no"));
+        Poke(Refund);
+
+        _rig.Pass(WaitMs);
+        Assert.Equal("refund", _rig.Running());
     }
 
     private static WorkflowEvent ToSelf(int task, string name) => new(Kind.EventSent) { TaskId = task, Target = "a", Name = name };

@@ -60,7 +60,12 @@ internal sealed class RandomOperations(WorkflowRig rig, int seed)
         { Kind: Kind.Ended, Failure: { } failure } => action with { Failure = failure with { Type = "Broken" } },
         { Kind: Kind.ActivityScheduled } => action with
         {
-            Tags = new Dictionary<string, string> { [_rng.Between(0, 2) == 0 ? WorkflowTags.Undoes : WorkflowTags.Scope] = "1" },
+            Tags = _rng.Between(0, 4) switch
+            {
+                0 => new Dictionary<string, string> { [WorkflowTags.Undoes] = "1" },
+                1 => new() { [WorkflowTags.Undoes] = "1/2", [WorkflowTags.Scope] = "1" },
+                _ => new() { [WorkflowTags.Scope] = "1/2" },
+            },
         },
         _ => action,
     };

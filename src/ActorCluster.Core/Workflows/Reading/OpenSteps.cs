@@ -12,6 +12,7 @@ internal sealed record FailedAttempts(WorkflowEvent Action, int Count, WorkflowF
 /// <code>
 /// schedule 0 "pay", fail 0, timer 1, fired 1, schedule 2 "pay", fail 2, timer 3   →   timer 3 follows two failed attempts at "pay"
 /// </code>
+/// <see cref="Rules.RetryDecisions"/> uses this pairing, so a change of it needs a new log format.
 /// </summary>
 internal sealed class OpenSteps
 {

@@ -104,9 +104,6 @@ internal sealed class Instance(string id, string name)
     /// <summary>Actions from this number on are the code's reaction to the cancellation.</summary>
     public long FirstTaskAfterCancel { get; set; }
 
-    /// <summary>An operator's result for the next activity that has this event's name.</summary>
-    public WorkflowEvent? NextResult { get; set; }
-
     /// <summary>The reach of a rewind that no replay has confirmed yet.</summary>
     public RewindReach TentativeRewind { get; set; }
 
@@ -115,7 +112,7 @@ internal sealed class Instance(string id, string name)
 
     /// <summary>Without these fields, the row is that of release 0.6.</summary>
     private bool HasRevisedFields => IsRevised || NextTask != 0 || Ancestor is not null || HasDescendants || Cancel != CancelStage.None
-        || NextResult is not null || TentativeRewind != RewindReach.None;
+        || TentativeRewind != RewindReach.None;
 
     public static Instance Decode(string id, byte[] row)
     {
@@ -188,7 +185,6 @@ internal sealed class Instance(string id, string name)
         Cancel = reader.Choice<CancelStage>();
         CancelReason = reader.OptionalText();
         FirstTaskAfterCancel = reader.Number();
-        NextResult = reader.Flag() ? EventCoding.Read(ref reader) : null;
         TentativeRewind = reader.Choice<RewindReach>();
         BeforeRewind.Read(ref reader);
     }
@@ -203,7 +199,6 @@ internal sealed class Instance(string id, string name)
         writer.Octet((byte)Cancel);
         writer.OptionalText(CancelReason);
         writer.Number(FirstTaskAfterCancel);
-        writer.Optional(NextResult, EventCoding.Write);
         writer.Octet((byte)TentativeRewind);
         BeforeRewind.Write(writer);
     }

@@ -21,12 +21,9 @@ internal sealed class Activities(WorkflowStore workflows)
 
     public static WorkflowEvent Failed(WorkflowFailure failure) => new(WorkflowEventKind.ActivityFailed) { Failure = failure };
 
-    /// <param name="instance">The instance.</param>
-    /// <param name="action">The action.</param>
-    /// <param name="commits">The commits of the current entry.</param>
-    public void Schedule(Instance instance, WorkflowEvent action, TurnCommits commits)
+    public void Schedule(Instance instance, WorkflowEvent action, TurnState turn)
     {
-        var item = ItemOf(instance, action);
+        var item = WithEarlierAttempts(ItemOf(instance, action));
         instance.OpenTasks++;
         if (action.Name == WorkflowNames.Stuck)
         {
@@ -34,11 +31,12 @@ internal sealed class Activities(WorkflowStore workflows)
             return;
         }
 
-        var result = workflows.IsRevised ? ResultWithoutRunning(instance, action) : null;
-        var heldUntilUnixMs = result is null ? _compensations.AwaitSteps(item) : null;
+        var result = workflows.IsRevised ? turn.Decided.GetValueOrDefault(action.TaskId) ?? RefusalOf(instance, action) : null;
+        var heldUntilUnixMs = result is null ? _compensations.Hold(item, turn.Holds) : null;
         if (result is not null || (action.Name == WorkflowNames.Commit && heldUntilUnixMs is null))
         {
-            workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, (result ?? commits.Apply(action)) with { TaskId = action.TaskId });
+            result ??= turn.Commits.Apply(action);
+            workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, result with { TaskId = action.TaskId });
             return;
         }
 
@@ -166,14 +164,8 @@ internal sealed class Activities(WorkflowStore workflows)
         return reason[..Math.Min(reason.Length, MaxReasonLength)];
     }
 
-    private static WorkflowEvent? ResultWithoutRunning(Instance instance, WorkflowEvent action)
+    private static WorkflowEvent? RefusalOf(Instance instance, WorkflowEvent action)
     {
-        if (instance.NextResult is { } decided && string.Equals(decided.Name, action.Name, StringComparison.OrdinalIgnoreCase))
-        {
-            instance.NextResult = null;
-            return decided with { Name = null };
-        }
-
         if (action.Milliseconds(WorkflowTags.Timeout) is null || action.Milliseconds(WorkflowTags.HeartbeatTimeout) is null)
         {
             return Failed(WorkflowFailure.OfAction($"activity '{action.Name}': a timeout must be a positive number of milliseconds"));
@@ -183,6 +175,16 @@ internal sealed class Activities(WorkflowStore workflows)
             : instance.Cancel == CancelStage.Requested && action.Tag(WorkflowTags.Undoes) == "" ? Failed(Cancellation.FailureOf(instance))
             : null;
     }
+
+    /// <summary>A retry under the number of a step that was given up takes its place, so that compensations still wait for it.</summary>
+    private WorkItem WithEarlierAttempts(WorkItem item) => Work.Find(item.Key) is not { } givenUp ? item : item with
+    {
+        State = givenUp.State,
+        Number = givenUp.Number,
+        LateAttempts = givenUp.LateAttempts,
+        Scope = givenUp.Scope,
+        UndoAtUnixMs = givenUp.UndoAtUnixMs,
+    };
 
     /// <param name="item">Has every attempt that may still run among its late ones.</param>
     /// <param name="result">The result.</param>

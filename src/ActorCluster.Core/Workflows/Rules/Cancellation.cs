@@ -15,6 +15,8 @@ internal sealed class Cancellation(WorkflowStore workflows)
 
     private readonly Queue<(string Id, string? Reason)> _requests = [];
 
+    public static bool IsEvent(WorkflowEvent item) => item is { Kind: WorkflowEventKind.EventRaised, Name: WorkflowNames.Cancel };
+
     public static WorkflowFailure FailureOf(Instance instance) =>
         WorkflowFailure.Canceled($"workflow instance '{instance.Id}' was canceled" + (instance.CancelReason is { } why ? $": {why}" : ""));
 
@@ -49,9 +51,18 @@ internal sealed class Cancellation(WorkflowStore workflows)
             case CancelStage.Interrupted:
                 RaiseAfterChildren(instance);
                 break;
-            case CancelStage.Raised when instance.Inbox.Count == 0 && !IsCleaningUp(instance):
+            case CancelStage.Raised when !IsCleaningUp(instance):
                 workflows.Lifecycle.End(instance, EndOf(instance));
                 break;
+        }
+    }
+
+    /// <summary>The event precedes the last child's failure. Code that catches that failure would otherwise start its next child.</summary>
+    public void BeforeFailureOf(WorkItem child)
+    {
+        if (workflows.Instances.Find(child.Key.Id) is { Cancel: CancelStage.Interrupted, OpenTasks: 1 } parent)
+        {
+            Raise(parent);
         }
     }
 
@@ -107,11 +118,16 @@ internal sealed class Cancellation(WorkflowStore workflows)
     /// <summary>So a parent compensates after its children.</summary>
     private void RaiseAfterChildren(Instance instance)
     {
-        if (!OpenItemsOf(instance).Exists(item => item.Kind == WorkKind.Child))
+        if (!OpenItemsOf(instance).Exists(item => item.Kind == WorkKind.Child && item.Key.TaskId < instance.FirstTaskAfterCancel))
         {
-            instance.Cancel = CancelStage.Raised;
-            workflows.Inboxes.Raise(instance.Id, WorkflowNames.Cancel, data: null);
+            Raise(instance);
         }
+    }
+
+    private void Raise(Instance instance)
+    {
+        instance.Cancel = CancelStage.Raised;
+        workflows.Inboxes.Raise(instance.Id, WorkflowNames.Cancel, data: null);
     }
 
     private bool IsCleaningUp(Instance instance)
@@ -129,8 +145,15 @@ internal sealed class Cancellation(WorkflowStore workflows)
         HashSet<string?> answered = [.. history.Where(each => !each.IsAction).Select(each => each.RequestId)];
         var awaitsEntity = history.Exists(each => each.Kind is WorkflowEventKind.EntityCalled or WorkflowEventKind.LockRequested
             && each.TaskId >= first && !answered.Contains(each.RequestId));
-        return awaitsEntity || open.Exists(timer => timer.Key.TaskId >= first)
+        return awaitsEntity || open.Exists(timer => timer.Key.TaskId >= first) || instance.Inbox.Peek(workflows.Store).Any(IsAwaited)
             || CountOf(WorkflowNames.Compensating) > CountOf(WorkflowNames.Compensated);
+
+        bool IsAwaited(WorkflowEvent message) => message.Kind switch
+        {
+            WorkflowEventKind.EventRaised => IsEvent(message),
+            WorkflowEventKind.TimerFired => message.TaskId >= first,
+            _ => true,
+        };
 
         int CountOf(string name) => history.Count(each => each.Kind == WorkflowEventKind.EventSent && each.Name == name);
     }

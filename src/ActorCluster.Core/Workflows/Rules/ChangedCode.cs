@@ -18,14 +18,13 @@ internal static class ChangedCode
     private static readonly string[] MissingCode = ["OrchestratorTaskNotFound", "OrchestratorNotRegisteredError"];
 
     /// <summary>Whether an SDK reports non-determinism with this failure.</summary>
-    public static bool IsMismatch(WorkflowFailure? failure) =>
-        failure is not null && Mismatches.Contains(failure.Type[(failure.Type.LastIndexOf('.') + 1)..]);
+    public static bool IsMismatch(WorkflowFailure? failure) => Mismatches.Contains(TypeOf(failure));
 
     /// <summary>What shows that the code has changed; null if nothing does.</summary>
     public static string? ErrorIn(IReadOnlyList<WorkflowEvent> response, Instance instance, IStoreReader store)
     {
         var failure = response.LastOrDefault(each => each.Kind == WorkflowEventKind.Ended)?.Failure;
-        if (IsMismatch(failure) || (instance.HasHadTurn && MissingCode.Contains(failure?.Type)))
+        if (IsMismatch(failure) || (instance.HasHadTurn && MissingCode.Contains(TypeOf(failure))))
         {
             return Shorten(failure!.Message);
         }
@@ -43,12 +42,15 @@ internal static class ChangedCode
     {
         // An end takes the next number too, unless the SDK has made it up. So one with a used number was reached before the history's end.
         var numbered = response.Where(each => each is { IsAction: true, TaskId: >= 0 } or { Kind: WorkflowEventKind.Ended, TaskId: > 0 });
-        List<int> numbers = [.. numbered.Select(each => each.TaskId)];
 
         // After a rewind, the code fills the gaps among the recorded numbers.
-        var taken = numbers.Count == 0 || numbers.Min() >= NextTaskOf(instance, store) ? [] : NumbersIn(instance, store).ToHashSet();
-        return numbers.Where(number => !taken.Add(number)).Select(number => (int?)number).FirstOrDefault();
+        var areNew = numbered.Min(each => (int?)each.TaskId) is not { } lowest || lowest >= NextTaskOf(instance, store);
+        var recorded = new NumberedActions(areNew ? [] : instance.History.Page(store).Events);
+        HashSet<int> taken = [];
+        return numbered.FirstOrDefault(each => !taken.Add(each.TaskId) || !recorded.Allows(each))?.TaskId;
     }
+
+    private static string? TypeOf(WorkflowFailure? failure) => failure?.Type[(failure.Type.LastIndexOf('.') + 1)..];
 
     private static IEnumerable<int> NumbersIn(Instance instance, IStoreReader store) =>
         instance.History.Page(store).Events.Where(each => each.IsAction).Select(each => each.TaskId);

@@ -19,28 +19,22 @@ internal sealed class Compensations(WorkflowStore workflows)
     private Dispatcher Work => workflows.Work;
 
     /// <summary>Returns until when a new activity must wait; null if it need not.</summary>
-    public long? AwaitSteps(WorkItem compensation)
+    /// <param name="activity">The activity.</param>
+    /// <param name="holds">See <see cref="TurnState.Holds"/>.</param>
+    public long? Hold(WorkItem activity, Dictionary<string, long?> holds)
     {
-        if (compensation.Undoes == "")
+        if (activity.Undoes != "" && !holds.ContainsKey(activity.Undoes))
         {
-            return null;
+            holds[activity.Undoes] = AwaitSteps(activity);
         }
 
-        foreach (var idle in StepsOf(compensation).FindAll(step => step.State is not (WorkState.Leased or WorkState.GivenUp)))
+        var untilUnixMs = holds.GetValueOrDefault(activity.Undoes);
+        if (activity.Scope != "")
         {
-            workflows.Activities.Close(idle, Refusal);
+            holds.Clear();
         }
 
-        var untilUnixMs = 0L;
-        foreach (var step in StepsOf(compensation))
-        {
-            var fromUnixMs = step.State == WorkState.GivenUp ? step.SinceUnixMs : workflows.NowUnixMs;
-            var undoAtUnixMs = step.UndoAtUnixMs > 0 ? step.UndoAtUnixMs : fromUnixMs + WaitMs;
-            Work.Update(step with { UndoAtUnixMs = undoAtUnixMs });
-            untilUnixMs = Math.Max(untilUnixMs, Math.Min(undoAtUnixMs, workflows.NowUnixMs + WaitMs));
-        }
-
-        return untilUnixMs > workflows.NowUnixMs ? untilUnixMs : null;
+        return untilUnixMs;
     }
 
     /// <summary>A step has been removed. The compensations that waited only for it are due now.</summary>
@@ -89,6 +83,26 @@ internal sealed class Compensations(WorkflowStore workflows)
     private static bool IsStepOf(WorkItem compensation, WorkItem step) => compensation.Undoes != ""
         && step.Key.ExecutionId == compensation.Key.ExecutionId
         && (step.Scope == compensation.Undoes || step.Scope.StartsWith(compensation.Undoes + "/", StringComparison.Ordinal));
+
+    private long? AwaitSteps(WorkItem compensation)
+    {
+        foreach (var idle in StepsOf(compensation).FindAll(step => step.State is not (WorkState.Leased or WorkState.GivenUp)))
+        {
+            // Closing one step may move another, which compensates an inner scope.
+            workflows.Activities.Close(Work.Find(idle.Key)!, Refusal);
+        }
+
+        var untilUnixMs = 0L;
+        foreach (var step in StepsOf(compensation))
+        {
+            var fromUnixMs = step.State == WorkState.GivenUp ? step.SinceUnixMs : workflows.NowUnixMs;
+            var undoAtUnixMs = step.UndoAtUnixMs > 0 ? step.UndoAtUnixMs : fromUnixMs + WaitMs;
+            Work.Update(step with { UndoAtUnixMs = undoAtUnixMs });
+            untilUnixMs = Math.Max(untilUnixMs, Math.Min(undoAtUnixMs, workflows.NowUnixMs + WaitMs));
+        }
+
+        return untilUnixMs > workflows.NowUnixMs ? untilUnixMs : null;
+    }
 
     private List<WorkItem> StepsOf(WorkItem compensation) =>
         Work.ItemsOf(compensation.Key.Id).FindAll(step => IsStepOf(compensation, step));

@@ -87,6 +87,13 @@ internal sealed class Inboxes(WorkflowStore workflows)
     {
         var instance = workflows.Instances.Find(turn.Key.Id)!;
         var count = instance.Inbox.CountForTurn(workflows.Store, int.MaxValue);
+        if (instance.Cancel == CancelStage.Raised)
+        {
+            // The code reacts to the cancellation before a later event or timer can carry it on.
+            var place = instance.Inbox.Peek(workflows.Store).Take(count).ToList().FindIndex(Cancellation.IsEvent);
+            count = place < 0 ? count : place + 1;
+        }
+
         instance.HasUrgentEvents &= count < instance.Inbox.Count;
         return turn with { Messages = count };
     }

@@ -96,6 +96,11 @@ internal sealed class Lifecycle(WorkflowStore workflows)
             return;
         }
 
+        if (end.Status != WorkflowStatus.Completed)
+        {
+            new Cancellation(workflows).BeforeFailureOf(wait);
+        }
+
         var failure = end.Failure ?? WorkflowFailure.Permanent(end.Status.ToString(), $"workflow instance '{child.Id}' {Outcome(end)}");
         workflows.Inboxes.Resolve(wait, end.Status == WorkflowStatus.Completed
             ? new(WorkflowEventKind.ChildCompleted) { Data = end.Data }
@@ -200,7 +205,6 @@ internal sealed class Lifecycle(WorkflowStore workflows)
         (instance.ExecutionId, instance.Version) = ($"{now:x16}{workflows.Totals.NextNumber():x16}", start.Version);
         (instance.UpdatedUnixMs, instance.OpenTasks, instance.TraceSpan) = (now, 0, null);
         instance.NextTask = 0;
-        instance.NextResult = null;
         instance.Locks.Clear();
         workflows.Store.SetPayload(instance.Id, PayloadSlot.Start, started);
         workflows.Inboxes.Deliver(instance, started);

@@ -124,9 +124,11 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
             workflows.Inboxes.Deliver(instance, message);
         }
 
+        var numbered = new NumberedActions(workflows.IsRevised ? history : []);
         ReplaceHistory(instance, [.. history.Where(IsKept).Select(Renumbered)]);
 
-        bool IsKept(WorkflowEvent item) => item.Kind != WorkflowEventKind.Ended && (!plan.Removed.Contains(item.TaskId)
+        bool IsKept(WorkflowEvent item, int place) => item.Kind != WorkflowEventKind.Ended && (!plan.Removed.Contains(item.TaskId)
+            || numbered.IsOfEarlierAttempt(item, place)
             || (item.Kind == WorkflowEventKind.ChildStarted
                 && (plan.Reach == RewindReach.None ? TryAwaitAgain(instance, item) : RevivableChild(instance, item) is not null)));
 
@@ -144,9 +146,7 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
     /// <summary>Gives the history's timers and children that have no result their work items back.</summary>
     private void AwaitAgain(Instance instance, bool withChildren)
     {
-        var history = instance.History.Page(Store).Events;
-        HashSet<int> closed = [.. history.Concat(instance.Inbox.Peek(Store)).Where(each => !each.IsAction).Select(each => each.TaskId)];
-        foreach (var action in history.Where(each => each.IsAction && !closed.Contains(each.TaskId)))
+        foreach (var action in new NumberedActions(instance.History.Page(Store).Events.Concat(instance.Inbox.Peek(Store))).Open)
         {
             var key = new WorkKey(instance.Id, instance.ExecutionId, action.TaskId);
             if (workflows.Work.Find(key) is not null)

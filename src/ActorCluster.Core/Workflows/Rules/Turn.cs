@@ -7,7 +7,6 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// <summary>Records one turn of an instance: the events that its worker has read, and the actions that the code has asked for.</summary>
 internal sealed class Turn(WorkflowStore workflows, Instance instance)
 {
-    private readonly TurnCommits _commits = new(workflows.Context);
     private readonly List<WorkflowEvent> _carriedOver = [];
 
     public static WorkflowEvent StartOf(WorkItem lease) => new(WorkflowEventKind.TurnStarted) { AtUnixMs = lease.SinceUnixMs };
@@ -26,7 +25,8 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
         var limits = workflows.Work.FindWorker(lease.Worker)!.Worker.Limits;
         var end = response.LastOrDefault(each => each.Kind is WorkflowEventKind.Ended or WorkflowEventKind.Continued);
         List<WorkflowEvent> actions = [.. response.Where(each => each.IsAction).Select(each => each with { AtUnixMs = now })];
-        List<WorkflowEvent> read = [StartOf(lease), .. instance.Inbox.Take(store, lease.Messages)];
+        var messages = instance.Inbox.Take(store, lease.Messages);
+        List<WorkflowEvent> read = [StartOf(lease), .. messages.Select(RetryDecisions.RemoveFrom)];
         (instance.Status, instance.HasHadTurn, instance.UpdatedUnixMs) = (WorkflowStatus.Running, true, now);
         if ((refusal ?? Check(actions, end) ?? (end is null ? CheckSize([.. read, .. actions], limits) : null)) is { } failure)
         {
@@ -40,10 +40,12 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
             instance.NextTask = Math.Max(ChangedCode.NextTaskOf(instance, store), actions.Max(each => each.TaskId) + 1L);
         }
 
+        var state = new TurnState(new(workflows.Context), RetryDecisions.Match(messages, actions, instance, store));
+
         // The lease stays until the actions are done, so that their results schedule no turn.
         instance.History.Append(store, [.. read, .. actions.Select(each => each with { Commit = null, Failure = null })]);
         Note(response);
-        actions.ForEach(action => Perform(action, isContinuing: end?.Kind == WorkflowEventKind.Continued));
+        actions.ForEach(action => Perform(action, state, isContinuing: end?.Kind == WorkflowEventKind.Continued));
         workflows.Work.Remove(lease);
         Conclude(end, actions);
     }
@@ -115,7 +117,7 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
         HashSet<int> taken = [];
         foreach (var action in actions)
         {
-            var isFree = action.TaskId >= 0 && taken.Add(action.TaskId) && workflows.Work.Find(KeyOf(action)) is null;
+            var isFree = action.TaskId >= 0 && taken.Add(action.TaskId) && IsClosed(action);
             var problem = CheckNames(action)?.Message ?? (isFree ? null : "its number is negative or in use");
             if (problem is not null)
             {
@@ -157,14 +159,14 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
         }
     }
 
-    private void Perform(WorkflowEvent action, bool isContinuing)
+    private void Perform(WorkflowEvent action, TurnState state, bool isContinuing)
     {
         WorkflowInvariants.CheckAction(workflows.Work, KeyOf(action));
         var sender = new WorkflowSender(instance.Id, instance.ExecutionId);
         switch (action.Kind)
         {
             case WorkflowEventKind.ActivityScheduled:
-                workflows.Activities.Schedule(instance, action, _commits);
+                workflows.Activities.Schedule(instance, action, state);
                 break;
             case WorkflowEventKind.ChildStarted:
                 StartChild(action, sender with { TaskId = action.TaskId, Name = instance.Name, Version = instance.Version });
@@ -213,6 +215,10 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
             workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, result);
         }
     }
+
+    /// <summary>A retry under the same number takes over a step that was given up.</summary>
+    private bool IsClosed(WorkflowEvent action) => workflows.Work.Find(KeyOf(action)) is not { } item
+        || (item.State == WorkState.GivenUp && action.Kind == WorkflowEventKind.ActivityScheduled);
 
     private WorkKey KeyOf(WorkflowEvent action) => new(instance.Id, instance.ExecutionId, action.TaskId);
 }
