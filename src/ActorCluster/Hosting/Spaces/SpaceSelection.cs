@@ -1,6 +1,7 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Grpc;
+using ActorCluster.Grpc.DurableTask;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Hosting.Spaces;
@@ -52,7 +53,8 @@ internal static class SpaceSelection
 
     /// <summary>The task hub of a Durable Task call, as a space would be named; null for any other request.</summary>
     public static string? TaskHubOf(HttpRequest request) =>
-        request.Path.Value?.StartsWith("/TaskHubSidecarService/", StringComparison.Ordinal) == true
+        request.Path.Value is { } path
+        && (path.StartsWith(ResponseEndpoint.Service, StringComparison.Ordinal) || path == WorkersService.ReportPath)
         && request.Headers["taskhub"] is [{ Length: > 0 } hub]
             ? hub.ToLowerInvariant()
             : null;

@@ -1,0 +1,22 @@
+using ActorCluster.Hosting.Spaces;
+using Microsoft.AspNetCore.Http;
+using Xunit;
+
+namespace ActorCluster.Tests.Workflows;
+
+public sealed class TaskHubSelectionTests
+{
+    /// <summary>Another space would not know the reported activities, and would tell the worker to cancel them.</summary>
+    [Theory]
+    [InlineData("/TaskHubSidecarService/GetWorkItems", "shop")]
+    [InlineData("/actorcluster.workflows.Workers/ReportWork", "shop")]
+    [InlineData("/v1/workflows", null)]
+    public void A_task_hub_selects_the_same_space_for_reports_as_for_work(string path, string? space)
+    {
+        var request = new DefaultHttpContext().Request;
+        request.Path = path;
+        request.Headers["taskhub"] = "Shop";
+
+        Assert.Equal(space, SpaceSelection.TaskHubOf(request));
+    }
+}
