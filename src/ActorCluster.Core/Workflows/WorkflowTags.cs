@@ -30,6 +30,10 @@ internal static class WorkflowTags
         : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var ms) && ms > 0 ? Math.Min(ms, MaxTimeoutMs)
         : null;
 
+    /// <summary>Whether a scope is the other one, or inside it.</summary>
+    public static bool IsWithin(string scope, string outer) =>
+        outer != "" && (scope == outer || scope.StartsWith(outer + "/", StringComparison.Ordinal));
+
     public static string HubOf(WorkflowEvent message) => message.Tag(Hub);
 
     public static WorkflowEvent InHub(this WorkflowEvent message, string hub) =>

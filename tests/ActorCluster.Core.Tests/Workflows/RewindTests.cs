@@ -69,6 +69,19 @@ public sealed class RewindTests
     }
 
     [Fact]
+    public void A_rewind_does_not_repeat_a_step_that_has_failed_after_its_compensation_was_scheduled()
+    {
+        _rig.Turn("a", Tagged(0, "charge", WorkflowTags.Scope, "1/2"), Timer(1, _rig.NowUnixMs + 5));
+        _rig.Pass(5);
+        _rig.Turn("a", Tagged(2, "refund", WorkflowTags.Undoes, "1"));
+        Finish(0, Failure());
+        _rig.Pass(0);
+        Finish(2, Result(), Failed("System.TimeoutException", "too slow"));
+
+        Assert.Contains("has run its compensations", _rig.Apply(new RewindWorkflow("a", null)).Rejection?.Message);
+    }
+
+    [Fact]
     public void A_rewind_is_taken_back_if_a_later_action_depends_on_the_failure()
     {
         FailUnnoticed();

@@ -80,9 +80,8 @@ internal sealed class Compensations(WorkflowStore workflows)
     private static bool IsForWorker(WorkflowEvent item) =>
         item is { Kind: WorkflowEventKind.ActivityScheduled, Name: not (WorkflowNames.Commit or WorkflowNames.Stuck) };
 
-    private static bool IsStepOf(WorkItem compensation, WorkItem step) => compensation.Undoes != ""
-        && step.Key.ExecutionId == compensation.Key.ExecutionId
-        && (step.Scope == compensation.Undoes || step.Scope.StartsWith(compensation.Undoes + "/", StringComparison.Ordinal));
+    private static bool IsStepOf(WorkItem compensation, WorkItem step) =>
+        step.Key.ExecutionId == compensation.Key.ExecutionId && WorkflowTags.IsWithin(step.Scope, compensation.Undoes);
 
     private long? AwaitSteps(WorkItem compensation)
     {

@@ -78,8 +78,8 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
         : instance.Locks.Count > 0 ? "has failed in a critical section, whose locks are released: it cannot be rewound"
         : null;
 
-    private static RewindPlan PlanOf(IStoreReader store, Instance instance, RewindReach reach) =>
-        new(instance.History.Page(store).Events, [.. instance.Inbox.Peek(store)], reach, canRenumber: instance.OpenTasks == 0);
+    private static RewindPlan PlanOf(IStoreReader store, Instance instance, RewindReach reach, bool knowsScopes = true) =>
+        new(instance.History.Page(store).Events, [.. instance.Inbox.Peek(store)], reach, canRenumber: instance.OpenTasks == 0, knowsScopes);
 
     private int ReviveAll()
     {
@@ -91,7 +91,8 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
                 continue; // Two actions have named one child.
             }
 
-            Revive(instance, PlanOf(Store, instance, workflows.IsRevised ? RewindReach.Unhandled : RewindReach.None), reason);
+            var reach = workflows.IsRevised ? RewindReach.Unhandled : RewindReach.None;
+            Revive(instance, PlanOf(Store, instance, reach, knowsScopes: workflows.IsRevised), reason);
             workflows.Descendants.AfterRewind(instance);
         }
 

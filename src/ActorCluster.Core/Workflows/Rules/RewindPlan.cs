@@ -26,19 +26,23 @@ internal sealed class RewindPlan
     /// <param name="unread">Its inbox.</param>
     /// <param name="reach">Which failures before the last action to remove.</param>
     /// <param name="canRenumber">False while activities or children are open, which would report under their old numbers.</param>
-    public RewindPlan(List<WorkflowEvent> history, List<WorkflowEvent> unread, RewindReach reach, bool canRenumber)
+    /// <param name="knowsScopes">False for the rules of release 0.6.</param>
+    public RewindPlan(List<WorkflowEvent> history, List<WorkflowEvent> unread, RewindReach reach, bool canRenumber, bool knowsScopes = true)
     {
+        var undone = UndoneSteps(knowsScopes ? history : []);
         var turns = PastTurn.Split(history);
         var lastAction = turns.SelectMany(turn => turn.Actions).LastOrDefault();
         var tail = history.Skip(history.FindLastIndex(each => ReferenceEquals(each, lastAction)) + 1);
         Removed = [.. tail.Concat(unread).Where(each => IsFailure(each) || each.IsAction).Select(each => each.TaskId)];
+        Removed.ExceptWith(undone);
         _failures = [.. history.Concat(unread).Where(IsFailure)];
         _ofInstance = history.LastOrDefault(each => each.Kind == WorkflowEventKind.Ended)?.Failure;
-        _wasCompensated = lastAction is not null && IsCompensation(lastAction);
+        _wasCompensated = lastAction is not null && (IsCompensation(lastAction) || undone.Contains(lastAction.TaskId));
         foreach (var (failure, timer) in Unhandled(history, reach == RewindReach.None ? [] : turns))
         {
             var leavesGap = timer is not null && timer.TaskId < lastAction?.TaskId;
-            if ((reach == RewindReach.Unhandled || IsQuoted(failure)) && (canRenumber || !leavesGap) && Removed.Add(failure.TaskId))
+            var isInReach = !undone.Contains(failure.TaskId) && (reach == RewindReach.Unhandled || IsQuoted(failure));
+            if (isInReach && (canRenumber || !leavesGap) && Removed.Add(failure.TaskId))
             {
                 Reach = reach;
                 Removed.UnionWith(timer is null ? [] : [timer.TaskId]);
@@ -77,6 +81,16 @@ internal sealed class RewindPlan
     private static bool IsFailure(WorkflowEvent item) => item.Kind is WorkflowEventKind.ActivityFailed or WorkflowEventKind.ChildFailed;
 
     private static bool IsCompensation(WorkflowEvent action) => action.Tag(WorkflowTags.Undoes) != "";
+
+    /// <summary>The steps of compensated scopes. If one ran again, no compensation would follow it.</summary>
+    private static HashSet<int> UndoneSteps(List<WorkflowEvent> history)
+    {
+        var scopes = history.Where(IsCompensation).Select(each => each.Tag(WorkflowTags.Undoes)).Distinct().ToList();
+        return [.. history.Where(each => each.Kind == WorkflowEventKind.ActivityScheduled && IsUndone(each)).Select(each => each.TaskId)];
+
+        bool IsUndone(WorkflowEvent step) => step.Tag(WorkflowTags.TooLate) != ""
+            || (step.Tag(WorkflowTags.Scope) is not "" and var own && scopes.Exists(scope => WorkflowTags.IsWithin(own, scope)));
+    }
 
     /// <summary>The failures without a visible reaction, each with its timer without a delay.</summary>
     private static IEnumerable<(WorkflowEvent Failure, WorkflowEvent? Timer)> Unhandled(List<WorkflowEvent> history, List<PastTurn> turns)
