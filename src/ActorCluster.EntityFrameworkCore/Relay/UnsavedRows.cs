@@ -13,8 +13,8 @@ namespace ActorCluster.EntityFrameworkCore.Relay;
 /// Each new message then replaces one leftover with the same topic, type and key. A leftover that is not added again stays, because the
 /// application may have taken it from a list of domain events.
 /// <para>
-/// Only an execution strategy proves that a transaction is a repetition. Without that proof, a transaction that adds new entities is
-/// further work: its save stores the entities of both transactions, so it keeps the messages of both.
+/// Only an execution strategy proves that a transaction is a repetition. Without that proof, a transaction that adds or changes other
+/// entities is further work: its save stores the entities of both transactions, so it keeps the messages of both.
 /// </para>
 /// </summary>
 internal sealed class UnsavedRows(DbContext db, ILogger log)
@@ -26,6 +26,9 @@ internal sealed class UnsavedRows(DbContext db, ILogger log)
 
     /// <summary>The rows that were replaced without proof. A new entity brings them back.</summary>
     private readonly List<OutboxRow> _presumedRepeated = [];
+
+    /// <summary>The entities that a failed save has left changed. None after a conflict: a new decision may change others.</summary>
+    private HashSet<object> _leftChanged = [];
 
     private Attempt _attempt;
     private SaveFailure? _failure;
@@ -133,6 +136,11 @@ internal sealed class UnsavedRows(DbContext db, ILogger log)
 
         FollowAttempt();
         _addedEntities++;
+        RestorePresumed();
+    }
+
+    private void RestorePresumed()
+    {
         if (_presumedRepeated.Count > 0 && Last is not null)
         {
             db.AddRange(_presumedRepeated);
@@ -141,13 +149,27 @@ internal sealed class UnsavedRows(DbContext db, ILogger log)
         _presumedRepeated.Clear();
     }
 
-    private void OnSaving(object? sender, SavingChangesEventArgs saving) => FollowAttempt();
+    private void OnSaving(object? sender, SavingChangesEventArgs saving)
+    {
+        FollowAttempt();
+        if (_presumedRepeated.Count > 0 && ChangedEntities() is var changed
+            && _leftChanged.Overlaps(changed) && !_leftChanged.IsSupersetOf(changed))
+        {
+            RestorePresumed();
+        }
+    }
+
+    private HashSet<object> ChangedEntities() => db.ChangeTracker.Entries()
+        .Where(entry => entry.State != EntityState.Unchanged && entry.Entity is not OutboxRow)
+        .Select(entry => entry.Entity)
+        .ToHashSet<object>(ReferenceEqualityComparer.Instance);
 
     private void OnFailed(object? sender, SaveChangesFailedEventArgs failed)
     {
         var changed = db.GetService<IUpdateAdapterFactory>().Create().Entries.Where(entry => entry.EntityState != EntityState.Unchanged);
         var hasEntities = changed.Any(entry => entry.EntityType.ClrType != typeof(OutboxRow));
         _failure = new(failed.Exception is DbUpdateConcurrencyException, hasEntities);
+        _leftChanged = _failure.IsConflict ? [] : ChangedEntities();
         _presumedRepeated.Clear();
     }
 
@@ -163,6 +185,7 @@ internal sealed class UnsavedRows(DbContext db, ILogger log)
         }
 
         _failure = null;
+        _leftChanged = [];
         if (saved.AcceptAllChangesOnSuccess)
         {
             _current.Clear();

@@ -97,6 +97,22 @@ public sealed class RetriedTransactionTests(SharedNode node) : DatabaseTest(node
         Assert.Equal(2, await db.Orders.CountAsync());
     }
 
+    [Theory]
+    [InlineData(false, new[] { 2 })]
+    [InlineData(true, new[] { 1, 2 })]
+    public async Task A_transaction_is_further_work_if_it_changes_another_entity_than_the_failed_one(bool isOther, int[] sent)
+    {
+        await using var db = await OpenAsync(failures: 0);
+        var other = _order with { Id = "2" };
+        db.AddRange(_order, other);
+        await db.SaveChangesAsync();
+
+        _saves.Failures = 1;
+        await Assert.ThrowsAsync<DbUpdateException>(() => TransactAsync(db, 1, _order, EntityState.Modified));
+        await TransactAsync(db, 2, isOther ? other : _order, EntityState.Modified);
+        Assert.Equal(sent, await SentAsync());
+    }
+
     [Fact]
     public async Task A_decision_that_is_made_again_after_a_concurrency_conflict_sends_its_event_once()
     {
@@ -132,14 +148,15 @@ public sealed class RetriedTransactionTests(SharedNode node) : DatabaseTest(node
     }
 
     /// <summary>The shop's context demands a strategy around each transaction, so this one has a strategy that never retries.</summary>
-    private Task TransactAsync(ShopDb db, int attempt, Order order) => new NoRetries(db).ExecuteAsync(async () =>
-    {
-        await using var transaction = await db.Database.BeginTransactionAsync();
-        _app.Outbox.Publish(db, Topic, Placed(attempt));
-        db.Add(order);
-        await db.SaveChangesAsync();
-        await transaction.CommitAsync();
-    });
+    private Task TransactAsync(ShopDb db, int attempt, Order order, EntityState state = EntityState.Added) =>
+        new NoRetries(db).ExecuteAsync(async () =>
+        {
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            _app.Outbox.Publish(db, Topic, Placed(attempt));
+            db.Entry(order).State = state;
+            await db.SaveChangesAsync();
+            await transaction.CommitAsync();
+        });
 
     private async Task<List<int>> SentAsync()
     {
