@@ -32,6 +32,9 @@ public sealed class AtomicCommit
 
     internal bool IsEmpty => _items.Count == 0;
 
+    /// <summary>Whether <see cref="VerifyAsync"/> has anything to do.</summary>
+    internal bool KnowsAggregates => _appendChecks.Count > 0;
+
     /// <summary>The cluster recognizes a repeated commit by its events' message IDs.</summary>
     internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
 
@@ -56,10 +59,7 @@ public sealed class AtomicCommit
 
     /// <summary>Requires that a stream has no new events since it was loaded.</summary>
     public AtomicCommit IfUnchanged<T>(LoadedStream<T> loaded)
-    {
-        ArgumentNullException.ThrowIfNull(loaded);
-        return Append(loaded.Topic, loaded.Key, loaded.Version);
-    }
+        where T : class, new() => Append(loaded);
 
     /// <summary>Requires that a lock is still held.</summary>
     public AtomicCommit IfHeld(IHeldLock held)

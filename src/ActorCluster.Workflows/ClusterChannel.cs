@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.DurableTask;
@@ -21,6 +22,7 @@ internal sealed class ClusterChannel : IDisposable
         _channel = GrpcChannel.ForAddress(
             "http://actorcluster.invalid", new() { HttpHandler = new FailoverHandler(cluster.Calls), MaxReceiveMessageSize = null });
         Invoker = _channel.CreateCallInvoker();
+        Calls = cluster.Calls;
         Values = ConverterOf(services, cluster.Calls.Values);
     }
 
@@ -32,6 +34,9 @@ internal sealed class ClusterChannel : IDisposable
     }
 
     public CallInvoker Invoker { get; }
+
+    /// <summary>Null in a replay.</summary>
+    public ClusterCalls? Calls { get; }
 
     public DataConverter Values { get; }
 

@@ -12,6 +12,8 @@ namespace ActorCluster.Workflows;
 [JsonConverter(typeof(Converter))]
 internal sealed class CommitInput(AtomicCommit commit)
 {
+    public AtomicCommit Commit => commit;
+
     public string ToJson(ValueSerializer values) => Encoding.UTF8.GetString(commit.ToBody(values).Span);
 
     private sealed class Converter : JsonConverter<CommitInput>

@@ -18,7 +18,8 @@ public static class WorkflowExtensions
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="commit">The changes, which need the permissions of the worker's user. They may not start sagas or workflows.</param>
     /// <exception cref="ActorClusterException">
-    /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition failed.
+    /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition failed, and <see cref="ErrorCodes.Invalid"/> if
+    /// a loaded aggregate rejects an appended event.
     /// </exception>
     public static async Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, AtomicCommit commit)
     {

@@ -36,7 +36,7 @@ public static class WorkflowServices
         services.AddHostedService<WorkReporter>();
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).Configure<ClusterChannel, IServiceProvider>(
             (options, channel, provider) => options.CallInvoker = channel.Invoker.Intercept(new WorkerInterceptor(
-                channel.Invoker,
+                channel,
                 provider.GetRequiredService<HeldWork>(),
                 () => WorkerVersions.NewestOf(provider, worker.Name),
                 provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None)));

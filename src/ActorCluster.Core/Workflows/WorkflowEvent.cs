@@ -126,4 +126,8 @@ internal sealed record WorkflowSender(string Id, string ExecutionId, int TaskId 
 
 /// <summary>Conditions and writes on single keys, and events to publish. All of them apply, or none.</summary>
 internal sealed record WorkflowCommit(
-    IReadOnlyList<KeyCompare> Conditions, IReadOnlyList<Put> Puts, IReadOnlyList<DeleteRange> Deletes, IReadOnlyList<Publish> Batches);
+    IReadOnlyList<KeyCompare> Conditions, IReadOnlyList<Put> Puts, IReadOnlyList<DeleteRange> Deletes, IReadOnlyList<Publish> Batches)
+{
+    /// <summary>Only in entries of log format 7 and later.</summary>
+    public IReadOnlyList<RequireStreamVersion> StreamConditions { get; init; } = [];
+}

@@ -27,6 +27,18 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
 
     public override string? Serialize(object? value)
     {
+        var text = SerializeInScope(value);
+        CommitChecks.Note(value, text);
+        return text;
+    }
+
+    public override object? Deserialize(string? data, Type targetType) => values.Deserialize(data, targetType);
+
+    public override T? Deserialize<T>(string? data)
+        where T : default => values.Deserialize<T>(data);
+
+    private string? SerializeInScope(object? value)
+    {
         if (ScopePart.Current is not { } part)
         {
             return values.Serialize(value);
@@ -43,9 +55,4 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
         ByInput.AddOrUpdate(input, new(part.Tag, part.Scope.Path));
         return input;
     }
-
-    public override object? Deserialize(string? data, Type targetType) => values.Deserialize(data, targetType);
-
-    public override T? Deserialize<T>(string? data)
-        where T : default => values.Deserialize<T>(data);
 }

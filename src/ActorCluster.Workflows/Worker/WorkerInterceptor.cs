@@ -6,17 +6,17 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Worker;
 
 /// <summary>Stands between the SDK's worker and the cluster. It keeps <see cref="HeldWork"/> current, and amends the responses.</summary>
-/// <param name="calls">The calls to the cluster.</param>
+/// <param name="channel">The calls to the cluster.</param>
 /// <param name="work">The worker's items.</param>
 /// <param name="newestVersion">See <see cref="WorkerVersions.NewestOf"/>.</param>
 /// <param name="hostStopping">Activities may observe this before the worker begins to stop.</param>
-internal sealed class WorkerInterceptor(CallInvoker calls, HeldWork work, Func<string?> newestVersion, CancellationToken hostStopping)
+internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, Func<string?> newestVersion, CancellationToken hostStopping)
     : Interceptor
 {
     /// <summary>A node reads no larger message, so it could not tell the workflow.</summary>
     private const int MaxResponseBytes = 64 << 20;
 
-    private readonly P.TaskHubSidecarService.TaskHubSidecarServiceClient _hub = new(calls);
+    private readonly P.TaskHubSidecarService.TaskHubSidecarServiceClient _hub = new(channel.Invoker);
 
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
@@ -68,6 +68,12 @@ internal sealed class WorkerInterceptor(CallInvoker calls, HeldWork work, Func<s
                 }
 
                 ScopeTags.AddTo(request as P.OrchestratorResponse);
+                if (channel.Calls is { } calls)
+                {
+                    await CommitChecks.RunAsync(request as P.OrchestratorResponse, calls, context.Options.CancellationToken)
+                        .ConfigureAwait(false);
+                }
+
                 using var call = continuation(request, context);
                 return await call.ResponseAsync.ConfigureAwait(false);
             }

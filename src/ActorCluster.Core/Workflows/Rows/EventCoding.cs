@@ -120,14 +120,31 @@ internal static class EventCoding
             to.Number(put.Lease);
         });
         writer.List(commit.Deletes, static (to, delete) => to.Bytes(delete.Keys.Key.Span));
-        writer.List(commit.Batches, static (to, batch) => to.Bytes(PublishCoding.Encode(batch).Span));
+
+        // A stream's condition is stored as a batch without events, which no commit can have otherwise.
+        var conditions = commit.StreamConditions
+            .Select(each => new Publish(each.Topic, []) { ExpectedVersions = [new(each.Key, each.Version)] });
+        List<Publish> batches = [.. commit.Batches, .. conditions];
+        writer.List(batches, static (to, batch) => to.Bytes(PublishCoding.Encode(batch).Span));
     }
 
     /// <summary>Copies the events, because a topic keeps its latest ones in memory.</summary>
-    private static WorkflowCommit ReadCommit(ref CompactReader reader) => new(
+    private static WorkflowCommit ReadCommit(ref CompactReader reader) => WithStreamConditions(new(
         reader.List(static (ref from) => new KeyCompare(
             KeyRange.Single(from.Bytes()), (CompareTarget)from.Number(), (CompareResult)from.Number(), from.Number(), from.Bytes())),
         reader.List(static (ref from) => new Put(from.Bytes(), from.Bytes(), from.Number())),
         reader.List(static (ref from) => new DeleteRange(KeyRange.Single(from.Bytes()))),
-        reader.List(static (ref from) => PublishCoding.Decode(from.Bytes().ToArray())));
+        reader.List(static (ref from) => PublishCoding.Decode(from.Bytes().ToArray()))));
+
+    private static WorkflowCommit WithStreamConditions(WorkflowCommit stored) => stored with
+    {
+        Batches = [.. stored.Batches.Where(batch => batch.Events.Count > 0)],
+        StreamConditions =
+        [
+            .. from batch in stored.Batches
+               where batch.Events.Count == 0
+               from check in batch.ExpectedVersions
+               select new RequireStreamVersion(batch.Topic, check.Key, check.Version),
+        ],
+    };
 }

@@ -30,7 +30,8 @@ internal sealed class TurnCommits(RuleContext context)
 
         var store = context.Get<KvStore>();
         var txn = new Txn([], [.. commit.Puts, .. commit.Deletes], []) { MaxOperations = int.MaxValue };
-        var (results, rejection) = context.Get<INestedCommands>().Apply([new RequireKeys(commit.Conditions), txn, .. commit.Batches]);
+        var (results, rejection) = context.Get<INestedCommands>()
+            .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. commit.Batches]);
         if (rejection is not null)
         {
             return Failed(WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message));

@@ -14,7 +14,7 @@ namespace ActorCluster.Grpc.DurableTask;
 
 /// <summary>Reads the JSON of a commit. The transaction's comparisons are its conditions.</summary>
 /// <exception cref="FormatException">The text is not a commit. The message names the place.</exception>
-internal delegate (TxnRequest Keys, IReadOnlyList<Publish> Batches) CommitReader(string json);
+internal delegate (TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches) CommitReader(string json);
 
 /// <summary>Does for an <see cref="WorkflowNames.Commit"/> what admission does for a command: syntax, permissions and capacity.</summary>
 internal sealed class CommitActions(ClusterNode node, CommitReader read)
@@ -26,18 +26,23 @@ internal sealed class CommitActions(ClusterNode node, CommitReader read)
     {
         try
         {
-            var (keys, batches) = read(action.Data ?? "");
+            var (keys, streams, batches) = read(action.Data ?? "");
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
-            await node.Gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations));
-            if (ProblemOfRoom([operations[0], .. batches.Select(TopicService.OperationOf)]) is { } problem)
+            await node.Gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
+            if (streams.Count > 0 && !await node.WorkflowService.CanReviseAsync(call.RequestAborted))
+            {
+                return action with { Failure = new("unavailable", "a condition on a stream needs release 0.7: upgrade the nodes") };
+            }
+
+            if (ProblemOfRoom([operations[0], .. batches.Select(TopicService.OperationOf)], streams.Count) is { } problem)
             {
                 return action with { Failure = new("no_space", problem) };
             }
 
             var txn = KvTranslation.ToCore(keys);
             var (puts, deletes) = (txn.Success.OfType<Put>(), txn.Success.OfType<DeleteRange>());
-            return action with { Commit = new(txn.Compares, [.. puts], [.. deletes], batches) };
+            return action with { Commit = new(txn.Compares, [.. puts], [.. deletes], batches) { StreamConditions = streams } };
         }
         catch (FormatException wrong)
         {
@@ -49,18 +54,23 @@ internal sealed class CommitActions(ClusterNode node, CommitReader read)
         }
     }
 
-    private static async ValueTask AuthorizeAsync(Caller caller, WireOperation[] operations)
+    private static async ValueTask AuthorizeAsync(Caller caller, WireOperation[] operations, IReadOnlyList<RequireStreamVersion> streams)
     {
+        foreach (var stream in streams)
+        {
+            caller.Require(Core.Auth.KeyAccess.Read, NamedPermissions.Named($"+topics/{stream.Topic}"));
+        }
+
         foreach (var operation in operations)
         {
             await OperationCatalog.AuthorizeAsync(caller, operation);
         }
     }
 
-    private string? ProblemOfRoom(WireOperation[] operations)
+    private string? ProblemOfRoom(WireOperation[] operations, int streamConditions)
     {
         var (keys, most) = (operations[0].Txn, node.Settings.Requests.MaxOperations);
-        if (keys.Compare.Count > most || keys.Success.Count > most)
+        if (keys.Compare.Count + streamConditions > most || keys.Success.Count > most)
         {
             throw new FormatException(
                 $"a commit has at most {most} each of conditions and key writes: see actorcluster.requests.max-operations");

@@ -7,16 +7,22 @@ namespace ActorCluster.Http.Commits;
 /// <summary>A workflow's commit has the JSON of <c>POST /v1/commit</c>.</summary>
 internal static class WorkflowCommits
 {
-    private static readonly string[] Fields = ["conditions", "put", "delete", "publish"];
+    private static readonly string[] Fields = ["conditions", "streamConditions", "put", "delete", "publish"];
 
     /// <inheritdoc cref="Grpc.DurableTask.CommitReader"/>
-    public static (TxnRequest Keys, IReadOnlyList<Publish> Batches) Read(string json)
+    public static (TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches) Read(string json)
     {
         try
         {
             // The .NET SDK puts an activity's input into an array.
             var body = JsonElement.Parse(json);
             body = body.ValueKind == JsonValueKind.Array && body.GetArrayLength() == 1 ? body[0] : body;
+            if (body.ValueKind == JsonValueKind.Object && JsonBodies.Optional(body, "refusal") is not null)
+            {
+                // The .NET worker has found that an aggregate rejects the commit's events.
+                throw new FormatException(JsonBodies.Text(body, "refusal"));
+            }
+
             var given = body.ValueKind == JsonValueKind.Object ? body.EnumerateObject().Where(IsGiven).Select(JsonBodies.NameOf) : [];
             if (given.Except(Fields).FirstOrDefault() is { } other)
             {
@@ -24,7 +30,7 @@ internal static class WorkflowCommits
             }
 
             var commit = CommitRequest.Read(body, idempotencyKey: "");
-            return (new() { Compare = { commit.Conditions }, Success = { commit.Writes } }, commit.Batches);
+            return (new() { Compare = { commit.Conditions }, Success = { commit.Writes } }, commit.StreamConditions, commit.Batches);
         }
         catch (Exception wrong) when (wrong is BadRequestException or JsonException)
         {
