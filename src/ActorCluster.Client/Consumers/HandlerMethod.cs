@@ -8,6 +8,9 @@ internal abstract record HandlerMethod
     /// <summary>The class that the events' type names; null: their data is read as <see cref="DataType"/>, whatever the type.</summary>
     public EventClass? Reader { get; init; }
 
+    /// <summary>Whether the event is no object of the application, so that no member can have been renamed.</summary>
+    public bool IsForeign { get; init; }
+
     public abstract Type DataType { get; }
 
     public static HandlerMethod Of(Type contract) =>
@@ -43,7 +46,12 @@ internal abstract record HandlerMethod
         {
             try
             {
-                return Reader is not null ? (T)Reader.Read(received) : received.DataAs<T>() ?? throw new JsonException("it is null");
+                if (Reader is null)
+                {
+                    return received.DataAs<T>() ?? throw new JsonException("it is null");
+                }
+
+                return (T)(IsForeign ? Reader.ReadForeign(received) : Reader.Read(received));
             }
             catch (Exception cause) when (cause is JsonException or NotSupportedException)
             {

@@ -19,6 +19,8 @@ internal sealed class HandlerMethods
     private readonly HandlerMethod? _forAnyType;
     private readonly HandlerMethod? _forForeignTypes;
     private readonly Lazy<ILookup<string, Type>> _classesByType;
+    private readonly Lazy<bool> _takesEventClass;
+    private readonly HashSet<string> _markedTypes;
 
     /// <exception cref="ArgumentException">The class has no such method, or two for the same events.</exception>
     public HandlerMethods(Type handler)
@@ -33,7 +35,7 @@ internal sealed class HandlerMethods
         _application = new(contracts.Select(contract => contract.GenericTypeArguments[0].Assembly).Append(handler.Assembly));
         _classesByType = new(IndexClasses);
         var unmarked = AddMarked(contracts);
-        var marked = _byType.Keys.ToList();
+        _markedTypes = [.. _byType.Keys];
         var untyped = unmarked.FindAll(method => !_application.Declares(method.DataType) || method.DataType.IsArray);
         _forAnyType = untyped.Count <= 1
             ? untyped.SingleOrDefault()
@@ -41,7 +43,8 @@ internal sealed class HandlerMethods
         var typed = unmarked.Except(untyped).ToList();
         AddByClass(typed);
         _forForeignTypes = typed is [var only] ? only : null;
-        ExpectedTypes = unmarked.Count == 1 ? marked : HandledTypes;
+        _takesEventClass = new(() => IsEventClass(_forForeignTypes!.DataType));
+        ExpectedTypes = unmarked.Count == 1 ? _markedTypes : HandledTypes;
         var readers = _byType.Values.Select(method => method.Reader?.Type ?? method.DataType);
         var standAlone = unmarked.Select(method => method.DataType)
             .Where(type => !type.IsAbstract || !_byType.Values.Any(method => method.DataType == type));
@@ -58,9 +61,20 @@ internal sealed class HandlerMethods
     public IReadOnlyCollection<string> ExpectedTypes { get; }
 
     /// <summary>Null if no method handles the event.</summary>
-    public HandlerMethod? Find(Event received) => _byType.GetValueOrDefault(received.Type)
-        ?? _forAnyType
-        ?? (_forForeignTypes is not null && !IsOfApplicationClass(received) ? _forForeignTypes : null);
+    public HandlerMethod? Find(Event received)
+    {
+        if (_byType.GetValueOrDefault(received.Type) is not { } named)
+        {
+            return _forAnyType ?? (_forForeignTypes is not null && !IsOfApplicationClass(received) ? _forForeignTypes : null);
+        }
+
+        if (!_markedTypes.Contains(received.Type) && named.Reader?.NamesakeOf(received) is not null)
+        {
+            return _forAnyType;
+        }
+
+        return IsObjectOfApplication(received) || IsAppendedByEarlierRelease(received) ? named : named with { IsForeign = true };
+    }
 
     private static bool IsContract(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ITopicHandler<>);
 
@@ -74,18 +88,30 @@ internal sealed class HandlerMethods
         return names.Count > 0 && !names.Exists(name => members.Contains(name.Replace("_", "", StringComparison.Ordinal)));
     }
 
-    private bool IsOfApplicationClass(Event received)
-    {
-        if (received.Headers.TryGetValue(NewEvent.AssemblyHeader, out var assembly) && _application.HasAssembly(assembly))
-        {
-            return true;
-        }
+    /// <summary>Earlier releases appended objects without a <see cref="ClassHeader"/>, but with such an ID.</summary>
+    private static bool IsAppendedByEarlierRelease(Event received) =>
+        !received.Headers.ContainsKey(ClassHeader.Name) && Guid.TryParseExact(received.MessageId, "N", out _);
 
-        // Earlier releases appended objects without that header, but with such an ID. Their class may have changed since.
-        var isAppendedObject = Guid.TryParseExact(received.MessageId, "N", out _);
-        return _classesByType.Value[received.Type]
-            .Any(type => isAppendedObject || type.IsDefined(typeof(EventTypeAttribute)) || !IsUnrelated(received, type));
+    private bool IsObjectOfApplication(Event received) =>
+        ClassHeader.AssemblyOf(received) is { } assembly && _application.HasAssembly(assembly);
+
+    private bool IsOfApplicationClass(Event received) => IsObjectOfApplication(received)
+        || _classesByType.Value[received.Type].Any(type => IsAppendedByEarlierRelease(received)
+            || (IsSiblingOf(type) && (type.IsDefined(typeof(EventTypeAttribute)) || !IsUnrelated(received, type))));
+
+    /// <summary>
+    /// Whether the only method's class is an event as well, and no view. A string-typed "Withdrawn" may be read as an AmountView, but not
+    /// as the Deposited of an aggregate.
+    /// </summary>
+    private bool IsSiblingOf(Type other)
+    {
+        var own = _forForeignTypes!.DataType;
+        var families = own.GetInterfaces().Append(own.BaseType).OfType<Type>().Where(_application.Declares);
+        return _takesEventClass.Value || families.Any(other.IsAssignableTo);
     }
+
+    private bool IsEventClass(Type type) => type.IsAbstract || type.IsDefined(typeof(EventTypeAttribute))
+        || EventClass.Unchecked(type).StoredTypes.Count > 1 || _application.Applies(type);
 
     private ILookup<string, Type> IndexClasses() => _application.All
         .Where(type => !type.GetInterfaces().Any(IsContract))

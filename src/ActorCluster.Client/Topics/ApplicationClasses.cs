@@ -26,7 +26,7 @@ internal sealed partial class ApplicationClasses
             Add(assembly);
         }
 
-        All = [.. _assemblies.SelectMany(TypesOf).Where(CanBeEvent)];
+        All = [.. _assemblies.SelectMany(EventClasses.TypesOf).Where(CanBeEvent)];
     }
 
     public IReadOnlyList<Type> All { get; }
@@ -45,6 +45,9 @@ internal sealed partial class ApplicationClasses
     /// <summary>Whether a type is the application's, and not one such as <c>JsonElement</c> or <c>decimal</c>.</summary>
     public bool Declares(Type type) => _assemblies.Contains(type.Assembly);
 
+    /// <summary>Whether an aggregate has an <c>Apply</c> for a class.</summary>
+    public bool Applies(Type eventClass) => All.Any(type => ApplyParametersOf(type).Contains(eventClass));
+
     [GeneratedRegex(
         @"^(System(\..*)?|netstandard|ActorCluster(\.(Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire))?)$",
         RegexOptions.IgnoreCase)]
@@ -57,15 +60,19 @@ internal sealed partial class ApplicationClasses
     private static bool UsesClient(Assembly assembly) => !Library().IsMatch(NameOf(assembly))
         && assembly.GetReferencedAssemblies().Any(reference => reference.Name == NameOf(typeof(ApplicationClasses).Assembly));
 
-    private static IEnumerable<Type> TypesOf(Assembly assembly)
+    private static List<Type> ApplyParametersOf(Type type)
     {
         try
         {
-            return assembly.GetTypes();
+            return
+            [
+                .. type.GetMember("Apply", MemberTypes.Method, TypeFields.Declared | BindingFlags.Static).Cast<MethodInfo>()
+                    .SelectMany(method => method.GetParameters(), (_, parameter) => parameter.ParameterType),
+            ];
         }
-        catch (ReflectionTypeLoadException partly)
+        catch (Exception missing) when (missing is IOException or TypeLoadException)
         {
-            return partly.Types.OfType<Type>();
+            return []; // A parameter's class is in a library that is not deployed.
         }
     }
 

@@ -1,7 +1,5 @@
 using System.Collections.ObjectModel;
 using System.Diagnostics;
-using System.Reflection;
-using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using P = ActorCluster.Client.Wire.Topics;
@@ -14,14 +12,6 @@ namespace ActorCluster.Client;
 /// <param name="Data">JSON, or with <see cref="IsBinary"/> any bytes.</param>
 public sealed record NewEvent(string Type, string Key, Bytes Data)
 {
-    /// <summary>
-    /// The header with the assembly of an event's class. It tells an older instance of the application that a type which it does not know
-    /// is a newer class, and not a foreign event.
-    /// </summary>
-    internal const string AssemblyHeader = "event-assembly";
-
-    private static readonly ConditionalWeakTable<Assembly, IReadOnlyDictionary<string, string>> HeadersByAssembly = [];
-
     private readonly Bytes _data = Data;
 
     /// <summary>JSON, or with <see cref="IsBinary"/> any bytes.</summary>
@@ -78,12 +68,8 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
     }
 
     /// <summary>As <see cref="For"/>, for any class that has a name.</summary>
-    internal static NewEvent OfClass(string key, object data)
-    {
-        var headers = HeadersByAssembly.GetValue(data.GetType().Assembly, static assembly =>
-            new Dictionary<string, string> { [AssemblyHeader] = assembly.GetName().Name ?? "" }.AsReadOnly());
-        return Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Headers = headers };
-    }
+    internal static NewEvent OfClass(string key, object data) =>
+        Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Headers = ClassHeader.HeadersOf(data.GetType()) };
 
     /// <summary>This event with its object written by a client's serializer.</summary>
     internal NewEvent With(ValueSerializer values) => Source.Value is { } source ? this with { Data = source.WriteWith(values) } : this;

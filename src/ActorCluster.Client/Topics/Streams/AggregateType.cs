@@ -42,6 +42,14 @@ internal sealed class AggregateType<T>
     {
         if (RouteOf(stored.Type) is { } route)
         {
+            if (route.Class.NamesakeOf(stored) is { } writer)
+            {
+                throw new InvalidOperationException(
+                    $"there are two classes for events of type '{stored.Type}': version {stored.Version} is a {writer}, and "
+                    + $"{typeof(T).Name} would read it as a {route.Class.Type}. If that is right, give the latter "
+                    + $"[EventType(\"{stored.Type}\")]; otherwise read both with an [Upcast(\"{stored.Type}\")]");
+            }
+
             return route.Method.Apply(state, route.Class.Read(stored), stored);
         }
 

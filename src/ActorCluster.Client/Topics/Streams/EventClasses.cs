@@ -45,7 +45,7 @@ internal static class EventClasses
         }
     }
 
-    private static IEnumerable<Type> TypesOf(Assembly assembly)
+    public static IEnumerable<Type> TypesOf(Assembly assembly)
     {
         try
         {

@@ -1,4 +1,5 @@
 using System.Collections;
+using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -13,7 +14,7 @@ namespace ActorCluster.Client;
 /// {"amount": 5}               as (decimal Amount, string? Note)          added
 /// {"amount": 5, "by": "ann"}  as (decimal Amount)                        removed
 /// {"amount": 5}               as (decimal Value)                         renamed
-/// {"amount": 5, "by": "ann"}  as (decimal Amount, int? Fee)              removed and added: "ann" is no fee
+/// {"amount": 5, "by": "ann"}  as (decimal Amount, int Fee)               removed and added: "ann" is no fee
 /// {"amount": 5, "by": "ann"}  as (decimal Amount, string? Note = null)   removed and added: the class gives a default
 /// </code>
 /// </summary>
@@ -105,8 +106,24 @@ internal static class RenamedMembers
             }
 
             var isOptional = member.IsGetNullable || member.AssociatedParameter is { HasDefaultValue: true };
-            return !isOptional || Fits(stored.Value, member);
+            return isOptional ? Fits(stored.Value, member) : !IsOtherSortOfValue(stored.Value, member.PropertyType);
         }
+    }
+
+    /// <summary>A renamed member may also have changed its type, but not from a word to a number, or to or from a Boolean.</summary>
+    private static bool IsOtherSortOfValue(JsonElement value, Type type)
+    {
+        var code = type.IsEnum ? TypeCode.Object : Type.GetTypeCode(type);
+        var isNumber = code is >= TypeCode.SByte and <= TypeCode.Decimal;
+        return value.ValueKind switch
+        {
+            JsonValueKind.True or JsonValueKind.False => isNumber || code is TypeCode.String or TypeCode.DateTime,
+            JsonValueKind.Number => code == TypeCode.Boolean,
+            JsonValueKind.String => code == TypeCode.Boolean
+                ? !bool.TryParse(value.GetString(), out _)
+                : isNumber && !double.TryParse(value.GetString(), CultureInfo.InvariantCulture, out _),
+            _ => false,
+        };
     }
 
     /// <summary>Whether a getter does nothing but return another property: ldarg.0, a call with its token, ret.</summary>

@@ -143,11 +143,11 @@ internal sealed class ValueSerializer
 
     /// <summary>As <see cref="Read"/>, for data that an earlier version of the same class may have written.</summary>
     /// <exception cref="JsonException">The JSON does not fit the type, or a member seems to have been renamed.</exception>
-    public object? ReadEvent(Bytes json, Type type)
+    public object? ReadEvent(Bytes json, Type type, bool findsRenames = true)
     {
         var contract = ContractOf(type);
         var text = Json.WithoutMark(JsonSurrogates.EscapeHalves(json.Memory));
-        return RenamedMembers.Find(JsonElement.Parse(text, new() { MaxDepth = MaxDepth }), contract) is { } loss
+        return findsRenames && RenamedMembers.Find(JsonElement.Parse(text, new() { MaxDepth = MaxDepth }), contract) is { } loss
             ? throw new JsonException($"${loss.Path} {loss.Reason}", $"${loss.Path}", null, null)
             : JsonSerializer.Deserialize(text, contract);
     }

@@ -57,11 +57,45 @@ public sealed class DispatchTests : ConsumerTestBase
     [Fact]
     public void A_class_that_only_a_newer_version_has_is_not_read_as_a_known_one()
     {
-        var newer = NewEvent.For("k", new Debited(5)) with { Type = "AddedInVersion2" };
-        var foreign = newer with { Headers = new Dictionary<string, string> { [NewEvent.AssemblyHeader] = "Bank.Contracts" } };
+        Assert.Null(Find<Recorder<Credited>>(From("ActorCluster.Tests")));
+        Assert.NotNull(Find<Recorder<Credited>>(From("Bank.Contracts")));
 
-        Assert.Null(Find<Recorder<Credited>>(newer));
-        Assert.NotNull(Find<Recorder<Credited>>(foreign));
+        static NewEvent From(string assembly) => new("AddedInVersion2", "k", Amount)
+        {
+            Headers = new Dictionary<string, string> { [ClassHeader.Name] = $"Shop.AddedInVersion2, {assembly}" },
+        };
+    }
+
+    [Fact]
+    public void A_string_typed_event_that_passes_on_the_headers_of_an_object_stays_foreign() => Assert.NotNull(
+        Find<Recorder<Credited>>(new("bank.payment", "k", Amount) { Headers = NewEvent.For("k", new Debited(5)).Headers }));
+
+    [Fact]
+    public void A_view_reads_a_string_typed_event_that_has_the_name_of_a_class()
+    {
+        Assert.NotNull(Find<Recorder<AmountView>>(NewEvent.Of(nameof(Debited), "k", new Debited(5))));
+        Assert.NotNull(Find<Recorder<AmountView>>(NewEvent.Of("parcel.lost", "k", new ParcelLost("here"))));
+        Assert.Null(Find<Recorder<AmountView>>(NewEvent.For("k", new Debited(5))));
+        Assert.Null(Find<Recorder<Stocked>>(NewEvent.Of(nameof(Debited), "k", new Debited(5))));
+    }
+
+    [Fact]
+    public void An_event_is_not_read_as_another_class_with_its_name()
+    {
+        Assert.NotNull(Find<Recorder<Carts.Opened>>(NewEvent.For("k", new Carts.Opened("a"))));
+        Assert.Null(Find<Recorder<Carts.Opened>>(NewEvent.For("k", new Tickets.Opened("a"))));
+    }
+
+    [Fact]
+    public async Task Only_the_objects_of_the_application_are_checked_for_renamed_members()
+    {
+        await using var host = await StartAsync(services => services.AddConsumer<Recorder<Labeled>>("t", "g"));
+        var foreign = new NewEvent(nameof(Labeled), "k", """{"amount":5,"customer":"ann"}""");
+        await host.Cluster.Topics.PublishAsync("t", [foreign, foreign with { Headers = ClassHeader.HeadersOf(typeof(Labeled)) }]);
+        await host.Clock.SettleAsync();
+
+        Assert.Equal([new Labeled(5, null)], Handled);
+        Assert.Equal(1, (await host.Cluster.Topics.GetGroupAsync("t", "g"))!.DeadLetters);
     }
 
     [Fact]
@@ -95,6 +129,29 @@ public sealed class DispatchTests : ConsumerTestBase
 
     private static HandlerMethod? Find<THandler>(NewEvent published) =>
         new HandlerMethods(typeof(THandler)).Find(ClusterModelFactory.Event(published));
+
+    private sealed record AmountView(decimal Amount);
+
+    private sealed record Labeled(decimal Amount, string? Coupon);
+
+    private sealed record Stocked(decimal Amount);
+
+    private sealed class Stock
+    {
+        public decimal Amount { get; private set; }
+
+        public void Apply(Stocked stocked) => Amount += stocked.Amount;
+    }
+
+    private static class Carts
+    {
+        public sealed record Opened(string Id);
+    }
+
+    private static class Tickets
+    {
+        public sealed record Opened(string Id);
+    }
 
     private sealed record CrateStacked(string Shelf);
 

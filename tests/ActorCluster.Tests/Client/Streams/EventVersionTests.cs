@@ -14,6 +14,7 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     [InlineData(typeof(Settable), """{"value": 5, "name": "ann"}""", "$.Owner")]
     [InlineData(typeof(Forwarding), """{"amount": 5}""", "$.Value")]
     [InlineData(typeof(Forwarding), """{"sum": 5}""", "$.Value")]
+    [InlineData(typeof(Renamed), """{"amount": "5.50"}""", "$.Value")]
     [InlineData(typeof(ZeroByDefault), """{"amount": 5}""", "$.Value")]
     [InlineData(typeof(Optional), """{"amount": 5, "charge": 1}""", "$.Fee")]
     [InlineData(typeof(Nested), """{"lines": [{"value": 1}, {"amount": 5}]}""", "$.Lines[1].Value")]
@@ -28,6 +29,8 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     [InlineData(typeof(Optional), """{"amount": 5, "by": "ann"}""")]
     [InlineData(typeof(Defaults), """{"amount": 5, "by": "ann"}""")]
     [InlineData(typeof(Settable), """{"value": 5}""")]
+    [InlineData(typeof(Settable), """{"value": 5, "urgent": true}""")]
+    [InlineData(typeof(Forwarding), """{"value": 5, "by": "ann"}""")]
     [InlineData(typeof(Settable), """{"value": 5, "name": null}""")]
     [InlineData(typeof(Settable), """{"value": 5, "owner": "ann", "by": "bob"}""")]
     [InlineData(typeof(Renamed), """{"value": 5, "by": "ann"}""")]
@@ -44,6 +47,26 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
         var failure = await Assert.ThrowsAsync<JsonException>(LoadAsync<All<Renamed>>);
         Assert.Contains("at offset 1", failure.Message);
         Assert.Contains("[JsonPropertyName(\"amount\")]", failure.Message);
+    }
+
+    [Fact]
+    public async Task A_load_does_not_read_an_event_as_another_class_with_its_name()
+    {
+        await AppendAsync(new Euros.Paid(1));
+        await AppendAsync(new Cents.Paid(100));
+
+        var failure = await Assert.ThrowsAsync<InvalidOperationException>(LoadAsync<All<Euros.Paid>>);
+        Assert.Contains("two classes for events of type 'Paid': version 2", failure.Message);
+        Assert.Equal([new(1), new(100)], (await LoadAsync<All<AnyPaid>>()).State.Events);
+    }
+
+    [Fact]
+    public async Task A_class_that_has_moved_reads_its_events()
+    {
+        var headers = new Dictionary<string, string> { [ClassHeader.Name] = "Earlier.Paid, ActorCluster.Tests" };
+        await AppendAsync(new NewEvent("Paid", "k", """{"amount": 1}""") { Headers = headers });
+
+        Assert.Equal([new(1)], (await LoadAsync<All<Euros.Paid>>()).State.Events);
     }
 
     [Fact]
@@ -89,6 +112,19 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
 
         public void Apply(T data) => Events.Add(data);
     }
+
+    private static class Euros
+    {
+        public sealed record Paid(decimal Amount);
+    }
+
+    private static class Cents
+    {
+        public sealed record Paid(decimal Amount);
+    }
+
+    [EventType("Paid")]
+    private sealed record AnyPaid(decimal Amount);
 
     private sealed record Renamed(decimal Value);
 
