@@ -71,6 +71,16 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         ANY POST /v1/workflows/w/skip
         409 POST /v1/workflows/w/rewind
         200 GET /v1/workflows/w/parked
+        ANY POST /v1/workflows/w/fail?reason=no
+        200 GET /v1/workflows/w/export
+        200 POST /v1/workflow-changes/retry?name=order&dryRun=true
+        200 POST /v1/workflow-changes/rewind?name=order&dryRun=true
+        200 POST /v1/workflow-changes/cancel?name=order&dryRun=true
+        200 POST /v1/workflow-changes/terminate?name=order&dryRun=true
+        201 POST /v1/workflows {"id": "canceled", "name": "order"}
+        200 POST /v1/workflows/canceled/cancel?reason=no
+        200 GET /v1/entities?limit=1
+        404 GET /v1/entities/@counter@none
         200 POST /v1/workflows/w/terminate?reason=no
         200 GET /v1/workflows/w/history
         200 DELETE /v1/workflows/w
