@@ -95,8 +95,8 @@ internal sealed class Redelivery(RuleContext context, Dispatcher work)
         var most = worker.Limits.MaxAttempts;
         var cause = worker.IsClosed ? "was lost"
             : $"exceeded actorcluster.workflows.{(item.Kind == WorkKind.Turn ? "turn" : "activity")}-timeout";
-        var lost = Explained(item, worker.IsClosed ? WorkCause.Lost : WorkCause.TimedOut, $"its worker {cause}")
-            with { Losses = losses, IsSuspect = losses + 1 >= most };
+        var explained = Explained(item, worker.IsClosed ? WorkCause.Lost : WorkCause.TimedOut, $"its worker {cause}");
+        var lost = explained with { Losses = losses, IsSuspect = losses + 1 >= most };
 
         // Any item of a worker may have killed it, or kept it too busy for a turn.
         var mayBeInnocent = WorkflowStore.IsRevisedIn(context) && hadCompany && (worker.IsClosed || item.Kind == WorkKind.Turn);
