@@ -97,21 +97,13 @@ public sealed class RetriedTransactionTests(SharedNode node) : DatabaseTest(node
         Assert.Equal(2, await db.Orders.CountAsync());
     }
 
-    [Theory]
-    [InlineData(false, new[] { 2 })]
-    [InlineData(true, new[] { 1, 2 })]
-    public async Task A_transaction_is_further_work_if_it_changes_another_entity_than_the_failed_one(bool isOther, int[] sent)
-    {
-        await using var db = await OpenAsync(failures: 0);
-        var other = _order with { Id = "2" };
-        db.AddRange(_order, other);
-        await db.SaveChangesAsync();
+    [Fact]
+    public async Task A_transaction_is_a_retry_if_it_changes_the_same_entity_as_the_failed_one() =>
+        Assert.Equal([2], await SentAfterFailedChangeAsync(isOther: false));
 
-        _saves.Failures = 1;
-        await Assert.ThrowsAsync<DbUpdateException>(() => TransactAsync(db, 1, _order, EntityState.Modified));
-        await TransactAsync(db, 2, isOther ? other : _order, EntityState.Modified);
-        Assert.Equal(sent, await SentAsync());
-    }
+    [Fact]
+    public async Task A_transaction_is_further_work_if_it_changes_another_entity_than_the_failed_one() =>
+        Assert.Equal([1, 2], await SentAfterFailedChangeAsync(isOther: true));
 
     [Fact]
     public async Task A_decision_that_is_made_again_after_a_concurrency_conflict_sends_its_event_once()
@@ -124,6 +116,19 @@ public sealed class RetriedTransactionTests(SharedNode node) : DatabaseTest(node
         _app.Outbox.Publish(db, Topic, Placed(2));
         await db.SaveChangesAsync();
         Assert.Equal([2], await SentAsync());
+    }
+
+    private async Task<List<int>> SentAfterFailedChangeAsync(bool isOther)
+    {
+        await using var db = await OpenAsync(failures: 0);
+        var other = _order with { Id = "2" };
+        db.AddRange(_order, other);
+        await db.SaveChangesAsync();
+
+        _saves.Failures = 1;
+        await Assert.ThrowsAsync<DbUpdateException>(() => TransactAsync(db, 1, _order, EntityState.Modified));
+        await TransactAsync(db, 2, isOther ? other : _order, EntityState.Modified);
+        return [.. await SentAsync()];
     }
 
     private static Task RetryAsync(ShopDb db, Func<int, Task> work)
