@@ -22,7 +22,7 @@ public sealed class KafkaListener : IAsyncDisposable
     private long _warnedAtSecond;
 
     private KafkaListener(ClusterNode node, Settings.HostPort address) =>
-        (_cluster, _server) = (Cluster.Of(node), ClientListener.BuildFor(node, address, ServeAsync));
+        (_cluster, _server) = (Cluster.Of(node.Replica), ClientListener.BuildFor(node, address, ServeAsync));
 
     /// <summary>Begins to listen.</summary>
     /// <param name="node">Answers the clients. It may still be starting.</param>
@@ -44,8 +44,8 @@ public sealed class KafkaListener : IAsyncDisposable
             throw;
         }
 
-        node.Spaces?.Access.Offer(RelayProtocol.Kafka, SpaceConnections.ServeRelayedAsync);
-        node.View.KafkaAddress = $"{node.Settings.Self.KafkaAdvertised}";
+        node.Replica.Spaces?.Access.Offer(RelayProtocol.Kafka, SpaceConnections.ServeRelayedAsync);
+        node.Replica.View.KafkaAddress = $"{node.Settings.Self.KafkaAdvertised}";
         node.System.Log.Info("{0} serves Kafka clients at {1}", node.Name, node.Settings.Self.KafkaAdvertised);
         return listener;
     }

@@ -35,7 +35,7 @@ internal static class SpaceConnections
     }
 
     /// <summary>Answers <see cref="RelayProtocol.Kafka"/>.</summary>
-    public static async Task ServeRelayedAsync(ClusterNode replica, RelayCall call)
+    public static async Task ServeRelayedAsync(Replica replica, RelayCall call)
     {
         var head = new CompactReader(await call.RequireAsync());
         var (requests, responses) = (new Pipe(), new Pipe());
@@ -58,7 +58,7 @@ internal static class SpaceConnections
     }
 
     /// <summary>Ends the connection when the replica stops, so that the client finds the space's new nodes.</summary>
-    private static async Task ServeAsync(ClusterNode replica, Session session, IDuplexPipe transport, Action abort, CancellationToken stop)
+    private static async Task ServeAsync(Replica replica, Session session, IDuplexPipe transport, Action abort, CancellationToken stop)
     {
         using (session)
         {

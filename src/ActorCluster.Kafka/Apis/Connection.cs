@@ -21,7 +21,7 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
 
     private readonly ProduceApi _produce = new(session);
 
-    private ClusterNode Node => session.Cluster.Node;
+    private Replica Node => session.Cluster.Node;
 
     /// <summary>Ends when the client does or has logged in to another space, or with the reason for closing the connection.</summary>
     public async Task ServeAsync(CancellationToken stopping)
@@ -53,7 +53,7 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
     /// <summary>Reads are not canceled when the client closes: with acks=0, its last requests may still be in the buffer.</summary>
     private async Task ReceiveAllAsync(CancellationToken stopping)
     {
-        var input = new FrameInput(transport.Input, Node.Uploads, abort);
+        var input = new FrameInput(transport.Input, Node.Node.Uploads, abort);
         for (var before = Task.CompletedTask; await input.ReadAsync(MaxFrameBytes, stopping) is { } frame;)
         {
             var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

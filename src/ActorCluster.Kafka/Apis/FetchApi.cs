@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kafka;
+using ActorCluster.Events;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
 using ActorCluster.Kafka.Serving;

@@ -93,7 +93,7 @@ internal sealed class ProduceQueue(Session session, string? space)
         {
             ReadOnlyMemory<byte>[] content = [.. command.SelectMany(each => new[] { each.Records.Head, each.Records.Records })];
             var cluster = await session.Parts.OfAsync(space);
-            var outcomes = await cluster.ExecuteAsync<Outcomes>(KafkaModule.ProduceKind, content, CancellationToken.None);
+            var outcomes = await cluster.ExecuteAsync<Outcomes>(KafkaKinds.ProduceKind, content, CancellationToken.None);
             foreach (var (each, outcome) in command.Zip(outcomes.Parts))
             {
                 each.Waiting.SetResult(outcome);

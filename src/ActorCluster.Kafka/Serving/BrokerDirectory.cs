@@ -11,7 +11,7 @@ namespace ActorCluster.Kafka.Serving;
 /// The members that serve Kafka now. They are asked rather than read from the log, so an address can change with a restart, and a member
 /// that is down is not offered to clients.
 /// </summary>
-internal sealed class BrokerDirectory(ClusterNode node)
+internal sealed class BrokerDirectory(Replica replica)
 {
     private const long FreshForMs = 1000;
     private const int HashedIds = 1 << 30;
@@ -23,21 +23,21 @@ internal sealed class BrokerDirectory(ClusterNode node)
     private readonly Lock _gate = new();
     private (Task Asking, long BeganMs) _round = (Task.CompletedTask, long.MinValue);
 
-    public int OwnId => IdOf(node.Name);
+    public int OwnId => IdOf(replica.Name);
 
     /// <summary>Every node takes every request. Clients are sent to the leader, which saves a hop.</summary>
     public async Task<(BrokerAddress[] All, BrokerAddress Leader)> FindAsync()
     {
         await AskIfOutdated();
-        _addresses[node.Name] = node.Settings.Self.KafkaAdvertised!.Value;
+        _addresses[replica.Name] = replica.Settings.Self.KafkaAdvertised!.Value;
         BrokerAddress[] all =
         [
             .. from each in _addresses
-               where each.Key == node.Name || node.Members.Find(each.Key) is not null
+               where each.Key == replica.Name || replica.Members.Find(each.Key) is not null
                orderby IdOf(each.Key)
                select new BrokerAddress(IdOf(each.Key), each.Value.Host, each.Value.Port),
         ];
-        return (all, Array.Find(all, each => each.Id == IdOf(node.View.Member.Leader ?? node.Name)) ?? all[0]);
+        return (all, Array.Find(all, each => each.Id == IdOf(replica.View.Member.Leader ?? replica.Name)) ?? all[0]);
     }
 
     /// <summary>The number in a name like n2; otherwise a hash of the name.</summary>
@@ -51,7 +51,7 @@ internal sealed class BrokerDirectory(ClusterNode node)
         {
             if (Environment.TickCount64 - FreshForMs > _round.BeganMs)
             {
-                var others = node.Members.Members.Where(member => member.Name != node.Name).Select(member => AskAsync(member.Name));
+                var others = replica.Members.Members.Where(member => member.Name != replica.Name).Select(member => AskAsync(member.Name));
                 _round = (Task.WhenAny(Task.WhenAll(others), Task.Delay(AnswersWithin)).Unwrap(), Environment.TickCount64);
             }
 
@@ -61,7 +61,7 @@ internal sealed class BrokerDirectory(ClusterNode node)
 
     private async Task AskAsync(NodeId member)
     {
-        var report = await ReportActor.AskAsync(node, member, BreakerMove.None, "", CancellationToken.None);
+        var report = await ReportActor.AskAsync(replica, member, BreakerMove.None, "", CancellationToken.None);
         if (HostPort.TryParse(report?.Kafka, out var address))
         {
             _addresses[member] = address;

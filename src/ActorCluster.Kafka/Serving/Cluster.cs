@@ -12,16 +12,16 @@ namespace ActorCluster.Kafka.Serving;
 /// <summary>The replicated state of one space, for all connections to it. Its failures are <see cref="KafkaException"/>s.</summary>
 internal sealed class Cluster
 {
-    private static readonly ConditionalWeakTable<ClusterNode, Lazy<Cluster>> All = [];
+    private static readonly ConditionalWeakTable<Replica, Lazy<Cluster>> All = [];
 
-    private Cluster(ClusterNode node)
+    private Cluster(Replica replica)
     {
-        (Node, Time, Brokers) = (node, new SchedulerTime(node.System.Scheduler), new(node));
-        node.Scope.Events.Subscribe(
-            node.Scope.ActorOf(Props.Create<GroupChangesActor>(GroupChanges), "actorcluster-kafka"), typeof(KafkaGroupChanged));
+        (Node, Time, Brokers) = (replica, new SchedulerTime(replica.System.Scheduler), new(replica));
+        replica.Scope.Events.Subscribe(
+            replica.Scope.ActorOf(Props.Create<GroupChangesActor>(GroupChanges), "actorcluster-kafka"), typeof(KafkaGroupChanged));
     }
 
-    public ClusterNode Node { get; }
+    public Replica Node { get; }
 
     public TimeProvider Time { get; }
 
@@ -32,7 +32,7 @@ internal sealed class Cluster
 
     public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    public static Cluster Of(ClusterNode node) => All.GetValue(node, static node => new(() => new(node))).Value;
+    public static Cluster Of(Replica replica) => All.GetValue(replica, static replica => new(() => new(replica))).Value;
 
     /// <summary>The space of a spread topic's partition, and the partition's number there. The space is null for any other.</summary>
     public (string? Space, int Partition) PlaceOf(string topic, int partition) =>
@@ -41,7 +41,7 @@ internal sealed class Cluster
             : (null, partition);
 
     public Task<T> ExecuteAsync<T>(KafkaOperation operation, CancellationToken cancellation) =>
-        ExecuteAsync<T>(KafkaModule.ChangeKind, [KafkaCoding.Encode(operation)], cancellation);
+        ExecuteAsync<T>(KafkaKinds.ChangeKind, [KafkaCoding.Encode(operation)], cancellation);
 
     /// <summary>The content is copied before this returns.</summary>
     public async Task<T> ExecuteAsync<T>(int kind, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken cancellation) =>

@@ -76,7 +76,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
             _grants = auth.State.IsEnabled ? auth.GrantsOf(await VerifyAsync(auth.State)) : null;
             var space = SpaceRoles.DefaultSpaceOf(auth.State, Credentials?.User);
             OtherSpace = space == (node.Scope.Space ?? Space.Default) ? null
-                : isLogin && node.IsRoot ? space
+                : isLogin && node.IsDefault ? space
                 : throw new AuthenticationException($"the default space of {Credentials?.User} has changed");
             _checked = auth;
         }
@@ -86,7 +86,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
 
     /// <summary>Waits for room for a large response. A client that does not read it is aborted when others need the room.</summary>
     public async Task ReserveResponseAsync(long bytes) =>
-        _response = bytes > MemoryBudget.SmallBytes ? await cluster.Node.Subscribers.TakeAsync(2 * bytes, abort, closed) : null;
+        _response = bytes > MemoryBudget.SmallBytes ? await cluster.Node.Node.Subscribers.TakeAsync(2 * bytes, abort, closed) : null;
 
     public void EndResponse() => Interlocked.Exchange(ref _response, null)?.Dispose();
 

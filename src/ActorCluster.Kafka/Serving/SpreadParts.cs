@@ -40,7 +40,7 @@ internal sealed class SpreadParts(Cluster home) : IDisposable
 
     public void Dispose() => _used.Values.ToList().ForEach(use => use.Dispose());
 
-    private async ValueTask<ClusterNode> UseAsync(string name)
+    private async ValueTask<Replica> UseAsync(string name)
     {
         var spaces = home.Node.Spaces!;
         var space = await spaces.Plan.FindServedAsync(name, CancellationToken.None);

@@ -42,7 +42,7 @@ internal static class NodeHost
         try
         {
             var node = ClusterNode.Start(config, name);
-            node.Checkup.Heap = settings.Memory.FullPercent > 0 ? HeapWatch.OfProcess(settings.Memory.FullPercent) : null;
+            node.Replica.Node.Checkup.Heap = settings.Memory.FullPercent > 0 ? HeapWatch.OfProcess(settings.Memory.FullPercent) : null;
             var links = new NodeLinks(node, settings);
             stop.Line += links.Take;
             await using var clients = await ClientListener.StartAsync(node);
@@ -62,7 +62,7 @@ internal static class NodeHost
             telemetry?.Dispose();
             await node.StopAsync();
             if (!failed) return ExitCodes.Ok;
-            if (mayRejoin && await RejoinAsync(new AutomaticRejoin(node, stop.WhenSignalled)))
+            if (mayRejoin && await RejoinAsync(new AutomaticRejoin(node.Replica, stop.WhenSignalled)))
             {
                 // A disk that damages the new data too needs an operator.
                 Log.Logger = LogOf(settings);

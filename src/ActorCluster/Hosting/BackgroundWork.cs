@@ -1,48 +1,51 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Events;
+using ActorCluster.ReadModels;
 using ActorCluster.Replication;
+using ActorCluster.Spaces;
 using Akka.Event;
 
 namespace ActorCluster;
 
 /// <summary>The tasks that run beside a real node's actors. Simulated nodes have none.</summary>
-internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
+internal sealed class BackgroundWork(Replica replica)
 {
     private static readonly TimeSpan MaxMetricsDelay = TimeSpan.FromSeconds(5);
 
     public void Start()
     {
-        if (node.IsRoot)
+        if (replica.IsDefault)
         {
-            _ = node.Checkup.RunAsync(node.Scope.WhenStopped);
+            _ = replica.Node.Checkup.RunAsync(replica.Scope.WhenStopped);
             _ = WarmUpAsync();
-            _ = node.ScheduledBackups?.RunAsync();
+            _ = replica.ScheduledBackups?.RunAsync();
             _ = PublishMetricsAsync();
             _ = AskForConsentAsync();
-            node.Spaces?.Start();
+            replica.Spaces?.Start();
         }
 
-        _ = new Upkeep.UpkeepTasks(node).RunAsync();
-        _ = node.Log.SurveyFormatsAsync(node.WhenServing);
+        _ = new Upkeep.UpkeepTasks(replica).RunAsync();
+        _ = replica.Log.SurveyFormatsAsync(replica.WhenServing);
         _ = ReportPositionsAsync();
-        _ = new SagaHandover(node).RunAsync();
+        _ = new SagaHandover(replica).RunAsync();
     }
 
     /// <summary>Warms up the JIT once this node serves, so that the warm-up does not delay the start.</summary>
     private async Task WarmUpAsync()
     {
-        await Task.WhenAny(node.WhenServing, node.WhenTerminated);
-        if (!node.WhenServing.IsCompletedSuccessfully)
+        await Task.WhenAny(replica.WhenServing, replica.WhenTerminated);
+        if (!replica.WhenServing.IsCompletedSuccessfully)
         {
             return;
         }
 
         try
         {
-            JitWarmup.Play(node.Settings.Raft.Options);
+            JitWarmup.Play(replica.Settings.Raft.Options);
         }
         catch (InvariantViolation violation)
         {
-            fault.Report("the rules contradict themselves, in a warm-up that touches no data", violation);
+            replica.Fault.Report("the rules contradict themselves, in a warm-up that touches no data", violation);
         }
     }
 
@@ -52,11 +55,11 @@ internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
     /// </summary>
     private async Task AskForConsentAsync()
     {
-        var consent = node.TopicService.Calls.RevisedReceives!;
+        var consent = replica.TopicService.Calls.RevisedReceives!;
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        while (await timer.WaitForNextTickAsync() && !node.Scope.WhenStopped.IsCompleted)
+        while (await timer.WaitForNextTickAsync() && !replica.Scope.WhenStopped.IsCompleted)
         {
-            if (node.View.Counts?.Groups > 0 && await consent.IsGivenAsync(awaitsFirstAnswer: false, CancellationToken.None))
+            if (replica.View.Counts?.Groups > 0 && await consent.IsGivenAsync(awaitsFirstAnswer: false, CancellationToken.None))
             {
                 return;
             }
@@ -66,26 +69,26 @@ internal sealed class BackgroundWork(ClusterNode node, NodeFault fault)
     /// <summary>Publishes the metrics once this node serves, or once its start has taken so long that an operator should know.</summary>
     private async Task PublishMetricsAsync()
     {
-        await Task.WhenAny(node.WhenServing, Task.Delay(MaxMetricsDelay));
-        node.Metrics.Publish();
+        await Task.WhenAny(replica.WhenServing, Task.Delay(MaxMetricsDelay));
+        replica.Metrics.Publish();
     }
 
     private async Task ReportPositionsAsync()
     {
-        await Task.WhenAny(node.WhenServing, node.WhenTerminated);
+        await Task.WhenAny(replica.WhenServing, replica.WhenTerminated);
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        for (var hasFailed = false; !node.Scope.WhenStopped.IsCompleted; await timer.WaitForNextTickAsync())
+        for (var hasFailed = false; !replica.Scope.WhenStopped.IsCompleted; await timer.WaitForNextTickAsync())
         {
             try
             {
-                await node.Positions.ReportAsync(node.Log.Admission.Agreement.IsAgreedOn(Machine.LogFormat.CheckedOutcomes));
+                await replica.Positions.ReportAsync(replica.Log.Admission.Agreement.IsAgreedOn(Machine.LogFormat.CheckedOutcomes));
                 hasFailed = false;
             }
             catch (Exception cause)
             {
                 // Database drivers throw all kinds. Retention keeps the events until a later report succeeds.
                 var level = hasFailed || Events.GroupCalls.IsPassing(cause) ? LogLevel.DebugLevel : LogLevel.WarningLevel;
-                node.Scope.Log.Log(level, cause, "The positions of the read models cannot be recorded now.");
+                replica.Scope.Log.Log(level, cause, "The positions of the read models cannot be recorded now.");
                 hasFailed = true;
             }
         }

@@ -73,18 +73,18 @@ public sealed class ClientListener : IAsyncDisposable
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new LimitedConnections(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(services),
             ConnectionBudget.OfProcess,
-            node.Checkup.NoteRefusedClient));
+            node.Replica.Node.Checkup.NoteRefusedClient));
     }
 
     private static WebApplication Build(ClusterNode node, NodeSettings settings)
     {
-        var builder = ClientPipeline.CreateBuilder(node);
+        var builder = ClientPipeline.CreateBuilder(node.Replica);
         Limit(builder, node);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.RequestHeaderEncodingSelector = name => AuthorityEncoding.Of(name) ?? CloudEventBodies.EncodingOf(name);
-            kestrel.Limits.MaxRequestBodySize = ClientPipeline.MaxBodyBytes(node);
+            kestrel.Limits.MaxRequestBodySize = ClientPipeline.MaxBodyBytes(node.Replica);
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
             kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
@@ -92,6 +92,6 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
             ClientPorts.Listen(kestrel, settings, node.System.Log);
         });
-        return ClientPipeline.Build(builder, node);
+        return ClientPipeline.Build(builder, node.Replica);
     }
 }

@@ -4,6 +4,7 @@ using ActorCluster.Grpc.DurableTask;
 using ActorCluster.Http;
 using ActorCluster.Http.Commits;
 using ActorCluster.Page;
+using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -15,7 +16,7 @@ internal static class ClientPipeline
 {
     private const int OverheadBytes = 64 * 1024;
 
-    public static int MaxBodyBytes(ClusterNode node) => node.Settings.Requests.MaxBytes + OverheadBytes;
+    public static int MaxBodyBytes(Replica replica) => replica.Settings.Requests.MaxBytes + OverheadBytes;
 
     public static WebApplicationBuilder CreateBareBuilder()
     {
@@ -25,35 +26,36 @@ internal static class ClientPipeline
         return builder;
     }
 
-    public static WebApplicationBuilder CreateBuilder(ClusterNode node)
+    public static WebApplicationBuilder CreateBuilder(Replica replica)
     {
         var builder = CreateBareBuilder();
-        GrpcServices.Add(builder.Services, node, MaxBodyBytes(node));
+        GrpcServices.Add(builder.Services, replica, MaxBodyBytes(replica));
         return builder;
     }
 
-    public static WebApplication Build(WebApplicationBuilder builder, ClusterNode node)
+    public static WebApplication Build(WebApplicationBuilder builder, Replica replica)
     {
-        var (settings, largest) = (node.Settings, MaxBodyBytes(node));
+        var (settings, largest) = (replica.Settings, MaxBodyBytes(replica));
         var web = builder.Build();
         var answers = new AnswerLimit(settings.Memory.JsonBytes);
         var grpc = new GrpcEndpoint(
-            KvService.Of(node), KvService.ReadsOf(node), largest, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
+            KvService.Of(replica), KvService.ReadsOf(replica), largest, replica.Node.Uploads, answers, replica.System.Log,
+                replica.Metrics.Grpc);
         web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
-        if (node.Spaces is { } spaces)
+        if (replica.Spaces is { } spaces)
         {
-            Spaces.HttpRelay.Offer(node);
+            Spaces.HttpRelay.Offer(replica);
             web.Use(new Spaces.SpaceRouter(spaces).PassAsync);
         }
 
         web.Use(JsonGateway.AnswerAsync);
-        web.Use(new GrpcGuard(node, largest).PassAsync);
+        web.Use(new GrpcGuard(replica, largest).PassAsync);
         web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));
-        web.Use(new ResponseEndpoint(node, answers, WorkflowCommits.Read).PassAsync);
+        web.Use(new ResponseEndpoint(replica, answers, WorkflowCommits.Read).PassAsync);
         web.UseRouting();
-        HttpApi.Map(web, node);
-        PageRoutes.Map(web, node, ownsRoot: true);
-        web.Use(new HttpGuard(node).PassAsync);
+        HttpApi.Map(web, replica);
+        PageRoutes.Map(web, replica, ownsRoot: true);
+        web.Use(new HttpGuard(replica).PassAsync);
         GrpcServices.Map(web);
         return web;
     }

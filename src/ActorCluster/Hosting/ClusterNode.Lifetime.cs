@@ -65,8 +65,8 @@ public sealed partial class ClusterNode
     {
         var settings = NodeSettings.Read(config, name);
         RequiredLibraries.Load(settings);
-        var values = setups.OfType<ApplicationValues>().SingleOrDefault()?.Serializer;
-        var features = new NodeFeatures(settings, sagas, projections, values) { CallsFile = DataDirectory.SagaCallsFile(settings) };
+        var values = setups.OfType<ApplicationValues>().SingleOrDefault()?.Serializer ?? Client.ValueSerializer.Default;
+        var features = Hosting.FeatureList.Of(settings, sagas, projections, values);
         var claim = DataDirectory.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.
@@ -83,26 +83,16 @@ public sealed partial class ClusterNode
 
             var system = AkkaConfiguration.Create(settings, config, setups);
             settings = settings with { RemotingProtocol = ((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol };
-
-            lookup ??= new ClusterLookup(system.Log).MembersAsync;
-
-            // Start these actors before the node, which may terminate the system as soon as it has read its data.
-            ClusterNode? node = null;
-            features.StartShared(system, () => node?.Members ?? Configuration.None, () => node?.View.MemberId ?? 0);
-            StartPeerActors(LogScope.Of(system), () => node);
-            system.ActorOf(Rejoin.RejoinActor.Props(() => node), Rejoin.RejoinActor.Name);
-            node = new ClusterNode(
-                settings,
-                features,
-                system,
-                PeerAccess.ByRemoting(system),
-                Random.Shared,
-                new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = DataDirectory.Stores(settings, system.Log) },
-                lookup,
-                claim,
-                InFlightRequests.WakeAfterQueuedWork);
-            new BackgroundWork(node, node._fault).Start();
-            return node;
+            var node = new LocalNode(settings, system, PeerAccess.ByRemoting(system), features) { Values = values };
+            var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = DataDirectory.Stores(settings, system.Log) };
+            var replica = node.Start(new(settings, LogScope.Of(system), node.Peers, Random.Shared, snapshots)
+            {
+                Lookup = lookup ?? new ClusterLookup(system.Log).MembersAsync,
+                Claim = claim,
+                Wake = InFlightRequests.WakeAfterQueuedWork,
+            });
+            new BackgroundWork(replica).Start();
+            return new ClusterNode(replica);
         }
         catch
         {
@@ -122,14 +112,6 @@ public sealed partial class ClusterNode
     /// </summary>
     public Task StopAsync() => LazyInitializer.EnsureInitialized(ref _stopping, () => Task.Run(StopOnceAsync));
 
-    /// <summary>Starts the actors that answer a log's other members.</summary>
-    internal static void StartPeerActors(LogScope scope, Func<ClusterNode?> started)
-    {
-        scope.ActorOf(ReportActor.Props(started), ReportActor.Name);
-        scope.ActorOf(ControlActor.Props(started), ControlActor.Name);
-        scope.ActorOf(Upkeep.UpkeepActor.Props(started), Upkeep.UpkeepActor.Name);
-    }
-
     private async Task StopOnceAsync()
     {
         await StepAsideAsync();
@@ -147,19 +129,5 @@ public sealed partial class ClusterNode
         }
 
         await ended;
-    }
-
-    /// <summary>
-    /// Releases the data folder after the actor system has terminated. This is not a termination callback, because Akka.NET does not wait
-    /// for those.
-    /// </summary>
-    private async Task ReleaseAsync(IDisposable claim, IDisposable? stores, AppliedMark mark)
-    {
-        using (claim)
-        using (stores)
-        {
-            await mark.RunAsync(Scope.WhenStopped);
-            await (Spaces?.WhenEnded ?? Task.CompletedTask);
-        }
     }
 }

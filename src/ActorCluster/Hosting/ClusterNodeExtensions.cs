@@ -17,10 +17,10 @@ public static class ClusterNodeExtensions
 
     internal static ClusterCalls CreateCalls(this ClusterNode node, TimeSpan? retryFor = null)
     {
-        var transport = new InProcessTransport(InProcessServer.Of(node));
+        var transport = new InProcessTransport(InProcessServer.Of(node.Replica));
         return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
         {
-            Values = node.Values,
+            Values = node.Replica.Node.Values,
             Time = TimeSetup.Find(node.System) ?? TimeProvider.System,
         };
     }

@@ -39,9 +39,9 @@ internal static class GrpcServices
 
     public static bool Has(PathString path) => Paths.Contains(path.Value ?? "");
 
-    public static void Add(IServiceCollection services, ClusterNode node, int maxRequestBytes)
+    public static void Add(IServiceCollection services, Replica replica, int maxRequestBytes)
     {
-        services.AddSingleton(node).AddSingleton<LongCalls>().AddSingleton<CallOutcomes>().AddSingleton<Contenders>();
+        services.AddSingleton(replica).AddSingleton<LongCalls>().AddSingleton<CallOutcomes>().AddSingleton<Contenders>();
         Array.ForEach(All, service => services.AddSingleton(service.Type));
         services.AddGrpc(options =>
         {

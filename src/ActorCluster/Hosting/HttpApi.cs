@@ -19,15 +19,15 @@ namespace ActorCluster.Http;
 /// <summary>Everything that is served over HTTP, at the HTTP address and, over HTTP/2, at the client address.</summary>
 internal static class HttpApi
 {
-    /// <summary>Maps every route of <paramref name="node"/>.</summary>
-    public static void Map(WebApplication web, ClusterNode node)
+    /// <summary>Maps every route of <paramref name="replica"/>.</summary>
+    public static void Map(WebApplication web, Replica replica)
     {
-        web.Use((context, next) => IsGrpc(context) ? next(context) : AnswerAsync(context, next, node));
-        MapRoutes(web, node);
+        web.Use((context, next) => IsGrpc(context) ? next(context) : AnswerAsync(context, next, replica));
+        MapRoutes(web, replica);
         OpenApiDocument.Map(web, hasGateway: true);
 
         // Not under an application's path: it may have routes of these names.
-        web.MapProbe("/health", new HealthApi(node).HealthAsync, Anyone,
+        web.MapProbe("/health", new HealthApi(replica).HealthAsync, Anyone,
             new("getHealth", "Health, as etcd reports it", typeof(HealthReply))
             {
                 Query = [new("serializable", typeof(bool)), "exclude"],
@@ -38,55 +38,55 @@ internal static class HttpApi
     }
 
     /// <summary>The same under a path of an application's, which answers everything else in its own way.</summary>
-    public static RouteGroupBuilder MapUnder(IEndpointRouteBuilder application, string prefix, ClusterNode node)
+    public static RouteGroupBuilder MapUnder(IEndpointRouteBuilder application, string prefix, Replica replica)
     {
         // A cache of the application's would give stale reads, and give them to callers without a login.
         var routes = application.MapGroup(prefix).WithMetadata(new OutputCacheAttribute { NoStore = true });
-        MapRoutes(routes, node);
+        MapRoutes(routes, replica);
         OpenApiDocument.Map(routes, hasGateway: false);
         ((IEndpointConventionBuilder)routes).Finally(endpoint =>
         {
             var answer = endpoint.RequestDelegate!;
-            endpoint.RequestDelegate = context => AnswerAsync(context, answer, node);
+            endpoint.RequestDelegate = context => AnswerAsync(context, answer, replica);
         });
         return routes;
     }
 
-    private static Task AnswerAsync(HttpContext context, RequestDelegate next, ClusterNode node)
+    private static Task AnswerAsync(HttpContext context, RequestDelegate next, Replica replica)
     {
-        context.Features.Set(node.Uploads);
+        context.Features.Set(replica.Node.Uploads);
         if (HttpMethods.IsGet(context.Request.Method))
         {
             context.Response.Headers.CacheControl = "no-store";
         }
 
-        return AnswerFailuresAsync(context, next, node.Settings.Requests.MaxBytes, node.System.Log, node.Metrics.Http);
+        return AnswerFailuresAsync(context, next, replica.Settings.Requests.MaxBytes, replica.System.Log, replica.Metrics.Http);
     }
 
-    private static void MapRoutes(IEndpointRouteBuilder web, ClusterNode node)
+    private static void MapRoutes(IEndpointRouteBuilder web, Replica replica)
     {
-        var health = new HealthApi(node);
+        var health = new HealthApi(replica);
         web.MapProbe("/livez", health.LiveAsync, Anyone,
             new("isLive", "Responds while the process runs", typeof(string)));
         web.MapProbe("/readyz", health.ReadyAsync, Anyone,
             new("isReady", "Returns 200 if a linearizable read works through this node", typeof(string)));
         web.MapProbe("/status", health.StatusAsync, Local(AnyUser) with { IsDiagnosis = true },
             new("getStatus", "Shows this node's own view", typeof(StatusReply)));
-        web.MapProbe("/metrics", new MetricsApi(node).ReadAsync, Anyone,
+        web.MapProbe("/metrics", new MetricsApi(replica).ReadAsync, Anyone,
             new("getMetrics", "Metrics for Prometheus", typeof(string)));
-        EventRoutes.Map(web, node);
-        SagaRoutes.Map(web, new SagasApi(node));
-        Workflows.WorkflowRoutes.Map(web, new Workflows.WorkflowsApi(node));
-        new Workflows.SubscriptionsApi(node).Map(web);
-        new Schedules.SchedulesApi(node).Map(web);
-        new RegistersApi(node).Map(web);
-        new ReadModelsApi(node).Map(web);
-        new SharedApi(node).Map(web);
-        new BreakersApi(node).Map(web);
-        new Time.TimeApi(node).Map(web);
-        new Spaces.SpacesApi(node).Map(web);
-        new Spaces.ForwardsApi(node).Map(web);
-        web.Route("POST", "/v1/commands", new CommandsApi(node).ExecuteAsync, Request(CheckCommandAsync),
+        EventRoutes.Map(web, replica);
+        SagaRoutes.Map(web, new SagasApi(replica));
+        Workflows.WorkflowRoutes.Map(web, new Workflows.WorkflowsApi(replica));
+        new Workflows.SubscriptionsApi(replica).Map(web);
+        new Schedules.SchedulesApi(replica).Map(web);
+        new RegistersApi(replica).Map(web);
+        new ReadModelsApi(replica).Map(web);
+        new SharedApi(replica).Map(web);
+        new BreakersApi(replica).Map(web);
+        new Time.TimeApi(replica).Map(web);
+        new Spaces.SpacesApi(replica).Map(web);
+        new Spaces.ForwardsApi(replica).Map(web);
+        web.Route("POST", "/v1/commands", new CommandsApi(replica).ExecuteAsync, Request(CheckCommandAsync),
             new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)));
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Sagas;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -36,7 +37,7 @@ internal sealed partial class NodeService(
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         await node.StopAsync();
-        if (node.SagaService.Calls.Running is { Count: > 0 } steps)
+        if (node.Replica.SagaService.Calls.Running is { Count: > 0 } steps)
         {
             LogWaiting(node.Name.Name, steps.Count);
             await Task.WhenAny(Task.WhenAll(steps), Task.Delay(StepsEndWithin, cancellationToken));
@@ -95,7 +96,7 @@ internal sealed partial class NodeService(
     /// </summary>
     private async Task PrepareRejoinAsync()
     {
-        var rejoin = new Rejoin.AutomaticRejoin(node, Task.Delay(Timeout.Infinite, host.ApplicationStopping));
+        var rejoin = new Rejoin.AutomaticRejoin(node.Replica, Task.Delay(Timeout.Infinite, host.ApplicationStopping));
         if (options.ServesClients && rejoin.IsNeeded)
         {
             LogRejoin((await rejoin.TryAsync()).Text);

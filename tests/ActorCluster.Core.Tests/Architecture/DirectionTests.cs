@@ -35,12 +35,12 @@ public sealed class DirectionTests
     /// <summary>Types that lower layers still use. This list only gets shorter.</summary>
     private static readonly string[] UsedFromBelow =
     [
-        "AccessTable", "ActorStoreModule", "AuthModule", "AuthTranslation", "BackgroundWork", "BreakerState", "BreakerStatus",
-        "ClientWatch", "ClusterNode", "ClusterService", "CommandsApi", "CommitRequest", "EventBodies", "EventModule", "EventReply",
-        "EventSelection", "EventStream", "EventsRemovedException", "GrpcServices", "KafkaModule", "KeyModule", "KeyPermissions",
+        "AccessTable", "ActorStoreKinds", "AuthKinds", "AuthTranslation", "BackgroundWork", "BreakerState", "BreakerStatus",
+        "ClientWatch", "ClusterNode", "ClusterService", "CommandsApi", "CommitRequest", "EventBodies", "TopicKinds", "EventReply",
+        "EventSelection", "EventStream", "EventsRemovedException", "GrpcServices", "KafkaKinds", "KeyKinds", "KeyPermissions",
         "KvService", "LeaseTranslation", "Login", "MemberActions", "NodeFeatures", "RegisterProof", "ResponseEndpoint", "Revocations",
-        "Rocks", "SagaHandover", "SagaModule", "SagaRights", "ScheduleModule", "SharedBackup", "SpaceChoice", "SpaceModule",
-        "StoreFolder", "SubscriptionModule", "UpkeepActor", "WorkflowModule", "WorkflowPermissions",
+        "Rocks", "SagaHandover", "SagaKinds", "SagaRights", "ScheduleKinds", "SharedBackup", "SpaceChoice", "SpaceKinds",
+        "StoreFolder", "SubscriptionKinds", "UpkeepActor", "WorkflowKinds", "WorkflowPermissions",
     ];
 
     [Fact]

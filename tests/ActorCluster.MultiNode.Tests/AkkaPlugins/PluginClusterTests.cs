@@ -29,7 +29,7 @@ public sealed class PluginClusterTests : IAsyncLifetime
         _nodes = [.. names.Select(name => new ServedNode(name, settings))];
         await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
         await Task.WhenAll(_nodes.Select(node => node.Node.WhenServing)).WaitAsync(App.Patience);
-        _nodes = [.. _nodes.OrderBy(node => node.Node.View.Member.Leader != node.Node.Name)];
+        _nodes = [.. _nodes.OrderBy(node => node.Node.Replica.View.Member.Leader != node.Node.Name)];
     }
 
     public async Task DisposeAsync()
@@ -66,12 +66,12 @@ public sealed class PluginClusterTests : IAsyncLifetime
         using var app = new App(Endpoints);
         var (leader, behind, state) = (_nodes[0].Node, _nodes[2], RandomNumberGenerator.GetBytes(2 << 20));
         await behind.StopAsync();
-        var stopped = leader.View.Machine.Applied.Index;
+        var stopped = leader.Replica.View.Machine.Applied.Index;
         await app.SaveAsync("a", 1, state);
         await app.StoreAsync("a", 1, [.. Range(600).Select(_ => new Tagged(RandomNumberGenerator.GetBytes(10_000), ["t"]))]);
         await Eventually.HoldsAsync("the events are in files", async () => (await FilesAsync(leader)).Sum(file => file.Length) > 6 << 20);
         await Eventually.HoldsAsync("only a snapshot can bring them", async () =>
-            await leader.Log.SnapshotAsync(dropsTail: true) && leader.View.Member.Base > stopped.Next);
+            await leader.Replica.Log.SnapshotAsync(dropsTail: true) && leader.Replica.View.Member.Base > stopped.Next);
         await behind.StartAsync();
         await HoldsAllAsync(behind.Node);
 
@@ -109,7 +109,7 @@ public sealed class PluginClusterTests : IAsyncLifetime
     /// <summary>The tables after a new snapshot.</summary>
     private static async Task<IEnumerable<FileInfo>> FilesAsync(ClusterNode node)
     {
-        await node.Log.SnapshotAsync();
+        await node.Replica.Log.SnapshotAsync();
         return new DirectoryInfo(DataDirectory.SnapshotsFolder(node.Settings)).GetFiles("*.table").Where(file => file.Exists);
     }
 }

@@ -83,7 +83,7 @@ public sealed class QueryTests(PluginNode node) : IClassFixture<PluginNode>, IDi
     [Fact]
     public async Task A_write_wakes_the_queries_of_its_id_tag_and_store()
     {
-        var signals = new[] { "a", "red", null }.Select(name => node.Served.Node.View.QuerySignals.Next(_app.Store, name));
+        var signals = new[] { "a", "red", null }.Select(name => node.Served.Node.Replica.View.QuerySignals.Next(_app.Store, name));
         var woken = Task.WhenAll(signals.Select(signal => signal.WaitAsync(Timeout.InfiniteTimeSpan, TimeProvider.System, default)));
         Assert.False(woken.IsCompleted);
         await _app.StoreAsync("a", 1, Red("1"));

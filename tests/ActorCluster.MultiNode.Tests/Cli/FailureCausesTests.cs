@@ -63,7 +63,7 @@ public sealed class FailureCausesTests
         var config = HoconFile.Parse($"{members}actorcluster.data-directory = {ConfigFile.Quote(folder)}");
         var first = ClusterNode.Start(config, new("n1"));
         await using var listener = await ClientListener.StartAsync(first);
-        await Eventually.HoldsAsync("n1 warns", () => first.Status().Warnings.Any(IsAboutFounding));
+        await Eventually.HoldsAsync("n1 warns", () => first.Replica.Status().Warnings.Any(IsAboutFounding));
 
         var run = await CommandLine.RunAsync("status", "-e", $"{first.Settings.Self.Client}");
 
@@ -73,7 +73,7 @@ public sealed class FailureCausesTests
 
         var second = ClusterNode.Start(config, new("n2"));
         await first.WhenServing.WaitAsync(ServedNode.Patience);
-        Assert.DoesNotContain(first.Status().Warnings, IsAboutFounding);
+        Assert.DoesNotContain(first.Replica.Status().Warnings, IsAboutFounding);
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
         Directory.Delete(folder, recursive: true);
 

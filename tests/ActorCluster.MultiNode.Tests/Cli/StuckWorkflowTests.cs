@@ -132,7 +132,8 @@ public sealed class StuckWorkflowTests : IAsyncLifetime
         Assert.Matches("actorcluster_workflow_queue_age_seconds\\{.*name=\"Chrage\".*} [1-9]", metrics);
         Assert.Matches("actorcluster_workflow_activity_age_seconds\\{.*name=\"Hangs\".*} [1-9]", metrics);
         await OutputAsync("terminate", "retrying");
-        await Eventually.HoldsAsync("the warning goes", () => !_node.Node.Status().Warnings.Any(each => each.Contains("keeps retrying")));
+        await Eventually.HoldsAsync(
+            "the warning goes", () => !_node.Node.Replica.Status().Warnings.Any(each => each.Contains("keeps retrying")));
 
         await _node.Node.AddUserAsync("clerk", TestUsers.Permission("readwrite +workflows/Job"));
         await _node.Node.EnableAuthAsync();

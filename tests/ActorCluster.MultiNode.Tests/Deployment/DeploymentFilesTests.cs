@@ -49,7 +49,7 @@ public sealed partial class DeploymentFilesTests
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var scraped = (await http.GetStringAsync($"http://{served.Http}/metrics")).Split('\n').Select(line => line.Split(' ')[0]);
         var labelsOf = scraped.Where(name => name.StartsWith("process_", StringComparison.Ordinal)).ToDictionary(name => name, _ => "");
-        foreach (var metric in served.Node.Metrics.Definitions)
+        foreach (var metric in served.Node.Replica.Metrics.Definitions)
         {
             var (name, labels) = (PrometheusText.NameOf(metric), string.Join(' ', metric.Labels.Append("node")));
             labelsOf[metric.Kind == MetricKind.Histogram ? $"{name}_count" : name] = labels;

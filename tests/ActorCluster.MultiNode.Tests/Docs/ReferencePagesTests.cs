@@ -22,7 +22,7 @@ public sealed class ReferencePagesTests
         await using var served = await ServedNode.AloneAsync();
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         Check("routes.md", NodeReference.Routes(JsonNode.Parse(await http.GetStringAsync($"http://{served.Http}/v1/openapi.json"))!));
-        Check("metrics.md", NodeReference.Metrics(served.Node.Metrics.Definitions));
+        Check("metrics.md", NodeReference.Metrics(served.Node.Replica.Metrics.Definitions));
     }
 
     private static void Check(string name, IEnumerable<string> paragraphs)

@@ -79,8 +79,8 @@ public abstract class MembersSpec(string settings = "") : MultiProcessSpec
         // An election may lie between the looks of two processes. All get the same answers, so all look again.
         for (var look = 1; ; look++)
         {
-            await Eventually.HoldsAsync("a leader is known", () => Task.FromResult(Member.View.Member.Leader is not null));
-            var roles = await ExchangeAsync($"{barrier} {look}", Member.View.Member.Leader?.Name ?? "");
+            await Eventually.HoldsAsync("a leader is known", () => Task.FromResult(Member.Replica.View.Member.Leader is not null));
+            var roles = await ExchangeAsync($"{barrier} {look}", Member.Replica.View.Member.Leader?.Name ?? "");
             if (roles.Values.Distinct().ToList() is [var leader] && roles.ContainsKey(leader))
             {
                 return leader;

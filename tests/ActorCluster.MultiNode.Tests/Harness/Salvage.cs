@@ -5,7 +5,8 @@ namespace ActorCluster.MultiNode.Tests.Harness;
 /// <summary>An operator's way from a warning to data that was put aside.</summary>
 internal static class Salvage
 {
-    public static bool Warns(this ServedNode node, string text) => node.Node.Status().Warnings.Any(warning => warning.Contains(text));
+    public static bool Warns(this ServedNode node, string text) =>
+        node.Node.Replica.Status().Warnings.Any(warning => warning.Contains(text));
 
     public static Task WarnsAsync(this ServedNode node, string text) => Eventually.HoldsAsync($"a warning: {text}", () => node.Warns(text));
 

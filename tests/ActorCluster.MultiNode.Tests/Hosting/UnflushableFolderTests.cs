@@ -30,12 +30,12 @@ public sealed class UnflushableFolderTests
             await served.StartAsync();
             await served.Node.WhenServing.WaitAsync(ServedNode.Patience);
             await Eventually.HoldsAsync(
-                "the format is agreed", () => served.Node.Log.AgreeOnFormatAsync(ClusterNode.KnownLogFormat, default).AsTask());
+                "the format is agreed", () => served.Node.Replica.Log.AgreeOnFormatAsync(Machine.LogFormat.Known, default).AsTask());
             await MemberCommands.PutAsync(served.Client, $"k{run}", "v");
-            Assert.True(await served.Node.Log.SnapshotAsync(dropsTail: true));
+            Assert.True(await served.Node.Replica.Log.SnapshotAsync(dropsTail: true));
 
             Assert.Equal("v", await MemberCommands.GetAsync(served.Client, "k0"));
-            Assert.NotEmpty(Directory.GetFiles(served.Node.Log.Snapshots.Path, "*.table"));
+            Assert.NotEmpty(Directory.GetFiles(served.Node.Replica.Log.Snapshots.Path, "*.table"));
             Assert.True(s_failures > 1);
             await served.StopAsync();
         }

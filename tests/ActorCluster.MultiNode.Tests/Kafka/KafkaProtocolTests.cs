@@ -106,7 +106,7 @@ public sealed class KafkaProtocolTests(KafkaNode node) : IDisposable
     {
         await using var alone = new ServedNode("n1", $"{ServedNode.Member("n1")}{ServedNode.Member("n2")}");
         await alone.StartAsync("actorcluster.requests.timeout = 1s");
-        using var session = new Session(Cluster.Of(alone.Node), "", () => { }, default);
+        using var session = new Session(Cluster.Of(alone.Node.Replica), "", () => { }, default);
 
         var response = await ApiTable.Find(new(22, 1, 0, ""))!.HandleAsync(session, new InitProducerIdRequest(null, 1000));
 

@@ -5,6 +5,7 @@ using System.Text;
 using ActorCluster.ActorStores;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.Hosting;
+using ActorCluster.Kv;
 using Xunit;
 
 namespace ActorCluster.Tests.Formats;
@@ -24,8 +25,8 @@ public sealed class EarlierActorsTests
         await using var listener = await ClientListener.StartAsync(node);
         foreach (var (name, lease) in new[] { ("snapshot", 1), ("log", 2) })
         {
-            await CheckEventsAsync(new ActorCalls(node), name);
-            await CheckSnapshotsAsync(new ActorCalls(node), name);
+            await CheckEventsAsync(new ActorCalls(node.Replica), name);
+            await CheckSnapshotsAsync(new ActorCalls(node.Replica), name);
             await CheckLeaseAndUserAsync(node, name, lease);
         }
     }
@@ -75,7 +76,7 @@ public sealed class EarlierActorsTests
         http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String(Encoding.UTF8.GetBytes($"{name}:{name}")));
         using var refused = await http.PostAsJsonAsync("kv/range", new { key = "other"u8.ToArray() });
         Assert.Equal(HttpStatusCode.Forbidden, refused.StatusCode);
-        Assert.Equal(3600, await node.Leases.RenewAsync(lease));
+        Assert.Equal(3600, await node.Replica.Leases.RenewAsync(lease));
         Assert.NotNull(await node.Keys.GetAsync(name));
         using var revoked = await http.PostAsync("lease/revoke", new StringContent($$"""{"ID": {{lease}}}"""));
         Assert.Equal(HttpStatusCode.OK, revoked.StatusCode);

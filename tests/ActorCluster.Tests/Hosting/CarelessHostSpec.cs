@@ -218,7 +218,7 @@ public sealed class CarelessHostSpec : IDisposable
 
         await Eventually.HoldsAsync("the warning ends", () => !HasWarning());
 
-        bool HasWarning() => NodeOf(host).Status().Warnings.Any(warning => warning.Contains("read model blocking"));
+        bool HasWarning() => NodeOf(host).Replica.Status().Warnings.Any(warning => warning.Contains("read model blocking"));
     }
 
     private static ClusterNode NodeOf(IHost host) => host.Services.GetRequiredService<ClusterNode>();
@@ -244,7 +244,7 @@ public sealed class CarelessHostSpec : IDisposable
     private Func<Task> LetStepFailAsync(ClusterNode node) => async () =>
     {
         _mayGoOn.SetResult();
-        await Eventually.HoldsAsync("the step has ended", () => node.SagaService.Calls.Running.All(call => call.IsCompleted));
+        await Eventually.HoldsAsync("the step has ended", () => node.Replica.SagaService.Calls.Running.All(call => call.IsCompleted));
         await node.Keys.PutAsync("a", "1");
     };
 

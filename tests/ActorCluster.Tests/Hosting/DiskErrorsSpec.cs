@@ -148,7 +148,7 @@ public sealed class DiskErrorsSpec : IDisposable
         var node = cluster.Nodes[0];
         await Eventually.HoldsAsync("the log is shortened", async () =>
         {
-            var isShortened = node.View.Member.Base.Value > 0;
+            var isShortened = node.Replica.View.Member.Base.Value > 0;
             await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => node.Keys.PutAsync("k", "v")));
             return isShortened;
         });
@@ -178,7 +178,7 @@ public sealed class DiskErrorsSpec : IDisposable
 
         await Eventually.HoldsAsync("it is stored", () => Ask("SELECT COUNT(*) FROM states") is 2L && !Warns());
 
-        bool Warns() => node.Status().Warnings.Any(warning => warning.Contains("shared data cannot be written"));
+        bool Warns() => node.Replica.Status().Warnings.Any(warning => warning.Contains("shared data cannot be written"));
 
         object? Ask(string sql)
         {
@@ -197,9 +197,9 @@ public sealed class DiskErrorsSpec : IDisposable
         await Eventually.HoldsAsync("it has warned, and another member leads", () =>
         {
             // As if a read of an event file did not return.
-            leader.View.Machine = leader.View.Machine with { Applied = EntryId.Zero };
-            hasWarned |= leader.Status().Warnings.Any(warning => warning.Contains("has applied nothing"));
-            return hasWarned && leader.Status().Leader is { } now && now != leader.Name;
+            leader.Replica.View.Machine = leader.Replica.View.Machine with { Applied = EntryId.Zero };
+            hasWarned |= leader.Replica.Status().Warnings.Any(warning => warning.Contains("has applied nothing"));
+            return hasWarned && leader.Replica.Status().Leader is { } now && now != leader.Name;
         });
     }
 

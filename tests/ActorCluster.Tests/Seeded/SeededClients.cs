@@ -69,7 +69,7 @@ internal sealed class SeededClients(SeededCluster cluster)
         var command = new Command { AtUnixMs = at, Operations = { new ActorCluster.Machine.Wire.Operation { Put = put } } }.ToByteArray();
         var floor = cluster.Checks.Observed;
         _loop.Trace.Say(node.Name.Name, $"is asked to write {key}");
-        var answer = await _loop.Within(node.Running!.SubmitAsync(command, CancellationToken.None), Patience);
+        var answer = await _loop.Within(node.Running!.Replica.ExecuteAsync(command, CancellationToken.None), Patience);
         _loop.Trace.Say(node.Name.Name, $"answers {key}: {answer?.ToString() ?? "nothing"}");
         switch (answer)
         {

@@ -30,7 +30,7 @@ internal sealed class SeededDamage(SeededCluster cluster)
 
     /// <summary>Whether all nodes vote and run, none knows of damage, and each could start from its newest snapshot.</summary>
     private bool IsHealthy =>
-        AreAllVoters && cluster.Nodes.All(node => node.Running is { View.Damage.Problem: null } && HasIntactFiles(node));
+        AreAllVoters && cluster.Nodes.All(node => node.Running is { Replica.View.Damage.Problem: null } && HasIntactFiles(node));
 
     /// <summary>Publishes enough for an event file on each node.</summary>
     public async Task PublishAsync()
@@ -43,7 +43,7 @@ internal sealed class SeededDamage(SeededCluster cluster)
                 var data = new byte[300 << 10];
                 new Random(_random.Next()).NextBytes(data);
                 var publish = new Publish(Topic, [new NewEvent("", "", data)]);
-                var answer = await cluster.Loop.Within(node.TopicService.PublishAsync(publish, default), TimeSpan.FromSeconds(1));
+                var answer = await cluster.Loop.Within(node.Replica.TopicService.PublishAsync(publish, default), TimeSpan.FromSeconds(1));
                 published += answer is { Failure: null } ? 1 : 0;
             }
         }
@@ -67,7 +67,7 @@ internal sealed class SeededDamage(SeededCluster cluster)
     /// <summary>Spares one node, and the snapshots that are newer than that node's with their event files.</summary>
     public void DamageFiles(Action<SeededNode> crash)
     {
-        if (!AreAllVoters || cluster.AnyUp() is not { Running.View.Member.Snapshot: var kept } spared || !HasIntactFiles(spared))
+        if (!AreAllVoters || cluster.AnyUp() is not { Running.Replica.View.Member.Snapshot: var kept } spared || !HasIntactFiles(spared))
         {
             return;
         }
@@ -114,7 +114,7 @@ internal sealed class SeededDamage(SeededCluster cluster)
 
     /// <summary>A scrub without pauses completes at once.</summary>
     private static bool HasIntactFiles(SeededNode node) =>
-        new Scrub(node.Snapshots, _ => Task.CompletedTask).RunAsync(node.Running!.View.Member.Snapshot).Result is [];
+        new Scrub(node.Snapshots, _ => Task.CompletedTask).RunAsync(node.Running!.Replica.View.Member.Snapshot).Result is [];
 
     private void SetFull(SeededNode node, bool isFull)
     {

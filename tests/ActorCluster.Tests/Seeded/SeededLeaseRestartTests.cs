@@ -1,3 +1,4 @@
+using ActorCluster.Kv;
 using Xunit;
 
 namespace ActorCluster.Tests.Seeded;
@@ -9,7 +10,7 @@ public sealed class SeededLeaseRestartTests
     {
         var cluster = new SeededCluster(SeededProfile.Draw(SeededScenario.LeaderCrash, random), random, new SeededTrace(null));
         AwaitLeader();
-        cluster.Loop.Begin(() => cluster.Leader!.Running!.Leases.GrantAsync(7, 60, default));
+        cluster.Loop.Begin(() => cluster.Leader!.Running!.Replica.Leases.GrantAsync(7, 60, default));
         cluster.Loop.Run(() => false, TimeSpan.FromSeconds(22));
 
         foreach (var node in cluster.Nodes.Where(node => node.IsUp).ToList())
@@ -19,7 +20,7 @@ public sealed class SeededLeaseRestartTests
         }
 
         AwaitLeader();
-        Assert.InRange(cluster.Leader!.Running!.Leases.Remaining(7).TotalSeconds, 35, 43);
+        Assert.InRange(cluster.Leader!.Running!.Replica.Leases.Remaining(7).TotalSeconds, 35, 43);
 
         void AwaitLeader() =>
             Assert.True(cluster.Loop.Run(() => cluster.Leader?.Running?.WhenServing.IsCompleted == true, TimeSpan.FromSeconds(30)));

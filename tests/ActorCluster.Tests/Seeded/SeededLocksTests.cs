@@ -54,7 +54,7 @@ public sealed class SeededLocksTests
         });
 
     private bool AreAllLeasesGone() => _cluster.Nodes.All(node =>
-        node.Running?.View is { LeaseDeadlines.Count: 0 } view && view.Machine.Revision == _watch.Next.Value - 1);
+        node.Running?.Replica.View is { LeaseDeadlines.Count: 0 } view && view.Machine.Revision == _watch.Next.Value - 1);
 
     private async Task WatchAsync()
     {
@@ -75,7 +75,7 @@ public sealed class SeededLocksTests
     private async Task<List<KeyChange>> NextChangesAsync()
     {
         var node = _cluster.AnyUp()?.Running;
-        if (_watch.ReadRecent(node?.View.KeyFeed.Latest ?? ChangeView.Empty) is { } recent)
+        if (_watch.ReadRecent(node?.Replica.View.KeyFeed.Latest ?? ChangeView.Empty) is { } recent)
         {
             return recent;
         }
@@ -103,15 +103,16 @@ public sealed class SeededLocksTests
         try
         {
             _promisedUntil[lease] = Loop.Now + Ttl;
-            await node.Leases.GrantAsync(lease, Ttl.Seconds, CancellationToken.None);
-            var queue = new KeyQueue(node, node.View.KeyFeed, new SchedulerTime(node.System.Scheduler), ByteString.CopyFromUtf8("lock"));
+            await node.Replica.Leases.GrantAsync(lease, Ttl.Seconds, CancellationToken.None);
+            var queue =
+                new KeyQueue(node, node.Replica.View.KeyFeed, new SchedulerTime(node.System.Scheduler), ByteString.CopyFromUtf8("lock"));
             var own = await queue.JoinAsync(lease, ByteString.Empty);
             var first = queue.WhenFirstAsync(own, CancellationToken.None);
             for (var writes = Loop.Random.Next(6); writes > 0 && !_isOver;)
             {
                 await Loop.Delay(TimeSpan.FromMilliseconds(300));
                 var asked = Loop.Now;
-                if (await node.Leases.RenewAsync(lease) > 0)
+                if (await node.Replica.Leases.RenewAsync(lease) > 0)
                 {
                     _promisedUntil[lease] = asked + Ttl;
                 }
@@ -135,7 +136,7 @@ public sealed class SeededLocksTests
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("guarded"), Value = ByteString.CopyFromUtf8($"{own.CreateRevision}") };
         var holds = new Compare { Key = own.Key, Target = Compare.Types.CompareTarget.Create, CreateRevision = own.CreateRevision };
         var txn = new Operation { Txn = new TxnRequest { Compare = { holds }, Success = { new RequestOp { RequestPut = put } } } };
-        var answer = await node.SubmitAsync(CommandBytes.Of(node.System.Scheduler.Now, txn), CancellationToken.None);
+        var answer = await node.Replica.ExecuteAsync(CommandBytes.Of(node.System.Scheduler.Now, txn), CancellationToken.None);
         if (answer.EnsureSuccess().Results[0].Txn.Succeeded)
         {
             _written.Add(answer.Revision);

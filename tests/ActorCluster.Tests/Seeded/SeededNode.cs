@@ -61,7 +61,7 @@ internal sealed class SeededNode
     public SeededProcess? Process { get; private set; }
 
     /// <summary>Commands of its clients that went to another leader, because theirs was lost.</summary>
-    public int TakenBack => _takenBack + (Running?.ResentCommands ?? 0);
+    public int TakenBack => _takenBack + (Running?.Replica.Log.Requests.ResentCommands ?? 0);
 
     /// <summary>Counts its processes.</summary>
     public int Lives { get; private set; }
@@ -151,15 +151,15 @@ internal sealed class SeededNode
             var witness = system.SystemActorOf(Props.Create(() => new ErrorWitness(this, process)), "witness");
             system.EventStream.Subscribe(witness, typeof(Error));
             var peers = new PeerAccess(Endpoint.ActorAt, Watcher: null);
-            var features = new NodeFeatures(_settings, Sagas);
-            var node = new ClusterNode(_settings, features, system, peers, process.Random, Snapshots, (_, _) => Task.FromResult(Lookup()));
+            var features = ActorCluster.Hosting.FeatureList.Of(_settings, Sagas, [], ActorCluster.Client.ValueSerializer.Default);
+            var replica = new LocalNode(_settings, system, peers, features).Start(
+                new(_settings, LogScope.Of(system), peers, process.Random, Snapshots) { Lookup = (_, _) => Task.FromResult(Lookup()) });
             if (Repairs)
             {
-                system.ActorOf(UpkeepActor.Props(() => node), UpkeepActor.Name);
-                _ = new UpkeepTasks(node).RepairAsync(CancellationToken.None);
+                _ = new UpkeepTasks(replica).RepairAsync(CancellationToken.None);
             }
 
-            return node;
+            return new ClusterNode(replica);
         });
         Started?.Invoke();
     }

@@ -52,7 +52,7 @@ internal sealed class SteadyWriter(SeededCluster cluster, SeededNode node)
             var value = new CommandKey(node.Name.Name[^1], sequence).Encode();
             var put = new PutRequest { Key = ByteString.CopyFromUtf8(node.Name.Name), Value = ByteString.CopyFrom(value.Span) };
             var command = new Command { AtUnixMs = 1, Operations = { new ActorCluster.Machine.Wire.Operation { Put = put } } }.ToByteArray();
-            var answer = await running.SubmitAsync(command, CancellationToken.None);
+            var answer = await running.Replica.ExecuteAsync(command, CancellationToken.None);
             if (answer.Failure is { } failure)
             {
                 Failures.Add(failure);

@@ -33,7 +33,7 @@ public sealed class WritePathTests
 
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(new CommandKey(1, 1).Encode().Span) };
         var command = new Command { AtUnixMs = 1, Operations = { new Operation { Put = put } } };
-        var answer = leader.Running!.SubmitAsync(command.ToByteArray(), CancellationToken.None);
+        var answer = leader.Running!.Replica.ExecuteAsync(command.ToByteArray(), CancellationToken.None);
         Assert.True(cluster.Loop.Run(() => answer.IsCompleted, TimeSpan.FromSeconds(1)));
 
         Assert.True(answer is { Result.Failure: null });

@@ -39,14 +39,14 @@ public sealed class EtcdHealthTests(EventNode node) : IClassFixture<EventNode>
     [Fact]
     public async Task The_database_size_covers_keys_that_the_journal_no_longer_holds()
     {
-        var before = node.Node.View.KeySpace;
+        var before = node.Node.Replica.View.KeySpace;
         await Eventually.HoldsAsync("the size is that of the keys", async () =>
         {
             // Any applied entry replaces the view.
-            node.Node.View.KeySpace = before with { Bytes = 50_000_000 };
+            node.Node.Replica.View.KeySpace = before with { Bytes = 50_000_000 };
             return (await StatusAsync()).GetProperty("dbSize").GetString() == "50000000";
         });
-        node.Node.View.KeySpace = before;
+        node.Node.Replica.View.KeySpace = before;
     }
 
     private Task<JsonElement> AlarmAsync(string action, string alarm, ulong member = 7) =>

@@ -73,8 +73,8 @@ public sealed class SmallMemorySpec : IAsyncLifetime
     public async Task A_full_heap_refuses_a_command_with_new_events_of_persistent_actors_but_not_a_repeat()
     {
         Assert.Equal("{}", await AppendAsync("a"));
-        _node.Node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
-        _node.Node.Checkup.Heap.Check();
+        _node.Node.Replica.Node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
+        _node.Node.Replica.Node.Checkup.Heap!.Check();
 
         Assert.Matches("no_space.*of its heap", await AppendAsync("b"));
         Assert.Equal("{}", await AppendAsync("a"));
@@ -93,7 +93,7 @@ public sealed class SmallMemorySpec : IAsyncLifetime
     {
         var head = $"POST /v1/topics/t/events HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {Large.Length}\r\n\r\n";
         using var stalled = await ConnectAsync(head + Large[..100_000]);
-        await Eventually.HoldsAsync("the request has its room", () => _node.Node.Uploads.IsExhausted);
+        await Eventually.HoldsAsync("the request has its room", () => _node.Node.Replica.Node.Uploads.IsExhausted);
 
         await _node.CallAsync(201, "POST t/events", "1");
         var first = await StatusOfLargeAsync();
@@ -110,7 +110,7 @@ public sealed class SmallMemorySpec : IAsyncLifetime
 
         using var stalled = await ConnectAsync(Head + Large[..100_000]);
 
-        await Eventually.HoldsAsync("the request has its room", () => _node.Node.Uploads.IsExhausted);
+        await Eventually.HoldsAsync("the request has its room", () => _node.Node.Replica.Node.Uploads.IsExhausted);
     }
 
     [Fact]
@@ -121,8 +121,8 @@ public sealed class SmallMemorySpec : IAsyncLifetime
 
         var waiting = _node.Http.PostAsync("/v1/sagas?wait=5m", new StringContent(start), givingUp.Token);
 
-        await Eventually.HoldsAsync("the saga has begun", () => _node.Node.View.Counts!.UnfinishedSagas == 1);
-        await Eventually.HoldsAsync("there is room", () => !_node.Node.Uploads.IsExhausted);
+        await Eventually.HoldsAsync("the saga has begun", () => _node.Node.Replica.View.Counts!.UnfinishedSagas == 1);
+        await Eventually.HoldsAsync("there is room", () => !_node.Node.Replica.Node.Uploads.IsExhausted);
         await givingUp.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
@@ -133,11 +133,11 @@ public sealed class SmallMemorySpec : IAsyncLifetime
         var value = Convert.ToBase64String(new byte[500_000]);
 
         await _node.CallAsync(200, "POST /v3/kv/put", $$"""{"key":"YQ==","value":"{{value}}"}""");
-        await Eventually.HoldsAsync("the gateway's request is over", () => !_node.Node.Uploads.IsExhausted);
+        await Eventually.HoldsAsync("the gateway's request is over", () => !_node.Node.Replica.Node.Uploads.IsExhausted);
         await _node.Client.Keys.PutAsync("a", Large);
-        await Eventually.HoldsAsync("the call is over", () => !_node.Node.Uploads.IsExhausted);
+        await Eventually.HoldsAsync("the call is over", () => !_node.Node.Replica.Node.Uploads.IsExhausted);
         await _node.CallAsync(400, "POST t/events", Large[..^1]);
-        await Eventually.HoldsAsync("the refused request is over", () => !_node.Node.Uploads.IsExhausted);
+        await Eventually.HoldsAsync("the refused request is over", () => !_node.Node.Replica.Node.Uploads.IsExhausted);
     }
 
     [Fact]
@@ -145,11 +145,11 @@ public sealed class SmallMemorySpec : IAsyncLifetime
     {
         await PublishAsync([.. Enumerable.Repeat($"\"{new string('x', 1000)}\"", 300)]);
         await PublishAsync(Large, "1");
-        var others = _node.Node.Subscribers.TryTake(TransferBytes, null)!;
+        var others = _node.Node.Replica.Node.Subscribers.TryTake(TransferBytes, null)!;
         await using var ids = IdsAsync().GetAsyncEnumerator();
 
         Assert.Equal(Enumerable.Range(1, 300), await NextAsync(ids, 300));
-        await Eventually.HoldsAsync("the subscriber waits", () => _node.Node.Subscribers.IsAwaited);
+        await Eventually.HoldsAsync("the subscriber waits", () => _node.Node.Replica.Node.Subscribers.IsAwaited);
         others.Dispose();
 
         Assert.Equal([301, 302], await NextAsync(ids, 2));
@@ -165,7 +165,7 @@ public sealed class SmallMemorySpec : IAsyncLifetime
         }
 
         using var stalled = await ConnectAsync("GET /v1/topics/t/events?from=1 HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n");
-        await Eventually.HoldsAsync("the first subscriber has the room", () => _node.Node.Subscribers.IsExhausted);
+        await Eventually.HoldsAsync("the first subscriber has the room", () => _node.Node.Replica.Node.Subscribers.IsExhausted);
         await using var ids = IdsAsync().GetAsyncEnumerator();
 
         Assert.Equal(Enumerable.Range(1, Events), await NextAsync(ids, Events));

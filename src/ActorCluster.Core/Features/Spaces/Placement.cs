@@ -69,7 +69,7 @@ internal sealed class Placement
 
     private void Found(Space space)
     {
-        List<Replica> replicas = [];
+        List<Seat> replicas = [];
         while (replicas.Count < space.ReplicaCount && BestFor(replicas, excluded: replicas) is { } next)
         {
             replicas.Add(new(next.Name, MemberInfo.FounderId(next.Name)));
@@ -119,7 +119,7 @@ internal sealed class Placement
             Move(space, replica, target);
         }
 
-        IEnumerable<(Space?, Replica, PlacementNode?)> Moves() =>
+        IEnumerable<(Space?, Seat, PlacementNode?)> Moves() =>
             from source in Takers.OrderByDescending(node => _replicas[node.Name])
             from target in Takers.Where(node => _replicas[node.Name] + 1 < _replicas[source.Name]).OrderBy(node => _replicas[node.Name])
             from each in held[source.Name]
@@ -130,18 +130,18 @@ internal sealed class Placement
 
     private bool MayMove(Space space) => _freeMoves > 0 && !_changed.ContainsKey(space.Id);
 
-    private Replica? First(Layout layout, Func<PlacementNode?, bool> isMeant) =>
-        layout.Replicas.Where(replica => isMeant(_nodes.GetValueOrDefault(replica.Node))).Cast<Replica?>().FirstOrDefault();
+    private Seat? First(Layout layout, Func<PlacementNode?, bool> isMeant) =>
+        layout.Replicas.Where(replica => isMeant(_nodes.GetValueOrDefault(replica.Node))).Cast<Seat?>().FirstOrDefault();
 
     /// <summary>How many other replicas would share a zone with one, if it were on the given node.</summary>
-    private int SameZone(Space space, Replica replica, NodeId at) =>
+    private int SameZone(Space space, Seat replica, NodeId at) =>
         space.Layout.Replicas.Count(other => other != replica && _nodes[other.Node].Zone == _nodes[at].Zone);
 
-    private PlacementNode? BestFor(IReadOnlyList<Replica> staying, IReadOnlyList<Replica> excluded) => Takers
+    private PlacementNode? BestFor(IReadOnlyList<Seat> staying, IReadOnlyList<Seat> excluded) => Takers
         .Where(node => excluded.All(replica => replica.Node != node.Name))
         .MinBy(node => (staying.Count(replica => _nodes.GetValueOrDefault(replica.Node)?.Zone == node.Zone), _replicas[node.Name]));
 
-    private void Move(Space space, Replica? replaced, PlacementNode target)
+    private void Move(Space space, Seat? replaced, PlacementNode target)
     {
         _freeMoves--;
         Change(space, space.Layout.With(target.Name, replaced));

@@ -46,7 +46,7 @@ internal enum SpaceStage : byte
 }
 
 /// <summary>One member of a space's group. A replica that has lost its data returns with another <paramref name="MemberId"/>.</summary>
-internal readonly record struct Replica(NodeId Node, ulong MemberId);
+internal readonly record struct Seat(NodeId Node, ulong MemberId);
 
 /// <summary>The nodes of a space. The group's own log decides who votes; its leader changes that until it matches this.</summary>
 /// <param name="Version">Counts the changes, each of which names the version that it replaces.</param>
@@ -57,20 +57,20 @@ internal readonly record struct Replica(NodeId Node, ulong MemberId);
 /// <param name="Leaving">Replicas that keep their data until the group has settled without them.</param>
 /// <param name="Leader">The node that should lead.</param>
 internal sealed record Layout(
-    long Version, ulong Cluster, ulong Group, SpaceStage Stage, IReadOnlyList<Replica> Replicas, IReadOnlyList<Replica> Leaving,
+    long Version, ulong Cluster, ulong Group, SpaceStage Stage, IReadOnlyList<Seat> Replicas, IReadOnlyList<Seat> Leaving,
     NodeId Leader)
 {
     public static Layout None { get; } = new(0, 0, 0, SpaceStage.Unplaced, [], [], new NodeId("-"));
 
-    public IEnumerable<Replica> All => Replicas.Concat(Leaving);
+    public IEnumerable<Seat> All => Replicas.Concat(Leaving);
 
     public bool HasData => Stage is SpaceStage.Restoring or SpaceStage.Moving or SpaceStage.Settled;
 
     public bool IsServedIn(ulong cluster) => Cluster == cluster && Stage is SpaceStage.Moving or SpaceStage.Settled;
 
     /// <summary>The replica that a node runs; null if it has none.</summary>
-    public Replica? At(NodeId node) =>
-        Replicas.Concat(Leaving.Reverse()).Where(replica => replica.Node == node).Cast<Replica?>().FirstOrDefault();
+    public Seat? At(NodeId node) =>
+        Replicas.Concat(Leaving.Reverse()).Where(replica => replica.Node == node).Cast<Seat?>().FirstOrDefault();
 
     /// <summary>
     /// Whether the given nodes are a majority. During a move only the group knows who votes, and shows its majority by having a leader.
@@ -81,10 +81,10 @@ internal sealed record Layout(
     public Layout Settled() => this with { Version = Version + 1, Stage = SpaceStage.Settled, Leaving = [] };
 
     /// <summary>Adds a replica with a new member ID, in place of another one if that is given.</summary>
-    public Layout With(NodeId node, Replica? replaced)
+    public Layout With(NodeId node, Seat? replaced)
     {
-        var added = new Replica(node, StableId.Of([$"{Cluster}", $"{Group}", $"{Version}", node.Name]));
-        Replica[] replicas = [.. Replicas.Where(each => each != replaced), added];
+        var added = new Seat(node, StableId.Of([$"{Cluster}", $"{Group}", $"{Version}", node.Name]));
+        Seat[] replicas = [.. Replicas.Where(each => each != replaced), added];
         return this with
         {
             Version = Version + 1,
@@ -96,7 +96,7 @@ internal sealed record Layout(
     }
 
     /// <summary>Gives up a replica that cannot go on. A group that has not served yet is placed again as a whole.</summary>
-    public Layout WithoutFailed(Replica failed) => Stage is SpaceStage.Founding or SpaceStage.Restoring
+    public Layout WithoutFailed(Seat failed) => Stage is SpaceStage.Founding or SpaceStage.Restoring
         ? this with { Version = Version + 1, Cluster = 0 }
         : With(failed.Node, failed);
 }

@@ -117,9 +117,9 @@ internal static class SpaceCoding
         return texts;
     }
 
-    private static Replica[] ReadReplicas(ref CompactReader reader)
+    private static Seat[] ReadReplicas(ref CompactReader reader)
     {
-        var replicas = new Replica[reader.Count()];
+        var replicas = new Seat[reader.Count()];
         for (var i = 0; i < replicas.Length; i++)
         {
             replicas[i] = new(new(reader.Text()), (ulong)reader.Number());

@@ -1,7 +1,9 @@
 using ActorCluster.Backups;
+using ActorCluster.ReadModels;
 using ActorCluster.Registers;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
+using ActorCluster.Spaces;
 using Akka.Event;
 using Microsoft.Data.Sqlite;
 
@@ -16,27 +18,27 @@ namespace ActorCluster;
 internal sealed record SideData(IAsyncEnumerable<SideRecord> Records, IReadOnlyList<string> Gaps, string Warning)
 {
     /// <summary>Also logs the warning, because etcd's clients do not show it.</summary>
-    public static async Task<SideData> ReadAsync(ClusterNode node, CancellationToken token, bool allowsStale = false)
+    public static async Task<SideData> ReadAsync(Replica replica, CancellationToken token, bool allowsStale = false)
     {
         List<string> gaps = [];
-        List<SideRecord> own = node.Scope.Space is { } space
+        List<SideRecord> own = replica.Scope.Space is { } space
             ? [SideRecord.OfSingleSpace(space)]
-            : [.. await RegistersAsync(node, gaps, token), .. await SharedAsync(node, gaps, token)];
-        var records = own.ToAsyncEnumerable().Concat(Spaces.SpaceBackups.ReadAllAsync(node.Spaces, allowsStale, token));
-        var rows = (await node.QueryService.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}");
+            : [.. await RegistersAsync(replica, gaps, token), .. await SharedAsync(replica, gaps, token)];
+        var records = own.ToAsyncEnumerable().Concat(Spaces.SpaceBackups.ReadAllAsync(replica.Spaces, allowsStale, token));
+        var rows = (await replica.QueryService.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}");
         if (string.Join(" and ", gaps.Concat(rows)) is not { Length: > 0 } lacking)
         {
             return new(records, gaps, "");
         }
 
-        node.System.Log.Warning("A backup lacks {0}", lacking);
+        replica.System.Log.Warning("A backup lacks {0}", lacking);
         return new(records, gaps, $"the backup lacks {lacking}, which a restore does not bring back");
     }
 
-    private static async Task<List<SideRecord>> RegistersAsync(ClusterNode node, List<string> gaps, CancellationToken token)
+    private static async Task<List<SideRecord>> RegistersAsync(Replica replica, List<string> gaps, CancellationToken token)
     {
-        var export = new RegisterExport(node.RegisterService, node.View, node.Settings.Requests.Timeout);
-        if (node.View.Member.Leader is not null && await export.ReadAsync(token) is { } all)
+        var export = new RegisterExport(replica.RegisterService, replica.View, replica.Settings.Requests.Timeout);
+        if (replica.View.Member.Leader is not null && await export.ReadAsync(token) is { } all)
         {
             return all;
         }
@@ -46,16 +48,16 @@ internal sealed record SideData(IAsyncEnumerable<SideRecord> Records, IReadOnlyL
         return local ?? [];
     }
 
-    private static async Task<List<SideRecord>> SharedAsync(ClusterNode node, List<string> gaps, CancellationToken token)
+    private static async Task<List<SideRecord>> SharedAsync(Replica replica, List<string> gaps, CancellationToken token)
     {
-        if (node.SharedParts is { } parts && !await new SharedTransfer(parts, node.System).GatherAsync(token))
+        if (replica.SharedParts is { } parts && !await new SharedTransfer(parts, replica.System).GatherAsync(token))
         {
             gaps.Add("any writes of shared data that did not reach this node");
         }
 
         try
         {
-            return SharedBackup.Read(DataDirectory.SharedFile(node.Settings));
+            return SharedBackup.Read(DataDirectory.SharedFile(replica.Settings));
         }
         catch (Exception cause) when (cause is SqliteException or FormatException)
         {

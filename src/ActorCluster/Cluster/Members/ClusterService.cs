@@ -15,7 +15,7 @@ namespace ActorCluster.Grpc;
 /// etcd's Cluster service. Whoever is added to vote is a learner first and gets its vote once it has caught up. etcd's MemberAdd has no name: such a member bears one made of
 /// its id, until the node at its peer URL joins and says its own. Errors are etcd's; the reason in detail stands in the metadata "actorcluster-detail".
 /// </summary>
-internal sealed class ClusterService(ClusterNode node)
+internal sealed class ClusterService(Replica replica)
 {
     private const string BadUrls = "etcdserver: given member URLs are invalid";
 
@@ -35,15 +35,15 @@ internal sealed class ClusterService(ClusterNode node)
     {
         if (MemberListRequest.Parser.ParseFrom(bytes).Linearizable)
         {
-            await node.CatchUpAsync(Consistency.Linearizable, cancellation);
+            await replica.CatchUpAsync(Consistency.Linearizable, cancellation);
         }
 
         return new MemberListResponse
         {
-            Header = node.Header(),
-            Members = { Wire(node.Members) },
-            FoundedClusterId = node.FoundedClusterId,
-            ClusterName = node.Settings.ClusterName,
+            Header = replica.Header(),
+            Members = { Wire(replica.Members) },
+            FoundedClusterId = replica.View.ClusterId,
+            ClusterName = replica.Settings.ClusterName,
         };
     }
 
@@ -55,14 +55,14 @@ internal sealed class ClusterService(ClusterNode node)
         var change = new AddLearner(new MemberInfo(name, id, Address(request.PeerURLs), request.Client, request.Http, IsToVote: !request.IsLearner));
         var members = await ChangeAsync(change, cancellation);
         var added = members.Find(name) ?? change.Member;
-        return new MemberAddResponse { Header = node.Header(), Member = Wire(added, members), Members = { Wire(members) } };
+        return new MemberAddResponse { Header = replica.Header(), Member = Wire(added, members), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage> RemoveAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
         var name = await NameOfAsync(MemberRemoveRequest.Parser.ParseFrom(bytes).ID, cancellation);
         var members = await ChangeAsync(new Remove(name), cancellation);
-        return new MemberRemoveResponse { Header = node.Header(), Members = { Wire(members) } };
+        return new MemberRemoveResponse { Header = replica.Header(), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage> UpdateAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
@@ -71,21 +71,21 @@ internal sealed class ClusterService(ClusterNode node)
         var remoting = request.PeerURLs.Count > 0 || request is { Client: "", Http: "" } ? Address(request.PeerURLs) : "";
         var name = await NameOfAsync(request.ID, cancellation);
         var members = await ChangeAsync(new ChangeAddress(name, remoting, request.Client, request.Http), cancellation);
-        return new MemberUpdateResponse { Header = node.Header(), Members = { Wire(members) } };
+        return new MemberUpdateResponse { Header = replica.Header(), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage> PromoteAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
     {
         var name = await NameOfAsync(MemberPromoteRequest.Parser.ParseFrom(bytes).ID, cancellation);
         var members = await ChangeAsync(new Promote(name), cancellation);
-        return new MemberPromoteResponse { Header = node.Header(), Members = { Wire(members) } };
+        return new MemberPromoteResponse { Header = replica.Header(), Members = { Wire(members) } };
     }
 
     private async Task<Configuration> ChangeAsync(ConfigurationChange change, CancellationToken cancellation)
     {
         try
         {
-            var answer = await node.ChangeMembersAsync(change, cancellation);
+            var answer = await replica.ChangeMembersAsync(change, cancellation);
             return answer.Outcome == ChangeOutcome.Done ? answer.Configuration : throw ToException(change, answer);
         }
         catch (ArgumentException e)
@@ -116,13 +116,13 @@ internal sealed class ClusterService(ClusterNode node)
 
     private async Task<NodeId> NameOfAsync(ulong id, CancellationToken cancellation)
     {
-        if (node.Members.Find(id) is null)
+        if (replica.Members.Find(id) is null)
         {
             // It may just have been added at another node.
-            await node.CatchUpAsync(Consistency.Linearizable, cancellation);
+            await replica.CatchUpAsync(Consistency.Linearizable, cancellation);
         }
 
-        return node.Members.Find(id)?.Name
+        return replica.Members.Find(id)?.Name
             ?? throw new GrpcException(GrpcStatusCode.NotFound, "etcdserver: member not found") { Detail = $"no member has the id {id:x}" };
     }
 
@@ -145,8 +145,8 @@ internal sealed class ClusterService(ClusterNode node)
     private Member Wire(MemberInfo member, Configuration members)
     {
         var wire = new Member { ID = member.Id, Name = member.Name.Name, IsLearner = members.IsLearner(member.Name), IsToVote = member.IsToVote };
-        if (member.Remoting.Length > 0) wire.PeerURLs.Add($"{node.Settings.Tls.PeerScheme}://{member.Remoting}");
-        if (member.Client.Length > 0) wire.ClientURLs.Add($"{node.Settings.Tls.ClientScheme}://{member.Client}");
+        if (member.Remoting.Length > 0) wire.PeerURLs.Add($"{replica.Settings.Tls.PeerScheme}://{member.Remoting}");
+        if (member.Client.Length > 0) wire.ClientURLs.Add($"{replica.Settings.Tls.ClientScheme}://{member.Client}");
         // As etcd has it: who has not started yet has no name.
         if (wire.Name.StartsWith(ClusterLookup.Unnamed, StringComparison.Ordinal)) wire.Name = "";
         return wire;

@@ -1,11 +1,12 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Registers;
 
 namespace ActorCluster;
 
 /// <summary>Removes a member without losing the data that it holds beside the log.</summary>
-internal sealed class MemberRemoval(ClusterNode node, NodeFeatures features)
+internal sealed class MemberRemoval(Replica replica)
 {
-    private Configuration Members => node.Members;
+    private Configuration Members => replica.Members;
 
     /// <summary>
     /// Two members that are removed concurrently must not rely on each other to keep their data. So the leader refuses a removal that was
@@ -17,7 +18,7 @@ internal sealed class MemberRemoval(ClusterNode node, NodeFeatures features)
         for (var attempt = 1; ; attempt++)
         {
             id ??= Members.Find(change.Name)?.Id;
-            var answer = await PrepareAndRemoveAsync(change with { Among = node.View.CommittedMembers }, id, cancellationToken);
+            var answer = await PrepareAndRemoveAsync(change with { Among = replica.View.CommittedMembers }, id, cancellationToken);
             if (answer.Refusal != ChangeRefusal.MembersChanged || attempt == Configuration.MaxMembers)
             {
                 return answer;
@@ -25,7 +26,7 @@ internal sealed class MemberRemoval(ClusterNode node, NodeFeatures features)
 
             try
             {
-                await node.CatchUpAsync(Consistency.Linearizable, cancellationToken);
+                await replica.CatchUpAsync(Consistency.Linearizable, cancellationToken);
             }
             catch (ReadUnavailableException cause)
             {
@@ -38,13 +39,13 @@ internal sealed class MemberRemoval(ClusterNode node, NodeFeatures features)
     private async Task<MembershipAnswer> PrepareAndRemoveAsync(
         ConfigurationChange.Remove change, ulong? id, CancellationToken cancellationToken)
     {
-        if (Members.Find(change.Name) is not null && await features.PrepareRemovalAsync(node.Scope, change.Name) is { } problem)
+        if (Members.Find(change.Name) is not null && await PrepareAsync(change.Name) is { } problem)
         {
             // This refusal is UNAVAILABLE on the wire, so 'member repair' asks another member.
             return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay, $"nothing was changed: {problem}", Members);
         }
 
-        if (node.IsRoot && !await node.RegisterService.MoveAsync())
+        if (replica.IsDefault && !await replica.RegisterService.MoveAsync())
         {
             const string Text = "no majority of the members has said that it has all registers: nothing was changed; "
                 + "repeat it once a majority runs with this version and has had time to copy them";
@@ -54,6 +55,12 @@ internal sealed class MemberRemoval(ClusterNode node, NodeFeatures features)
         // Copying can take so long that a repair has given the name to a new member.
         return id is not null && Members.Find(change.Name) is { } member && member.Id != id
             ? new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.NoSuchMember, $"{change.Name} was replaced meanwhile", Members)
-            : await node.Log.ChangeAsync(change, cancellationToken);
+            : await replica.Log.ChangeAsync(change, cancellationToken);
+    }
+
+    private async Task<string?> PrepareAsync(Core.NodeId leaving)
+    {
+        var problems = await Task.WhenAll(replica.Node.Features.Select(feature => feature.PrepareRemovalAsync(replica, leaving)));
+        return problems.FirstOrDefault(problem => problem is not null);
     }
 }

@@ -14,9 +14,9 @@ namespace ActorCluster.Rejoin;
 /// Does what <c>member repair</c> does, for a node that has stopped over a damaged journal or an empty folder. It may have forgotten votes
 /// and acknowledged entries, so it returns as a new member, which a majority of the others must admit.
 /// </summary>
-/// <param name="node">The terminated node.</param>
+/// <param name="replica">The terminated node.</param>
 /// <param name="stopping">Completes when the process is told to stop.</param>
-internal sealed class AutomaticRejoin(ClusterNode node, Task stopping)
+internal sealed class AutomaticRejoin(Replica replica, Task stopping)
 {
     private static readonly TimeSpan FindTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan FindReplyTimeout = TimeSpan.FromSeconds(3);
@@ -26,15 +26,15 @@ internal sealed class AutomaticRejoin(ClusterNode node, Task stopping)
     private static readonly TimeSpan ReplaceReplyTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    private readonly NodeSettings _settings = node.Settings;
+    private readonly NodeSettings _settings = replica.Settings;
 
     public bool IsNeeded => (IsEmpty || IsJournalDamaged)
         && _settings is { Repair.IsAutomatic: true, Journal.IsFile: true } && (_settings.Members.Count > 1 || _settings.Join.Count > 0);
 
-    private bool IsEmpty => node.Failed is { AsksToJoin: true };
+    private bool IsEmpty => replica.Fault.Failure is { AsksToJoin: true };
 
     /// <summary>A new journal does not help a node whose state no member can replace.</summary>
-    private bool IsJournalDamaged => node is { Failed.Kind: NodeFailureKind.Damaged, View.Damage.Fatal: null };
+    private bool IsJournalDamaged => replica is { Fault.Failure.Kind: NodeFailureKind.Damaged, View.Damage.Fatal: null };
 
     /// <summary>Returns whether the node can start again, with an empty folder, and a sentence for the operator.</summary>
     /// <param name="closeFiles">Closes the process's own files in the folder, before they are moved.</param>
@@ -64,8 +64,8 @@ internal sealed class AutomaticRejoin(ClusterNode node, Task stopping)
     /// <summary>Asks from an actor system at the node's own address, which has no member and joins no gossip.</summary>
     private async Task<string?> ReplaceMemberAsync()
     {
-        var config = ConfigurationFactory.ParseString("akka.extensions = []").WithFallback(node.System.Settings.Config);
-        var system = ActorSystem.Create(node.System.Name, node.System.Settings.Setup.And(BootstrapSetup.Create().WithConfig(config)));
+        var config = ConfigurationFactory.ParseString("akka.extensions = []").WithFallback(replica.System.Settings.Config);
+        var system = ActorSystem.Create(replica.System.Name, replica.System.Settings.Setup.And(BootstrapSetup.Create().WithConfig(config)));
         try
         {
             var (self, id) = (_settings.Self, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1);

@@ -13,17 +13,17 @@ namespace ActorCluster.Rejoin;
 /// the member that has its name and its address, so a removed member does not return with its data. Only a node with an empty folder is
 /// added without that, and only if both sides have <c>repair.join-when-empty</c>.
 /// </summary>
-internal sealed class RejoinActor(Func<ClusterNode?> started) : UntypedActor
+internal sealed class RejoinActor(Func<Replica?> started) : UntypedActor
 {
     public const string Name = "actorcluster-rejoin";
 
-    public static Props Props(Func<ClusterNode?> started) => Akka.Actor.Props.Create(() => new RejoinActor(started));
+    public static Props Props(Func<Replica?> started) => Akka.Actor.Props.Create(() => new RejoinActor(started));
 
     protected override void OnReceive(object message)
     {
-        if (started() is { } node && message is byte[] json && JsonSerializer.Deserialize<RejoinRequest>(json) is { } request)
+        if (started() is { } replica && message is byte[] json && JsonSerializer.Deserialize<RejoinRequest>(json) is { } request)
         {
-            AnswerAsync(node, request with { Problem = null }, Sender.Path.Address).PipeTo(
+            AnswerAsync(replica, request with { Problem = null }, Sender.Path.Address).PipeTo(
                 Sender,
                 success: reply => JsonSerializer.SerializeToUtf8Bytes(reply),
                 failure: cause => JsonSerializer.SerializeToUtf8Bytes(request with { Problem = cause.GetBaseException().Message }));
@@ -34,16 +34,16 @@ internal sealed class RejoinActor(Func<ClusterNode?> started) : UntypedActor
         }
     }
 
-    internal static async Task<RejoinRequest> AnswerAsync(ClusterNode node, RejoinRequest request, Address sender)
+    internal static async Task<RejoinRequest> AnswerAsync(Replica replica, RejoinRequest request, Address sender)
     {
-        await node.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
+        await replica.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
         var self = new MemberInfo(
             new NodeId(request.Name), request.NewId, request.Remoting, request.Client, request.Http, IsToVote: request.IsToVote);
-        var mayAdd = request.MayAdd && node.Settings.Repair.JoinsWhenEmpty;
-        var isKnown = node.Peers.AddressOf(self.Name) == sender;
-        var isNew = mayAdd && node.Members.Find(self.Name) is null
-            && HostPort.TryParse(self.Remoting, out var remoting) && MemberAddress.Of(node.Settings, remoting) == sender;
-        var unknown = request with { Problem = $"{node.Name} knows no member {self.Name} at {self.Remoting}" };
+        var mayAdd = request.MayAdd && replica.Settings.Repair.JoinsWhenEmpty;
+        var isKnown = replica.Peers.AddressOf(self.Name) == sender;
+        var isNew = mayAdd && replica.Members.Find(self.Name) is null
+            && HostPort.TryParse(self.Remoting, out var remoting) && MemberAddress.Of(replica.Settings, remoting) == sender;
+        var unknown = request with { Problem = $"{replica.Name} knows no member {self.Name} at {self.Remoting}" };
         if (!isKnown && !isNew)
         {
             return unknown;
@@ -51,29 +51,29 @@ internal sealed class RejoinActor(Func<ClusterNode?> started) : UntypedActor
 
         if (request is { OldId: 0, IsAddition: false })
         {
-            return MemberReplacement.Plan(node.Members, self, mayAdd) is var (planned, oldId)
-                ? request with { Cluster = node.ClusterId, OldId = oldId, IsAddition = oldId == 0, IsToVote = planned.IsToVote }
+            return MemberReplacement.Plan(replica.Members, self, mayAdd) is var (planned, oldId)
+                ? request with { Cluster = replica.ClusterId, OldId = oldId, IsAddition = oldId == 0, IsToVote = planned.IsToVote }
                 : unknown;
         }
 
-        return request.Cluster == node.ClusterId
-            ? request with { Problem = await ReplaceAsync(node, new MemberReplacement(self, request.OldId)) }
+        return request.Cluster == replica.ClusterId
+            ? request with { Problem = await ReplaceAsync(replica, new MemberReplacement(self, request.OldId)) }
             : unknown;
     }
 
     /// <summary>Returns why the replacement is not done; null if it is.</summary>
-    private static async Task<string?> ReplaceAsync(ClusterNode node, MemberReplacement replacement)
+    private static async Task<string?> ReplaceAsync(Replica replica, MemberReplacement replacement)
     {
-        var (name, changes) = (replacement.New.Name, replacement.ChangesIn(node.Members));
+        var (name, changes) = (replacement.New.Name, replacement.ChangesIn(replica.Members));
         if (changes.Count == 0)
         {
-            return replacement.IsDoneIn(node.View.CommittedMembers) ? null : $"{name} is being replaced";
+            return replacement.IsDoneIn(replica.View.CommittedMembers) ? null : $"{name} is being replaced";
         }
 
-        node.System.Log.Warning("{0} has no usable data, and asks to be a new member: {1}.", name, string.Join(", ", changes));
+        replica.System.Log.Warning("{0} has no usable data, and asks to be a new member: {1}.", name, string.Join(", ", changes));
         foreach (var change in changes)
         {
-            if (await node.ChangeMembersAsync(change, CancellationToken.None) is { Outcome: not ChangeOutcome.Done } answer)
+            if (await replica.ChangeMembersAsync(change, CancellationToken.None) is { Outcome: not ChangeOutcome.Done } answer)
             {
                 return $"cannot {change}: {answer.Text}";
             }

@@ -4,11 +4,11 @@ using Akka.Event;
 namespace ActorCluster.Spaces;
 
 /// <summary>At the default log's leader, records the decisions of <see cref="Placement"/>. The spaces' leaders carry them out.</summary>
-internal sealed class Balancer(ClusterNode node, PlanView view, NodeBeats beats)
+internal sealed class Balancer(Replica node, PlanView view, NodeBeats beats)
 {
     private (SpacePlan? Plan, PlacementNode[] Nodes) _balanced = (null, []);
 
-    public static PlacementNode[] NodesOf(ClusterNode node, SpacePlan plan, NodeBeats beats) =>
+    public static PlacementNode[] NodesOf(Replica node, SpacePlan plan, NodeBeats beats) =>
     [
         .. node.Members.Members.Select(member => member.Name).Select(name =>
             new PlacementNode(name, beats.ZoneOf(name), beats.Of(name) is { IsAside: false }, plan.Draining.Contains(name))),

@@ -24,17 +24,17 @@ internal sealed class NodeSpaces : IParcelReceiver
     private volatile bool _isPlanOutdated = true;
     private long _beatDueMs;
 
-    public NodeSpaces(ClusterNode root, NodeFeatures features, PeerAccess peers)
+    public NodeSpaces(Replica root)
     {
         var log = root.System.Log;
         (Root, Plan, Courier) = (root, new(root), new(root, this));
         (Beats, Access, Backups) = (new(root, Courier), new(this), new(root.Settings));
-        (Relay, Replicas, Starter) = (new(Courier, Access.ServeAsync), new(this), new(this, features, peers));
+        (Relay, Replicas, Starter) = (new(Courier, Access.ServeAsync), new(this), new(this));
         (_reading, _balancing, _forwarding) = (new("Reading the spaces", log), new("Placing spaces", log), new("Forwarding", log));
         _balancer = new(root, Plan, Beats);
     }
 
-    public ClusterNode Root { get; }
+    public Replica Root { get; }
 
     public PlanView Plan { get; }
 
@@ -52,7 +52,7 @@ internal sealed class NodeSpaces : IParcelReceiver
 
     public SpaceBackups Backups { get; }
 
-    public IEnumerable<ClusterNode> Awake => Replicas.All.Select(replica => replica.Node).OfType<ClusterNode>();
+    public IEnumerable<Replica> Awake => Replicas.All.Select(replica => replica.Node).OfType<Replica>();
 
     /// <summary>Completes when the node has stopped, and all replicas have closed their files.</summary>
     public Task WhenEnded { get; private set; } = Task.CompletedTask;

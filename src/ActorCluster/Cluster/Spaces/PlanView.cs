@@ -5,7 +5,7 @@ using ActorCluster.Modules;
 namespace ActorCluster.Spaces;
 
 /// <summary>This node's copy of the plan in the default log, and the way to change it. Thread-safe.</summary>
-internal sealed class PlanView(ClusterNode node)
+internal sealed class PlanView(Replica node)
 {
     private readonly Lock _gate = new();
     private volatile SpacePlan _current = SpacePlan.Empty;
@@ -52,8 +52,8 @@ internal sealed class PlanView(ClusterNode node)
     /// <exception cref="CommandFailedException">The change was rejected, or its outcome is unknown.</exception>
     public async Task ChangeAsync(SpaceOperation change, CancellationToken cancellation = default)
     {
-        var command = CommandBytes.Of(node.System.Scheduler.Now, SpaceModule.ToWire(change));
-        (await node.SubmitAsync(command, cancellation)).EnsureSuccess();
+        var command = CommandBytes.Of(node.System.Scheduler.Now, SpaceKinds.ToWire(change));
+        (await node.ExecuteAsync(command, cancellation)).EnsureSuccess();
     }
 
     /// <inheritdoc cref="ChangeAsync"/>

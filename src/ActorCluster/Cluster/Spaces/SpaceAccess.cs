@@ -9,7 +9,7 @@ namespace ActorCluster.Spaces;
 /// <summary>Finds the replica for a request to a space, and serves the requests that other nodes relay. Thread-safe.</summary>
 internal sealed class SpaceAccess(NodeSpaces spaces)
 {
-    private readonly ConcurrentDictionary<RelayProtocol, Func<ClusterNode, RelayCall, Task>> _protocols = new()
+    private readonly ConcurrentDictionary<RelayProtocol, Func<Replica, RelayCall, Task>> _protocols = new()
     {
         [RelayProtocol.Members] = ReplicaStart.ServeMembersAsync,
         [RelayProtocol.Backup] = SpaceBackups.ServeAsync,
@@ -18,7 +18,7 @@ internal sealed class SpaceAccess(NodeSpaces spaces)
     };
 
     /// <summary>Lets other nodes relay a client protocol to this one.</summary>
-    public void Offer(RelayProtocol protocol, Func<ClusterNode, RelayCall, Task> serve) => _protocols[protocol] = serve;
+    public void Offer(RelayProtocol protocol, Func<Replica, RelayCall, Task> serve) => _protocols[protocol] = serve;
 
     /// <summary>This node's replica, if it takes requests.</summary>
     public SpaceReplica? LocalOf(Space space) => spaces.Replicas.Find(space.Layout.Group) is { Serves: true } replica ? replica : null;

@@ -35,7 +35,7 @@ internal sealed class SpaceBackups(NodeSettings settings)
     }
 
     /// <summary>Answers <see cref="RelayProtocol.Backup"/>.</summary>
-    public static async Task ServeAsync(ClusterNode replica, RelayCall call)
+    public static async Task ServeAsync(Replica replica, RelayCall call)
     {
         var allowsStale = (await call.RequireAsync()).Span is [1];
         await (allowsStale ? replica.CatchUpAsync(call.Aborted) : replica.CatchUpAsync(Consistency.Linearizable, call.Aborted));

@@ -44,7 +44,7 @@ internal static class SpaceHealth
     }
 
     /// <summary>Why a member cannot give up its replicas; null if it can.</summary>
-    public static string? ObjectionToDraining(ClusterNode node, SpacePlan plan, NodeId member)
+    public static string? ObjectionToDraining(Replica node, SpacePlan plan, NodeId member)
     {
         var staying = node.Members.Members.Count(other => other.Name != member && !plan.Draining.Contains(other.Name));
         return plan.Spaces.FirstOrDefault(space => space.Layout.Replicas.Count > staying) is { } needy

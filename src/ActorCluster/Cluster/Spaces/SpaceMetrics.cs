@@ -5,7 +5,7 @@ namespace ActorCluster.Spaces;
 /// <summary>The node's metrics about spaces. A sleeping space has no samples of its own.</summary>
 internal static class SpaceMetrics
 {
-    public static Metric[] Of(ClusterNode node) =>
+    public static Metric[] Of(Replica node) =>
     [
         Gauge("spaces", "{space}", "Spaces of the cluster by state; absent while there are none.", "state", () => ByState(node.Spaces)),
         Gauge("space.has_leader", null, "1 while this node's replica of a space knows a leader, else 0.", "space",
@@ -27,7 +27,7 @@ internal static class SpaceMetrics
         return states is [_, ..] ? SpaceHealth.States.Select(state => new Sample(states.Count(state.Equals), new Tag("state", state))) : [];
     }
 
-    private static IEnumerable<Sample> OfAwake(ClusterNode node, Func<NodeView, double> read) =>
+    private static IEnumerable<Sample> OfAwake(Replica node, Func<NodeView, double> read) =>
         node.Spaces?.Awake.Select(replica => new Sample(read(replica.View), new Tag("space", replica.Scope.Space!))) ?? [];
 
     private static Metric Gauge(string name, string? unit, string description, string label, Func<IEnumerable<Sample>> read) =>

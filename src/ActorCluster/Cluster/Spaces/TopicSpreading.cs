@@ -30,12 +30,12 @@ internal static class TopicSpreading
     }
 
     /// <summary>Answers <see cref="RelayProtocol.Topic"/>: creates a topic unless it exists, and tells its partitions.</summary>
-    public static async Task ServeAsync(ClusterNode replica, RelayCall call)
+    public static async Task ServeAsync(Replica replica, RelayCall call)
     {
         var request = new CompactReader(await call.RequireAsync());
         var shape = new ShapeTopic(request.Text(), IsNew: true, request.Number());
-        var command = CommandBytes.Of(replica.System.Scheduler.Now, KafkaModule.ChangeKind, [KafkaCoding.Encode(shape)]);
-        (await replica.SubmitAsync(command, call.Aborted)).EnsureSuccess();
+        var command = CommandBytes.Of(replica.System.Scheduler.Now, KafkaKinds.ChangeKind, [KafkaCoding.Encode(shape)]);
+        (await replica.ExecuteAsync(command, call.Aborted)).EnsureSuccess();
         var shapes = await replica.ReadAsync(new ShapesQuery([shape.Topic]), Consistency.Local, call.Aborted);
         var reply = new RecordWriter();
         reply.Number(((Found<TopicShape[]>)shapes.Result!).Value[0].Partitions);

@@ -1,15 +1,17 @@
+using ActorCluster.Breakers;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Grpc;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
+using ActorCluster.ReadModels;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
 /// <summary>Whether the node lives and serves, and where it stands.</summary>
-internal sealed class HealthApi(ClusterNode node)
+internal sealed class HealthApi(Replica replica)
 {
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(1);
     private static readonly Query Anything = new RangeQuery(KvTranslation.ToCore(new RangeRequest { Key = ByteString.CopyFrom(0), CountOnly = true }));
@@ -17,7 +19,7 @@ internal sealed class HealthApi(ClusterNode node)
     /// <summary><c>GET /livez</c>: the process answers.</summary>
     public Task LiveAsync(HttpContext context)
     {
-        if (node.View.Member.Leader is null)
+        if (replica.View.Member.Leader is null)
         {
             context.Response.Headers[Client.Wire.EndpointChoice.NoLeader] = "true";
         }
@@ -30,8 +32,9 @@ internal sealed class HealthApi(ClusterNode node)
     public async Task ReadyAsync(HttpContext context)
     {
         var isCorrupt = !context.Request.Query["exclude"].Contains("data_corruption")
-            && MaintenanceService.Alarms(node).Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.MemberID == node.MemberId(node.Name));
-        if ((isCorrupt ? "alarm activated: CORRUPT" : await ProblemAsync(node, context.RequestAborted)) is { } problem)
+            && MaintenanceService.Alarms(replica)
+                .Any(alarm => alarm.Alarm == AlarmType.Corrupt && alarm.MemberID == replica.MemberId(replica.Name));
+        if ((isCorrupt ? "alarm activated: CORRUPT" : await ProblemAsync(replica, context.RequestAborted)) is { } problem)
         {
             await HttpReplies.FailAsync(context, StatusCodes.Status503ServiceUnavailable, "unavailable", problem);
             return;
@@ -44,9 +47,9 @@ internal sealed class HealthApi(ClusterNode node)
     public async Task HealthAsync(HttpContext context)
     {
         var query = context.Request.Query;
-        var alarm = MaintenanceService.Alarms(node).Select(MaintenanceService.NameOf).Except(query["exclude"]).FirstOrDefault();
+        var alarm = MaintenanceService.Alarms(replica).Select(MaintenanceService.NameOf).Except(query["exclude"]).FirstOrDefault();
         var reason = alarm is not null ? $"ALARM {alarm}"
-            : query["serializable"] == "true" ? null : await ProblemAsync(node, context.RequestAborted);
+            : query["serializable"] == "true" ? null : await ProblemAsync(replica, context.RequestAborted);
         var status = reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         await HttpReplies.WriteAsync(context, new { health = reason is null ? "true" : "false", reason = reason ?? "" }, status);
     }
@@ -56,13 +59,13 @@ internal sealed class HealthApi(ClusterNode node)
         HttpReplies.WriteAsync(context, new { etcdserver = KvRequests.EtcdVersion, etcdcluster = KvRequests.EtcdVersion });
 
     /// <summary>Why a node does not serve now; null if it does.</summary>
-    public static async Task<string?> ProblemAsync(ClusterNode node, CancellationToken cancellationToken)
+    public static async Task<string?> ProblemAsync(Replica replica, CancellationToken cancellationToken)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         patience.CancelAfter(ReadyWithin);
         try
         {
-            await node.ReadAsync(Anything, Consistency.Linearizable, patience.Token);
+            await replica.ReadAsync(Anything, Consistency.Linearizable, patience.Token);
             return null;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
@@ -78,7 +81,7 @@ internal sealed class HealthApi(ClusterNode node)
     /// <summary><c>GET /status</c>: this node, its circuit breakers, its read models.</summary>
     public async Task StatusAsync(HttpContext context)
     {
-        var status = await node.StatusAsync(context.RequestAborted);
+        var status = replica.Status();
         await HttpReplies.WriteAsync(context, new
         {
             name = status.Name.Name,
@@ -94,18 +97,18 @@ internal sealed class HealthApi(ClusterNode node)
             voters = status.Voters.Select(voter => voter.Name),
             outgoing = status.Outgoing.Select(voter => voter.Name),
             learners = status.Learners.Select(learner => learner.Name),
-            clusterId = node.ClusterId.ToString("x16"),
-            memberId = node.MemberId(node.Name).ToString("x16"),
+            clusterId = replica.ClusterId.ToString("x16"),
+            memberId = replica.MemberId(replica.Name).ToString("x16"),
             warnings = status.Warnings,
-            breakers = new BreakersApi(node).JsonOf(context, node.Breakers.Status()),
-            readModels = node.QueryService.Status().Select(model => new
+            breakers = new BreakersApi(replica).JsonOf(context, replica.Breakers.Status()),
+            readModels = replica.QueryService.Status().Select(model => new
             {
                 name = model.Name,
                 topic = model.Topic,
                 position = model.Position.Value,
                 skipped = model.Skipped,
-                lastSkipped = node.Gate.MayReadAll(context) ? model.LastSkipped : null, // It may quote an event.
-                problem = model.Problem is not null && node.Gate.HidesDetails(context) ? "only root may see the cause" : model.Problem,
+                lastSkipped = replica.Gate.MayReadAll(context) ? model.LastSkipped : null, // It may quote an event.
+                problem = model.Problem is not null && replica.Gate.HidesDetails(context) ? "only root may see the cause" : model.Problem,
             }),
         });
     }

@@ -6,7 +6,7 @@ using static Grpc.Health.V1.HealthCheckResponse.Types;
 namespace ActorCluster.Grpc;
 
 /// <summary>gRPC's health checks, for the server as a whole: it serves while it knows a leader.</summary>
-internal sealed class HealthService(ClusterNode node, LongCalls calls) : Health.HealthBase
+internal sealed class HealthService(Replica replica, LongCalls calls) : Health.HealthBase
 {
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length > 0
         ? throw new GrpcException(GrpcStatusCode.NotFound, "unknown service")
@@ -29,6 +29,6 @@ internal sealed class HealthService(ClusterNode node, LongCalls calls) : Health.
 
     private ServingStatus StatusOf(HealthCheckRequest request) =>
         request.Service.Length > 0 ? ServingStatus.ServiceUnknown
-        : node.WhenServing.IsCompletedSuccessfully && node.View.Member.Leader is not null ? ServingStatus.Serving
+        : replica.WhenServing.IsCompletedSuccessfully && replica.View.Member.Leader is not null ? ServingStatus.Serving
         : ServingStatus.NotServing;
 }

@@ -7,8 +7,10 @@ using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.ReadModels;
 using ActorCluster.Replication;
+using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
+using ActorCluster.Workflows;
 using static ActorCluster.Telemetry.MetricKind;
 
 namespace ActorCluster;
@@ -18,21 +20,22 @@ namespace ActorCluster;
 /// </summary>
 internal sealed class NodeMetrics : IDisposable
 {
-    private readonly ClusterNode _node;
+    private readonly Replica _replica;
     private readonly NodeView _view;
     private readonly InFlightRequests _requests;
-    private readonly NodeFeatures _features;
     private readonly Tag _tag;
     private readonly Lazy<IReadOnlyList<Metric>> _metrics;
     private readonly Lock _gate = new();
     private NodeMeter? _meter;
     private bool _isDisposed;
 
-    public NodeMetrics(ClusterNode node, NodeView view, InFlightRequests requests, NodeFeatures features)
+    public NodeMetrics(Replica replica)
     {
-        (_node, _view, _requests, _features) = (node, view, requests, features);
-        (Grpc, Http) = node.IsRoot ? (new(), new()) : (node.Root.Metrics.Grpc, node.Root.Metrics.Http);
-        _tag = new Tag("node", node.Name.Name);
+        _replica = replica;
+        _view = replica.View;
+        _requests = replica.Log.Requests;
+        (Grpc, Http) = replica.IsDefault ? (new(), new()) : (replica.Node.Default.Metrics.Grpc, replica.Node.Default.Metrics.Http);
+        _tag = new Tag("node", replica.Name.Name);
         _metrics = new Lazy<IReadOnlyList<Metric>>(All);
     }
 
@@ -45,15 +48,16 @@ internal sealed class NodeMetrics : IDisposable
     /// <summary>
     /// The saga steps that keep failing. Empty if this node is not the leader, because it would not learn of a step's next success.
     /// </summary>
-    public IEnumerable<FailingStep> FailingSteps =>
-        _view.Member.LeaderRules is null ? [] : _node.SagaService.Registry.Failing.At(_node.System.Scheduler.Now.ToUnixTimeMilliseconds());
+    public IEnumerable<FailingStep> FailingSteps => _view.Member.LeaderRules is null
+        ? []
+        : _replica.SagaService.Registry.Failing.At(_replica.System.Scheduler.Now.ToUnixTimeMilliseconds());
 
     /// <summary>The names of the read models that an operator has paused.</summary>
     public IEnumerable<string> PausedModels => Models.Where(state => state.Control is { IsPaused: true }).Select(state => state.Model.Name);
 
     /// <summary>The warnings of workflows, each with its view in the dashboard.</summary>
     public IEnumerable<Concern> WorkflowConcerns =>
-        _features.WorkflowHealth?.Warnings().Select(warning => new Concern(warning.Text, warning.View)) ?? [];
+        _replica.WorkflowHealth.Warnings().Select(warning => new Concern(warning.Text, warning.View));
 
     public IReadOnlyList<Metric> Definitions => _metrics.Value;
 
@@ -86,12 +90,12 @@ internal sealed class NodeMetrics : IDisposable
     [
         Some("build.info", null, "Always 1; the label names this node's release.",
             () => [new Sample(1, new Tag("release", Releases.Own))], "release"),
-        One("warnings", Gauge, "{warning}", "Warnings that the status of this node has.", () => _node.Status().Warnings.Count),
+        One("warnings", Gauge, "{warning}", "Warnings that the status of this node has.", () => _replica.Status().Warnings.Count),
         Some("disk.free", "By", "Free space on the disk of the data directory.", FreeDisk),
         Some("tls.expiry_timestamp", "s", "When this node's certificate or one of its issuers expires, in Unix time.",
             Expiries, "section"),
         Some("backup.age", "s", "Time since this node's last good scheduled backup began; since 1970 before the first.",
-            () => _node.ScheduledBackups is { } backups ? [new Sample(backups.Age.TotalSeconds)] : []),
+            () => _replica.ScheduledBackups is { } backups ? [new Sample(backups.Age.TotalSeconds)] : []),
         One("raft.has_leader", Gauge, null, "1 while this node knows a leader, else 0.", () => ToNumber(_view.Member.Leader is not null)),
         One("raft.is_leader", Gauge, null, "1 while this node leads, else 0.", () => ToNumber(_view.Member.LeaderRules is not null)),
         One("raft.term", Gauge, null, "The term of this node.", () => _view.Member.Term.Value),
@@ -107,7 +111,7 @@ internal sealed class NodeMetrics : IDisposable
         Durations("journal.write.duration", "Time until a batch of the log is on disk.", new Durations(_view.Writes)),
         One("keys.size", Gauge, "By", "Size of all kept versions of keys, as their quota counts it.",
             () => _view.KeySpace.CountedBytes),
-        One("keys.quota", Gauge, "By", "The size beyond which puts are refused.", () => _node.KeyRoom.Bytes),
+        One("keys.quota", Gauge, "By", "The size beyond which puts are refused.", () => _replica.Log.Admission.Capacity.KeyRoom.Bytes),
         One("watches", Gauge, "{watch}", "Watches of keys at this node.", () => _view.KeyFeed.Count),
         One("leases", Gauge, "{lease}", "Leases of keys in the cluster.", () => _view.LeaseDeadlines.Count),
         Some("journal.size", "By", "Size of the log on this node's disk; absent with a database server.", JournalSize),
@@ -134,7 +138,7 @@ internal sealed class NodeMetrics : IDisposable
             QueueAges, "kind", "name", "version", "hub"),
         Some("workflow.activity.age", "s", "Time for which the oldest running attempt of an activity has run.", ActivityAges, "name"),
         Some("workflow.workers", "{worker}", "Workers that are connected to any node.",
-            () => _node.WorkflowService.Counts is { } counts ? [new Sample(counts.Workers)] : []),
+            () => _replica.WorkflowService.Counts is { } counts ? [new Sample(counts.Workers)] : []),
         Some("schedules", "{schedule}", "Schedules by status.",
             () => ByWord<ScheduleState>("status", (counts, state) => counts.Schedules[state]), "status"),
         Counts("schedule.occurrences", "{occurrence}", "Occurrences of all schedules in the cluster, by outcome.",
@@ -149,7 +153,7 @@ internal sealed class NodeMetrics : IDisposable
             () => OfBreakers(breaker => breaker.Slow), "breaker"),
         Counts("breaker.openings", "{opening}", "How often a circuit breaker has opened.",
             () => OfBreakers(breaker => breaker.Openings), "breaker"),
-        .. Spaces.SpaceMetrics.Of(_node),
+        .. Spaces.SpaceMetrics.Of(_replica),
         Durations("request.duration", "Time to respond to a client's request.", [.. Requests("grpc", Grpc), .. Requests("http", Http)]),
     ];
 
@@ -181,7 +185,7 @@ internal sealed class NodeMetrics : IDisposable
     private static double Lag(long last, long position) => Math.Max(0, last - position);
 
     private IEnumerable<Sample> CommitAge() =>
-        _view.CommittedAt is { } at ? [new Sample((_node.System.Scheduler.HighResMonotonicClock - at).TotalSeconds)] : [];
+        _view.CommittedAt is { } at ? [new Sample((_replica.System.Scheduler.HighResMonotonicClock - at).TotalSeconds)] : [];
 
     private IEnumerable<Sample> FollowerLags()
     {
@@ -190,12 +194,13 @@ internal sealed class NodeMetrics : IDisposable
             .Select(peer => new Sample(Lag(member.Last.Value, peer.Last.Value), new Tag("follower", peer.Name.Name))) ?? [];
     }
 
-    private IEnumerable<Sample> JournalSize() => _node.Settings.Journal.IsFile ? [new Sample(_node.JournalBytes)] : [];
+    private IEnumerable<Sample> JournalSize() =>
+        _replica.Settings.Journal.IsFile ? [new Sample(Settings.DataDirectory.JournalBytes(_replica.Settings))] : [];
 
-    private IEnumerable<Sample> FreeDisk() => _node.Checkup.Last.FreeBytes is { } free ? [new Sample(free)] : [];
+    private IEnumerable<Sample> FreeDisk() => _replica.Node.Checkup.Last.FreeBytes is { } free ? [new Sample(free)] : [];
 
     private IEnumerable<Sample> Expiries() =>
-        from found in _node.Checkup.Last.Certificates
+        from found in _replica.Node.Checkup.Last.Certificates
         where found.Expiry is not null
         select new Sample(found.Expiry!.Value.ToUnixTimeSeconds(), new Tag("section", found.Section));
 
@@ -213,7 +218,7 @@ internal sealed class NodeMetrics : IDisposable
         ? counts.GroupPositions().Select(group => new Sample(valueOf(counts, group), new("topic", group.Topic), new("group", group.Group)))
         : [];
 
-    private IReadOnlyList<ModelState> Models => _features.Projections?.Models ?? [];
+    private IReadOnlyList<ModelState> Models => _replica.Projections.Models;
 
     private IEnumerable<Sample> ReadModelLags(Lane lane)
     {
@@ -243,28 +248,28 @@ internal sealed class NodeMetrics : IDisposable
 
     private IEnumerable<Sample> Sagas() => ByWord<SagaStatus>("status", (counts, status) => counts.SagasOf(status));
 
-    private IEnumerable<Sample> Workflows() => _node.WorkflowService.Counts is { } counts
+    private IEnumerable<Sample> Workflows() => _replica.WorkflowService.Counts is { } counts
         ? Enum.GetValues<WorkflowStatus>()
             .Select(status => new Sample(counts.ByStatus.GetValueOrDefault(status), new Tag("status", Words.Of(status))))
         : [];
 
-    private IEnumerable<Sample> WorkItems() => _node.WorkflowService.Counts is { } counts
+    private IEnumerable<Sample> WorkItems() => _replica.WorkflowService.Counts is { } counts
         ? new (string State, long Count)[] { ("queued", counts.Queued), ("leased", counts.Leased), ("parked", counts.Parked) }
             .Select(each => new Sample(each.Count, new Tag("state", each.State)))
         : [];
 
-    private IEnumerable<Sample> WorkflowProblems() => _features.WorkflowHealth is { } health
+    private IEnumerable<Sample> WorkflowProblems() => _replica.WorkflowHealth is { } health
         ? Enum.GetValues<WaitProblem>().Select(problem => new Sample(health.CountOf(problem), new Tag("problem", Words.Of(problem))))
         : [];
 
-    private IEnumerable<Sample> QueueAges() => _features.WorkflowHealth is { } health
+    private IEnumerable<Sample> QueueAges() => _replica.WorkflowHealth is { } health
         ? health.Ages.Queues.Select(each => new Sample(
             health.AgeOf(each.SinceUnixMs).TotalSeconds,
             new("kind", Words.Of(each.Queue.Kind)), new("name", each.Queue.Name), new("version", each.Queue.Version),
             new("hub", each.Queue.Hub)))
         : [];
 
-    private IEnumerable<Sample> ActivityAges() => _features.WorkflowHealth is { } health
+    private IEnumerable<Sample> ActivityAges() => _replica.WorkflowHealth is { } health
         ? health.Ages.Running.Select(each => new Sample(health.AgeOf(each.SinceUnixMs).TotalSeconds, new Tag("name", each.Activity)))
         : [];
 
@@ -274,15 +279,15 @@ internal sealed class NodeMetrics : IDisposable
             : [];
 
     private IEnumerable<Sample> BreakerStates() =>
-        from breaker in _node.Breakers.Status()
+        from breaker in _replica.Breakers.Status()
         from state in Enum.GetValues<BreakerState>()
         select new Sample(ToNumber(breaker.State == state), new("breaker", breaker.Dependency), new("state", Words.Of(state)));
 
     private IEnumerable<Sample> BreakerCalls() =>
-        from breaker in _node.Breakers.Status()
+        from breaker in _replica.Breakers.Status()
         from calls in new[] { ("succeeded", breaker.Succeeded), ("failed", breaker.Failed), ("refused", breaker.Refused) }
         select new Sample(calls.Item2, new("breaker", breaker.Dependency), new("outcome", calls.Item1));
 
     private IEnumerable<Sample> OfBreakers(Func<BreakerStatus, double> number) =>
-        _node.Breakers.Status().Select(breaker => new Sample(number(breaker), new Tag("breaker", breaker.Dependency)));
+        _replica.Breakers.Status().Select(breaker => new Sample(number(breaker), new Tag("breaker", breaker.Dependency)));
 }

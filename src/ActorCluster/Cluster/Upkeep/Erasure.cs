@@ -12,7 +12,7 @@ namespace ActorCluster.Upkeep;
 /// Removes the bytes of erased events from this node's files: the store, event files, both kept snapshots and the journal. One round
 /// covers all erasures before it. A file in the node's folder records the last finished round, so a restart continues an open one.
 /// </summary>
-internal sealed class Erasure(ClusterNode node)
+internal sealed class Erasure(Replica replica)
 {
     private const string RecordName = "erased";
     private const long BetweenRoundsMs = 30_000;
@@ -26,8 +26,8 @@ internal sealed class Erasure(ClusterNode node)
     private Round? _round;
 
     /// <summary>Whether the replica has applied an erasure that no finished round covers.</summary>
-    public static async Task<bool> IsOpenAsync(ClusterNode node) =>
-        await LastIndexAsync(node) is > 0 and var last && last != ReadRecord(node);
+    public static async Task<bool> IsOpenAsync(Replica replica) =>
+        await LastIndexAsync(replica) is > 0 and var last && last != ReadRecord(replica);
 
     /// <exception cref="IOException">The files cannot be rewritten or deleted now. A later call tries again.</exception>
     public async Task RunOnceAsync()
@@ -40,16 +40,16 @@ internal sealed class Erasure(ClusterNode node)
         if (_round is not { } round)
         {
             // The work begins at the next call. By then a follower that is only a moment behind no longer needs the log before it.
-            var last = await LastIndexAsync(node);
-            var isDue = last > 0 && last != (_finished ??= ReadRecord(node));
-            _round = isDue ? new Round(last, node.View.Machine.Applied.Index) : null;
+            var last = await LastIndexAsync(replica);
+            var isDue = last > 0 && last != (_finished ??= ReadRecord(replica));
+            _round = isDue ? new Round(last, replica.View.Machine.Applied.Index) : null;
             return;
         }
 
         var isLate = Environment.TickCount64 - round.BeganMs >= WarnAfterMs;
         if (isLate)
         {
-            node.View.ErasureProblem ??= "the work has taken more than a minute";
+            replica.View.ErasureProblem ??= "the work has taken more than a minute";
         }
 
         try
@@ -60,12 +60,12 @@ internal sealed class Erasure(ClusterNode node)
             }
             else if (isLate)
             {
-                node.View.ErasureProblem = obstacle;
+                replica.View.ErasureProblem = obstacle;
             }
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            node.View.ErasureProblem = cause.Message;
+            replica.View.ErasureProblem = cause.Message;
             round.RetryMs = Math.Clamp(2 * round.RetryMs, ShortestRetryMs, BetweenRoundsMs);
             _nextStepMs = Environment.TickCount64 + round.RetryMs;
             throw;
@@ -80,16 +80,16 @@ internal sealed class Erasure(ClusterNode node)
             return "a backup or a long read still uses them";
         }
 
-        if (node.View.Member.Base < round.Through || node.View.DropsThrough != round.Through)
+        if (replica.View.Member.Base < round.Through || replica.View.DropsThrough != round.Through)
         {
-            round.OldSnapshotFiles = node.Log.Snapshots.Names();
+            round.OldSnapshotFiles = replica.Log.Snapshots.Names();
             if (!await RewriteFilesAsync(round.Through))
             {
                 return "no snapshot can be written";
             }
         }
 
-        if (!await node.Log.PurgeJournalAsync(round.Through, PurgeTimeout))
+        if (!await replica.Log.PurgeJournalAsync(round.Through, PurgeTimeout))
         {
             return "the journal has not dropped them yet";
         }
@@ -109,7 +109,7 @@ internal sealed class Erasure(ClusterNode node)
 
         if (HasOldSnapshotFiles(round))
         {
-            node.View.DropsThrough = default;
+            replica.View.DropsThrough = default;
         }
 
         throw new IOException(undeleted);
@@ -117,27 +117,27 @@ internal sealed class Erasure(ClusterNode node)
 
     private async Task FinishAsync(Round round)
     {
-        await File.WriteAllTextAsync(RecordOf(node), round.Index.ToString(CultureInfo.InvariantCulture));
+        await File.WriteAllTextAsync(RecordOf(replica), round.Index.ToString(CultureInfo.InvariantCulture));
         _finished = round.Index;
         _round = null;
         _nextStepMs = Environment.TickCount64 + BetweenRoundsMs;
-        node.View.ErasureProblem = null;
-        var nodeFolder = node.Settings.Replica?.NodeFolder ?? node.Settings.DataDirectory;
-        if (PutAsideData.OfSpace(nodeFolder, node.Scope.Space) is [_, ..] copies)
+        replica.View.ErasureProblem = null;
+        var nodeFolder = replica.Settings.Replica?.NodeFolder ?? replica.Settings.DataDirectory;
+        if (PutAsideData.OfSpace(nodeFolder, replica.Scope.Space) is [_, ..] copies)
         {
-            node.Scope.Log.Warning(
+            replica.Scope.Log.Warning(
                 "Events that were erased up to entry {0} may still be in data that was put aside. To finish the erasure, delete {1}.",
                 round.Index, string.Join(" and ", copies));
             return;
         }
 
-        node.Scope.Log.Info("Events that were erased up to entry {0} have left this node's files.", round.Index);
+        replica.Scope.Log.Info("Events that were erased up to entry {0} have left this node's files.", round.Index);
     }
 
     /// <summary>Whether a file from before the round is left that no newer snapshot refers to.</summary>
     private bool HasOldSnapshotFiles(Round round)
     {
-        var folder = node.Log.Snapshots;
+        var folder = replica.Log.Snapshots;
         var snapshots = new SnapshotFiles(folder);
         var left = folder.Names().Intersect(round.OldSnapshotFiles).ToHashSet();
         foreach (var id in snapshots.List())
@@ -155,17 +155,17 @@ internal sealed class Erasure(ClusterNode node)
     }
 
     /// <summary>A missing or torn record only costs a round.</summary>
-    private static long ReadRecord(ClusterNode node) => RecordOf(node) is var file && File.Exists(file)
+    private static long ReadRecord(Replica replica) => RecordOf(replica) is var file && File.Exists(file)
         && long.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var index) ? index : 0;
 
-    private static string RecordOf(ClusterNode node) => Path.Combine(node.Settings.DataDirectory, RecordName);
+    private static string RecordOf(Replica replica) => Path.Combine(replica.Settings.DataDirectory, RecordName);
 
-    private static Task<long> LastIndexAsync(ClusterNode node) => node.InspectAsync(state => EraseStream.LastIndex(state.Store));
+    private static Task<long> LastIndexAsync(Replica replica) => replica.InspectAsync(state => EraseStream.LastIndex(state.Store));
 
     /// <returns>False while a backup or a long read still uses the rows from before the erasure.</returns>
     private async Task<bool> CompactStoreAsync(Round round)
     {
-        var database = await node.InspectAsync(state =>
+        var database = await replica.InspectAsync(state =>
         {
             (state.Store as RocksStore)?.WritePending();
             return (state.Store as RocksStore)?.Database;
@@ -186,7 +186,7 @@ internal sealed class Erasure(ClusterNode node)
         round.OldTables.AddRange(await Task.Factory.StartNew(
             () => database.Compact(EventTables.Versions, EventTables.Delayed), TaskCreationOptions.LongRunning));
         round.CompactedStore = database;
-        node.View.DropsThrough = default;
+        replica.View.DropsThrough = default;
         return true;
     }
 
@@ -200,12 +200,13 @@ internal sealed class Erasure(ClusterNode node)
         do
         {
             var before = left?.Count;
-            if (!await node.Log.SnapshotAsync(rewriteBytes: (DiskSpace.Of(node.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue) / 4))
+            var freeBytes = DiskSpace.Of(replica.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue;
+            if (!await replica.Log.SnapshotAsync(rewriteBytes: freeBytes / 4))
             {
                 return false;
             }
 
-            var found = await node.InspectAsync(state => state.Get<EventStore>().Archive.FilesWithErasedEvents());
+            var found = await replica.InspectAsync(state => state.Get<EventStore>().Archive.FilesWithErasedEvents());
             left = [.. found.Intersect(left ?? found)];
             if (left.Count == before)
             {
@@ -214,13 +215,13 @@ internal sealed class Erasure(ClusterNode node)
         }
         while (left.Count > 0);
 
-        node.View.DropsThrough = through;
-        if (await node.Log.SnapshotAsync())
+        replica.View.DropsThrough = through;
+        if (await replica.Log.SnapshotAsync())
         {
             return true;
         }
 
-        node.View.DropsThrough = default;
+        replica.View.DropsThrough = default;
         return false;
     }
 

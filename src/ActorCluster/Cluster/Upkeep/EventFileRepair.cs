@@ -10,10 +10,10 @@ namespace ActorCluster.Upkeep;
 /// Rebuilds an event file from its intact chunks and from other members' copies of the lost events. Members split events into files
 /// differently, but encode them alike, so the rebuilt file must have the hash in its name. This works even if every member has damage.
 /// </summary>
-internal sealed class EventFileRepair(ClusterNode node, EventFile file)
+internal sealed class EventFileRepair(Replica replica, EventFile file)
 {
     /// <summary>Returns no bytes unless this node has all these events.</summary>
-    public static Task<byte[]> EncodeAsync(ClusterNode node, string topic, long first, int count) => InspectAsync(node, state =>
+    public static Task<byte[]> EncodeAsync(Replica replica, string topic, long first, int count) => InspectAsync(replica, state =>
     {
         var chunk = new RecordWriter();
         var found = state.Get<EventStore>().Ask(new EventsQuery(topic, new(first), count, int.MaxValue)).Result?.Events ?? [];
@@ -26,30 +26,30 @@ internal sealed class EventFileRepair(ClusterNode node, EventFile file)
     });
 
     /// <summary>Rebuilds the event files among these, and removes them from the list.</summary>
-    public static async Task RepairAsync(ClusterNode node, List<BadFile> bad)
+    public static async Task RepairAsync(Replica replica, List<BadFile> bad)
     {
         foreach (var file in bad.ToList())
         {
-            if (file.Listed is { StoreName: null } events && await new EventFileRepair(node, events).TryAsync())
+            if (file.Listed is { StoreName: null } events && await new EventFileRepair(replica, events).TryAsync())
             {
-                node.Scope.Log.Warning("{0} was damaged, and is rebuilt.", file.Path);
+                replica.Scope.Log.Warning("{0} was damaged, and is rebuilt.", file.Path);
                 bad.Remove(file);
             }
         }
     }
 
-    private static Task<T> InspectAsync<T>(ClusterNode node, Func<RuleContext, T> read) =>
-        node.View.Damage.Fatal is null ? node.InspectAsync(read) : Task.FromResult(node.Log.Spare.Inspect(read));
+    private static Task<T> InspectAsync<T>(Replica replica, Func<RuleContext, T> read) =>
+        replica.View.Damage.Fatal is null ? replica.InspectAsync(read) : Task.FromResult(replica.Log.Spare.Inspect(read));
 
     private async Task<bool> TryAsync()
     {
-        var chunks = await InspectAsync(node, state => (
+        var chunks = await InspectAsync(replica, state => (
             from topic in state.Get<EventStore>().AllTopics
             from chunk in topic.Log.Chunks
             where (chunk.Place?.File as EventFile)?.Name == file.Name
             orderby chunk.Place!.Value.Position
             select (topic.Name, Chunk: chunk)).ToList());
-        using var part = new EventFilePart(node.Log.Snapshots, "repaired", ContentHash.Like(file));
+        using var part = new EventFilePart(replica.Log.Snapshots, "repaired", ContentHash.Like(file));
         foreach (var (topic, chunk) in chunks)
         {
             if (!TryCopy(part, chunk.Place!.Value.Position) || await ContentAsync(topic, chunk) is not { } content)
@@ -66,9 +66,9 @@ internal sealed class EventFileRepair(ClusterNode node, EventFile file)
     /// <summary>Copies the removed events up to a position, which no other member has.</summary>
     private bool TryCopy(EventFilePart part, long end)
     {
-        if (part.Length < end && node.Log.Snapshots.Names().Contains(file.Name))
+        if (part.Length < end && replica.Log.Snapshots.Names().Contains(file.Name))
         {
-            using var damaged = node.Log.Snapshots.Open(file.Name);
+            using var damaged = replica.Log.Snapshots.Open(file.Name);
             var buffer = new byte[64 << 10];
             for (damaged.Position = part.Length; damaged.Read(buffer, 0, (int)Math.Min(buffer.Length, end - part.Length)) is > 0 and var n;)
             {
@@ -88,7 +88,8 @@ internal sealed class EventFileRepair(ClusterNode node, EventFile file)
         catch (IOException)
         {
             var question = new PeerQuestion(PeerTopic.Events, chunk.First, topic, chunk.Count);
-            for (var open = node.Log.Admission.OtherMembers.Select(member => question.AskAsync(node, member)).ToList(); open.Count > 0;)
+            var open = replica.Log.Admission.OtherMembers.Select(member => question.AskAsync(replica, member)).ToList();
+            while (open.Count > 0)
             {
                 var asked = await Task.WhenAny(open);
                 open.Remove(asked);

@@ -17,7 +17,7 @@ using Operation = ActorCluster.Machine.Wire.Operation;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Maintenance service.</summary>
-internal sealed class MaintenanceService(ClusterNode node) : Maintenance.MaintenanceBase
+internal sealed class MaintenanceService(Replica replica) : Maintenance.MaintenanceBase
 {
     private const int MaxBlobBytes = 1 << 20;
 
@@ -31,48 +31,48 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     {
         if (request.Action == AlarmAction.Get)
         {
-            var read = await node.CatchUpAsync(Consistency.Local, context.CancellationToken);
-            var wanted = Alarms(node).Where(alarm => request.Alarm == AlarmType.None || alarm.Alarm == request.Alarm);
-            return new AlarmResponse { Header = node.Header(read), Alarms = { wanted } };
+            var read = await replica.CatchUpAsync(Consistency.Local, context.CancellationToken);
+            var wanted = Alarms(replica).Where(alarm => request.Alarm == AlarmType.None || alarm.Alarm == request.Alarm);
+            return new AlarmResponse { Header = replica.Header(read), Alarms = { wanted } };
         }
 
         if (request.Alarm is not (AlarmType.Nospace or AlarmType.Corrupt))
         {
-            return new AlarmResponse { Header = node.Header() };
+            return new AlarmResponse { Header = replica.Header() };
         }
 
-        var answer = await node.SubmitAsync(CommandBytes.Of(new Operation { Alarm = request }), context.CancellationToken);
-        var response = new AlarmResponse { Header = node.Header(answer.EnsureSuccess()) };
+        var answer = await replica.ExecuteAsync(CommandBytes.Of(new Operation { Alarm = request }), context.CancellationToken);
+        var response = new AlarmResponse { Header = replica.Header(answer.EnsureSuccess()) };
         if (request.Action == AlarmAction.Activate || answer.Results[0].AlarmWasRaised)
         {
             response.Alarms.Add(new AlarmMember { MemberID = request.MemberID, Alarm = request.Alarm });
         }
 
         // The client's next put is to meet the change.
-        await node.CatchUpAsync(context.CancellationToken);
+        await replica.CatchUpAsync(context.CancellationToken);
         return response;
     }
 
     public override async Task<StatusResponse> Status(StatusRequest request, ServerCallContext context)
     {
-        var status = await node.StatusAsync(context.CancellationToken);
+        var status = replica.Status();
 
         // The journal holds only recent writes, and may be in a database server.
-        var size = Math.Max(MinDbBytes, Math.Max(node.JournalBytes, node.View.KeySpace.Bytes));
+        var size = Math.Max(MinDbBytes, Math.Max(Settings.DataDirectory.JournalBytes(replica.Settings), replica.View.KeySpace.Bytes));
         string[] leaderless = status.Leader is null ? [GrpcException.NoLeaderText] : [];
         return new StatusResponse
         {
-            Header = node.Header(status.Revision, status.Term.Value),
+            Header = replica.Header(status.Revision, status.Term.Value),
             Version = KvRequests.EtcdVersion,
             DbSize = size,
             DbSizeInUse = size,
-            DbSizeQuota = node.KeyRoom.Bytes,
-            Leader = status.Leader is { } leader ? node.MemberId(leader) : 0,
+            DbSizeQuota = replica.Log.Admission.Capacity.KeyRoom.Bytes,
+            Leader = status.Leader is { } leader ? replica.MemberId(leader) : 0,
             RaftIndex = (ulong)status.Commit.Value,
             RaftTerm = (ulong)status.Term.Value,
             RaftAppliedIndex = (ulong)status.Applied.Value,
             IsLearner = status.Learners.Contains(status.Name),
-            Errors = { leaderless, Alarms(node).Select(alarm => $"memberID:{alarm.MemberID} alarm:{NameOf(alarm)} ") },
+            Errors = { leaderless, Alarms(replica).Select(alarm => $"memberID:{alarm.MemberID} alarm:{NameOf(alarm)} ") },
             Warnings = { status.Warnings },
             LogBase = (ulong)status.Base.Value,
             Snapshot = (ulong)status.Snapshot.Value,
@@ -84,7 +84,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
     public override Task<DefragmentResponse> Defragment(DefragmentRequest request, ServerCallContext context)
     {
         GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-        return Task.FromResult(new DefragmentResponse { Header = node.Header() });
+        return Task.FromResult(new DefragmentResponse { Header = replica.Header() });
     }
 
     public override async Task<HashResponse> Hash(HashRequest request, ServerCallContext context)
@@ -95,9 +95,9 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
 
     public override async Task<HashKVResponse> HashKV(HashKVRequest request, ServerCallContext context)
     {
-        await node.CatchUpAsync(context.CancellationToken);
+        await replica.CatchUpAsync(context.CancellationToken);
         var cancellation = context.CancellationToken;
-        return await node.ReadKeysAsync(keys => HashOf(keys.Reader, new Revision(request.Revision), cancellation), cancellation);
+        return await replica.ReadKeysAsync(keys => HashOf(keys.Reader, new Revision(request.Revision), cancellation), cancellation);
     }
 
     public override async Task Snapshot(
@@ -107,19 +107,19 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         try
         {
             await (LongCalls.NeedsLeader(context)
-                ? node.CatchUpAsync(Consistency.Linearizable, stalled.Token)
-                : node.CatchUpAsync(stalled.Token));
+                ? replica.CatchUpAsync(Consistency.Linearizable, stalled.Token)
+                : replica.CatchUpAsync(stalled.Token));
         }
         catch (ReadUnavailableException) when (
-            node is { WhenServing.IsCompleted: false, View.Member.Leader: null, Settings.Journal.IsFile: true })
+            replica is { WhenServing.IsCompleted: false, View.Member.Leader: null, Settings.Journal.IsFile: true })
         {
             throw new ReadUnavailableException(
                 "this node has had no majority since its start; if that is lost for good, use 'actorcluster snapshot salvage'");
         }
 
         await RequireRootAsync();
-        var (side, _, warning) = await SideData.ReadAsync(node, stalled.Token, allowsStale: !LongCalls.NeedsLeader(context));
-        await BackupWriter.WriteAsync(node, async bytes =>
+        var (side, _, warning) = await SideData.ReadAsync(replica, stalled.Token, allowsStale: !LongCalls.NeedsLeader(context));
+        await BackupWriter.WriteAsync(replica, async bytes =>
         {
             for (var at = 0; at < bytes.Length; at += MaxBlobBytes)
             {
@@ -130,7 +130,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
             }
         }, side);
 
-        ValueTask RequireRootAsync() => node.Gate.CheckAsync(context.GetHttpContext(), caller =>
+        ValueTask RequireRootAsync() => replica.Gate.CheckAsync(context.GetHttpContext(), caller =>
         {
             caller.RequireRoot();
             return default;
@@ -139,23 +139,23 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
 
     public override async Task<MoveLeaderResponse> MoveLeader(MoveLeaderRequest request, ServerCallContext context)
     {
-        var status = await node.StatusAsync(context.CancellationToken);
+        var status = replica.Status();
         if (status.Leader is not { } leader || (leader != status.Name && !OwnCaller.HasSent(context.GetHttpContext())))
         {
             // Before anything else, as in etcd: its clients then ask the leader. The node's own application cannot.
             throw NotLeader(status.Leader);
         }
 
-        if (status.Voters.Where(voter => node.MemberId(voter) == request.TargetID).ToList() is not [var to])
+        if (status.Voters.Where(voter => replica.MemberId(voter) == request.TargetID).ToList() is not [var to])
         {
             throw BadTarget("no voter has this id");
         }
 
-        var answer = await ControlActor.TransferAsync(node, leader, to, context.CancellationToken)
+        var answer = await ControlActor.TransferAsync(replica, leader, to, context.CancellationToken)
             ?? throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.TimedOutText) { Detail = $"{leader} does not answer" };
         return answer.Outcome switch
         {
-            TransferOutcome.Done => new MoveLeaderResponse { Header = node.Header(status.Revision, answer.Term.Value) },
+            TransferOutcome.Done => new MoveLeaderResponse { Header = replica.Header(status.Revision, answer.Term.Value) },
             TransferOutcome.NotLeader => throw NotLeader(answer.Leader),
             TransferOutcome.NoSuchVoter => throw BadTarget($"{to} is no voter"),
             TransferOutcome.NotTaken => throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.TimedOutText)
@@ -176,7 +176,7 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
         var hash = Kv.KeyHash.Of(keys, through, cancellation);
         return new HashKVResponse
         {
-            Header = node.Header(keys.Revision.Value),
+            Header = replica.Header(keys.Revision.Value),
             Hash = hash,
             HashRevision = keys.Resolve(through).Value,
             CompactRevision = keys.Compacted.Value > 0 ? keys.Compacted.Value : -1,
@@ -193,10 +193,11 @@ internal sealed class MaintenanceService(ClusterNode node) : Maintenance.Mainten
 
     internal static string NameOf(AlarmMember alarm) => alarm.Alarm.ToString().ToUpperInvariant();
 
-    internal static IEnumerable<AlarmMember> Alarms(ClusterNode node)
+    internal static IEnumerable<AlarmMember> Alarms(Replica replica)
     {
-        var space = node.View.KeySpace;
-        KeyAlarm[] ofQuota = space.Exceeds(node.KeyRoom) ? [new(node.MemberId(node.Name), (int)AlarmType.Nospace)] : [];
+        var space = replica.View.KeySpace;
+        KeyAlarm[] ofQuota =
+            space.Exceeds(replica.Log.Admission.Capacity.KeyRoom) ? [new(replica.MemberId(replica.Name), (int)AlarmType.Nospace)] : [];
         return space.Alarms.Union(ofQuota).Select(alarm => new AlarmMember { MemberID = alarm.MemberId, Alarm = (AlarmType)alarm.Kind });
     }
 }

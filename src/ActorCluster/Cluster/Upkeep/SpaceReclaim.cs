@@ -10,7 +10,7 @@ namespace ActorCluster.Upkeep;
 /// Frees the disk space of deleted data, also on an idle cluster. The store drops deleted rows in a compaction, and a file goes once both
 /// kept snapshots are newer than its last use.
 /// </summary>
-internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
+internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
 {
     private const long MinBytes = 4 << 20;
     private const long AlwaysWorthBytes = 256 << 20;
@@ -29,18 +29,18 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
     public async Task RunOnceAsync()
     {
         var before = await FlushAndMeasureAsync();
-        var applied = node.View.Machine.Applied.Index.Value;
+        var applied = replica.View.Machine.Applied.Index.Value;
         (var isIdle, _applied) = (applied - _applied < IdleEntries, applied);
-        if (before.Store is { } store && !node.View.KeySpace.IsCompactionWaiting)
+        if (before.Store is { } store && !replica.View.KeySpace.IsCompactionWaiting)
         {
             await Task.Factory.StartNew(() => Compact(store, before.KeyBytes), TaskCreationOptions.LongRunning);
         }
 
         // A checkpoint is cheap, and spares the next start a replay.
-        if (isIdle && applied - node.View.Member.Snapshot.Value > 2 * IdleEntries && before.Store is not null
-            && node.Log.Admission.Agreement.IsAgreedOn(Machine.LogFormat.CheckedOutcomes) && node.WhenServing.IsCompletedSuccessfully)
+        if (isIdle && applied - replica.View.Member.Snapshot.Value > 2 * IdleEntries && before.Store is not null
+            && replica.Log.Admission.Agreement.IsAgreedOn(Machine.LogFormat.CheckedOutcomes) && replica.WhenServing.IsCompletedSuccessfully)
         {
-            node.Log.RequestSnapshot(new(applied));
+            replica.Log.RequestSnapshot(new(applied));
         }
 
         // What the last round could not free does not start another.
@@ -48,8 +48,8 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
         _stuckBytes = Math.Min(_stuckBytes, unused);
         while (IsWorth(unused - _stuckBytes, used))
         {
-            var room = (DiskSpace.Of(node.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue) / 4;
-            if (!await node.Log.SnapshotAsync(room, dropsTail: false) || !await node.Log.SnapshotAsync(room, dropsTail: isIdle))
+            var room = (DiskSpace.Of(replica.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue) / 4;
+            if (!await replica.Log.SnapshotAsync(room, dropsTail: false) || !await replica.Log.SnapshotAsync(room, dropsTail: isIdle))
             {
                 return;
             }
@@ -79,7 +79,7 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
         catch (IOException cause)
         {
             // Replacing the snapshots may still free space.
-            node.Scope.Log.Warning("The space of deleted rows is freed later: {0}", cause.Message);
+            replica.Scope.Log.Warning("The space of deleted rows is freed later: {0}", cause.Message);
             _compactsFromMs = Environment.TickCount64 + AfterFailureMs;
         }
 
@@ -111,14 +111,14 @@ internal sealed class SpaceReclaim(ClusterNode node, DiskReserve disk)
     private async Task<(long Used, long Unused)> UnusedAsync()
     {
         var (store, eventBytes, _) = await FlushAndMeasureAsync();
-        var folder = new DirectoryInfo(node.Log.Snapshots.Path);
+        var folder = new DirectoryInfo(replica.Log.Snapshots.Path);
         var files = folder.Exists ? folder.GetFiles().Where(file => file.Exists && file.Extension != Snapshots.PartFile.Suffix) : [];
         var newest = files.Where(file => file.Extension == ".snapshot").MaxBy(file => file.LastWriteTimeUtc)?.Length ?? 0;
         var used = (2 * newest) + eventBytes + (store?.Database.Sum(RocksDatabase.FileBytes) ?? 0);
         return (used, Math.Max(0, files.Sum(file => file.Length) - used));
     }
 
-    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> FlushAndMeasureAsync() => node.InspectAsync(state =>
+    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> FlushAndMeasureAsync() => replica.InspectAsync(state =>
     {
         var store = state.Store as RocksStore;
         store?.WritePending();

@@ -20,44 +20,44 @@ internal sealed record StateHash(long Compacted, uint Keys, long Applied, ulong 
     private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns null if the revision is compacted.</summary>
-    public static async Task<StateHash?> ReadAsync(ClusterNode node, long revision)
+    public static async Task<StateHash?> ReadAsync(Replica replica, long revision)
     {
-        await node.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
-        var (applied, positions) = await node.InspectAsync(state => (state.Entry.Index.Value, StableId.Of(
+        await replica.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
+        var (applied, positions) = await replica.InspectAsync(state => (state.Entry.Index.Value, StableId.Of(
         [
             $"{state.Get<KvStore>().Revision}",
             .. Enum.GetValues<SagaStatus>().Select(status => $"{state.Get<SagaStore>().CountOf(status)}"),
             .. state.Get<EventStore>().AllTopics.Where(topic => topic.Exists).Select(topic =>
                 $"{topic.Name} {topic.Log.Last} {string.Join(' ', topic.Groups.Values.Select(group => group.Position.Value))}"),
         ])));
-        return await node.ReadKeysAsync(keys => keys.Reader.Check(new Revision(revision)) is null
+        return await replica.ReadKeysAsync(keys => keys.Reader.Check(new Revision(revision)) is null
             ? new StateHash(keys.Reader.Compacted.Value, KeyHash.Of(keys.Reader, new(revision), default), applied, positions)
             : null);
     }
 
     /// <summary>At the leader: raises etcd's CORRUPT alarm for each member that differs from half of the members or more.</summary>
-    public static async Task CompareAsync(ClusterNode node)
+    public static async Task CompareAsync(Replica replica)
     {
-        if (node.View.Member.LeaderRules is null || node.Log.Admission.OtherMembers.ToList() is not [_, ..] others)
+        if (replica.View.Member.LeaderRules is null || replica.Log.Admission.OtherMembers.ToList() is not [_, ..] others)
         {
             return;
         }
 
-        var question = new PeerQuestion(PeerTopic.Hash, node.View.Machine.Revision);
-        var asked = others.Select(member => question.AskAsync<StateHash>(node, member, HashTimeout));
-        var hashes = await Task.WhenAll(asked.Append(ReadAsync(node, question.Number)));
-        foreach (var (member, hash) in others.Append(node.Name).Zip(hashes))
+        var question = new PeerQuestion(PeerTopic.Hash, replica.View.Machine.Revision);
+        var asked = others.Select(member => question.AskAsync<StateHash>(replica, member, HashTimeout));
+        var hashes = await Task.WhenAll(asked.Append(ReadAsync(replica, question.Number)));
+        foreach (var (member, hash) in others.Append(replica.Name).Zip(hashes))
         {
             if (hash is not null && hashes.OfType<StateHash>().ToList() is var all && 2 * all.Count(hash.Contradicts) >= all.Count)
             {
-                node.Scope.Log.Error("The state of {0} differs from that of other members at revision {1}.", member, question.Number);
+                replica.Scope.Log.Error("The state of {0} differs from that of other members at revision {1}.", member, question.Number);
                 var alarm = new AlarmRequest
                 {
                     Action = AlarmRequest.Types.AlarmAction.Activate,
                     Alarm = AlarmType.Corrupt,
-                    MemberID = node.MemberId(member),
+                    MemberID = replica.MemberId(member),
                 };
-                (await node.SubmitAsync(CommandBytes.Of(new Machine.Wire.Operation { Alarm = alarm }), default)).EnsureSuccess();
+                (await replica.ExecuteAsync(CommandBytes.Of(new Machine.Wire.Operation { Alarm = alarm }), default)).EnsureSuccess();
             }
         }
     }

@@ -13,7 +13,7 @@ namespace ActorCluster.Upkeep;
 /// Recovers a lost state when no member has a whole one to copy, because each lacks another event file. The node loads its own snapshot as
 /// a <see cref="SpareState"/>, exchanges events with the others, and then replays its log.
 /// </summary>
-internal sealed class StateRebuild(ClusterNode node, CancellationToken stopping)
+internal sealed class StateRebuild(Replica replica, CancellationToken stopping)
 {
     private SnapshotInfo? _loaded;
     private List<BadFile> _bad = [];
@@ -28,14 +28,14 @@ internal sealed class StateRebuild(ClusterNode node, CancellationToken stopping)
         }
 
         var before = _bad.Count;
-        await EventFileRepair.RepairAsync(node, _bad);
+        await EventFileRepair.RepairAsync(replica, _bad);
         return (_bad.Count == 0 && !_hasReplayFailed && await ReplayAsync(_loaded!)) || _bad.Count < before;
     }
 
     /// <summary>Frees the spare state once the node has a working one.</summary>
     public void End()
     {
-        Close(node.Log.Spare.Exchange(null));
+        Close(replica.Log.Spare.Exchange(null));
         (_loaded, _hasReplayFailed) = (null, false);
     }
 
@@ -65,7 +65,7 @@ internal sealed class StateRebuild(ClusterNode node, CancellationToken stopping)
 
     private async Task<bool> LoadAsync()
     {
-        var files = new SnapshotFiles(node.Log.Snapshots) { ChecksEventFiles = false };
+        var files = new SnapshotFiles(replica.Log.Snapshots) { ChecksEventFiles = false };
         if (files.List() is not [var newest, ..])
         {
             return false;
@@ -79,29 +79,29 @@ internal sealed class StateRebuild(ClusterNode node, CancellationToken stopping)
         try
         {
             var (info, state) = files.Load(newest);
-            Close(node.Log.Spare.Exchange(state));
-            _bad = await new Scrub(node.Log.Snapshots, _ => Task.CompletedTask).RunAsync(newest.Last.Index);
+            Close(replica.Log.Spare.Exchange(state));
+            _bad = await new Scrub(replica.Log.Snapshots, _ => Task.CompletedTask).RunAsync(newest.Last.Index);
             _loaded = info;
             return true;
         }
         catch (Exception cause) when (cause is FormatException or FileNotFoundException or DamagedFileException)
         {
-            node.Scope.Log.Debug("{0} cannot replace the lost state: {1}", files.PathOf(newest), cause.Message);
+            replica.Scope.Log.Debug("{0} cannot replace the lost state: {1}", files.PathOf(newest), cause.Message);
             return false;
         }
     }
 
     private async Task<bool> ReplayAsync(SnapshotInfo info)
     {
-        var taken = await node.Log.PauseAsync(stopping);
+        var taken = await replica.Log.PauseAsync(stopping);
         var request = new RoleMessage.ReadCommitted(info.Last.Index, taken);
-        if (await node.Log.Role.Ask(request, stopping) is not RoleMessage.Committed(IReadOnlyList<Entry> entries))
+        if (await replica.Log.Role.Ask(request, stopping) is not RoleMessage.Committed(IReadOnlyList<Entry> entries))
         {
             return false;
         }
 
         // If the replay fails, the next attempt loads the snapshot again, but only for the other members.
-        (var state, _loaded, _hasReplayFailed) = (node.Log.Spare.Exchange(null)!, null, true);
+        (var state, _loaded, _hasReplayFailed) = (replica.Log.Spare.Exchange(null)!, null, true);
         var isReplayed = false;
         try
         {
@@ -114,8 +114,8 @@ internal sealed class StateRebuild(ClusterNode node, CancellationToken stopping)
 
         if (isReplayed)
         {
-            await node.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
-            node.Scope.Log.Warning("The damaged state is rebuilt from {0} and the log.", info);
+            await replica.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
+            replica.Scope.Log.Warning("The damaged state is rebuilt from {0} and the log.", info);
             End();
         }
 

@@ -11,7 +11,7 @@ namespace ActorCluster.Upkeep;
 /// Replaces this node's state with another member's snapshot. The journal stays, so the member keeps its promises and votes meanwhile. The
 /// snapshot must include every entry that the state machine has taken, because the log may no longer hold them.
 /// </summary>
-internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
+internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
 {
     private const int OfferTimeoutMs = 5000;
     private const int OfferPauseMs = 250;
@@ -22,21 +22,21 @@ internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
     public async Task<bool> TryAsync()
     {
         IsHopeless = true;
-        foreach (var member in node.Log.Admission.OtherMembers)
+        foreach (var member in replica.Log.Admission.OtherMembers)
         {
             try
             {
                 // A state that still works keeps serving during the first copy. The second one takes only newer files.
                 if (await FetchAsync(member, new(1), isFinal: false) is not null && await ReplaceAsync(member))
                 {
-                    node.Scope.Log.Warning("The damaged state is replaced with that of {0}.", member);
+                    replica.Scope.Log.Warning("The damaged state is replaced with that of {0}.", member);
                     return true;
                 }
             }
             finally
             {
-                node.Log.StateMachine.Tell(new StateControl.Resume());
-                node.Log.SnapshotActor.Tell(new SnapshotMessage.FetchEnded());
+                replica.Log.StateMachine.Tell(new StateControl.Resume());
+                replica.Log.SnapshotActor.Tell(new SnapshotMessage.FetchEnded());
             }
         }
 
@@ -45,14 +45,14 @@ internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
 
     private async Task<bool> ReplaceAsync(NodeId member)
     {
-        var taken = await node.Log.PauseAsync(stopping);
-        var own = new SnapshotFiles(node.Log.Snapshots).List().Select(id => id.Last.Index).Append(taken).Max();
+        var taken = await replica.Log.PauseAsync(stopping);
+        var own = new SnapshotFiles(replica.Log.Snapshots).List().Select(id => id.Last.Index).Append(taken).Max();
         if (await FetchAsync(member, own, isFinal: true) is not { Info: { } info, State: { } state })
         {
             return false;
         }
 
-        await node.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
+        await replica.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
         return true;
     }
 
@@ -67,9 +67,9 @@ internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
 
         var info = new SnapshotInfo(new(new(new(offer.Term), new(offer.Index))), Configuration.None, offer.Size, offer.Checksum);
         object progress = 0L;
-        while (progress is long offset && await new PeerQuestion(PeerTopic.Bytes, offset).AskAsync(node, member) is { } bytes)
+        while (progress is long offset && await new PeerQuestion(PeerTopic.Bytes, offset).AskAsync(replica, member) is { } bytes)
         {
-            progress = await node.Log.SnapshotActor.Ask(new SnapshotMessage.Fetched(new(info, offset, bytes), isFinal), stopping);
+            progress = await replica.Log.SnapshotActor.Ask(new SnapshotMessage.Fetched(new(info, offset, bytes), isFinal), stopping);
         }
 
         return progress as SnapshotMessage.Loaded;
@@ -79,14 +79,14 @@ internal sealed class StateRefetch(ClusterNode node, CancellationToken stopping)
     private async Task<SnapshotOffer?> OfferAsync(NodeId member, LogIndex through)
     {
         var question = new PeerQuestion(PeerTopic.Offer, through.Value);
-        for (var end = node.Log.NowMs + OfferTimeoutMs; node.Log.NowMs < end;)
+        for (var end = replica.Log.NowMs + OfferTimeoutMs; replica.Log.NowMs < end;)
         {
-            if (await question.AskAsync<SnapshotOffer>(node, member) is { } offer)
+            if (await question.AskAsync<SnapshotOffer>(replica, member) is { } offer)
             {
                 return offer;
             }
 
-            await node.Log.DelayAsync(OfferPauseMs, stopping);
+            await replica.Log.DelayAsync(OfferPauseMs, stopping);
         }
 
         return null;

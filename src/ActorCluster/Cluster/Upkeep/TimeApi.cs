@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Routing;
 namespace ActorCluster.Http.Time;
 
 /// <summary><c>POST /v1/time/reset</c>: sets the log's time back to the members' clocks.</summary>
-internal sealed class TimeApi(ClusterNode node)
+internal sealed class TimeApi(Replica replica)
 {
     private const long MaxCallerDifferenceMs = 60_000;
 
@@ -21,8 +21,8 @@ internal sealed class TimeApi(ClusterNode node)
         var callerUnixMs = JsonBodies.Number(body, "nowUnixMs", 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
 
         // After this read the node has heard the leader's time.
-        await node.CatchUpAsync(Consistency.Linearizable, context.RequestAborted);
-        var now = node.System.Scheduler.Now;
+        await replica.CatchUpAsync(Consistency.Linearizable, context.RequestAborted);
+        var now = replica.System.Scheduler.Now;
         if (Math.Abs(now.ToUnixTimeMilliseconds() - callerUnixMs) > MaxCallerDifferenceMs)
         {
             // A reset to a time that is too early would expire events once the clocks are right.
@@ -31,8 +31,8 @@ internal sealed class TimeApi(ClusterNode node)
             return;
         }
 
-        var command = CommandBytes.Of(now, TimeModule.ToWire(new ResetTime(now.ToUnixTimeMilliseconds())));
-        var answer = (await node.SubmitAsync(command, context.RequestAborted)).EnsureSuccess();
+        var command = CommandBytes.Of(now, TimeKinds.ToWire(new ResetTime(now.ToUnixTimeMilliseconds())));
+        var answer = (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
         await HttpReplies.WriteAsync(context, new TimeResetReply(now, ((TimeWasReset)answer.Results[0].Local!).SetBackMs));
     }
 

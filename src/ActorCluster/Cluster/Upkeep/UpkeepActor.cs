@@ -7,7 +7,7 @@ using Akka.Event;
 namespace ActorCluster.Upkeep;
 
 /// <summary>Answers other members' <see cref="PeerQuestion"/>s. An empty answer means "not now".</summary>
-internal sealed class UpkeepActor(Func<ClusterNode?> started) : UntypedActor, IWithTimers
+internal sealed class UpkeepActor(Func<Replica?> started) : UntypedActor, IWithTimers
 {
     public const string Name = "actorcluster-upkeep";
 
@@ -18,7 +18,7 @@ internal sealed class UpkeepActor(Func<ClusterNode?> started) : UntypedActor, IW
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(Func<ClusterNode?> started) =>
+    public static Props Props(Func<Replica?> started) =>
         Akka.Actor.Props.Create(() => new UpkeepActor(started)).WithDispatcher(SnapshotActor.Dispatcher);
 
     protected override void OnReceive(object message)
@@ -27,10 +27,10 @@ internal sealed class UpkeepActor(Func<ClusterNode?> started) : UntypedActor, IW
         {
             Close(member);
         }
-        else if (started() is { } node && message is byte[] json && JsonSerializer.Deserialize<PeerQuestion>(json) is { } question
-            && question.Cluster == node.ClusterId && question.To == node.Name.Name)
+        else if (started() is { } replica && message is byte[] json && JsonSerializer.Deserialize<PeerQuestion>(json) is { } question
+            && question.Cluster == replica.ClusterId && question.To == replica.Name.Name)
         {
-            AnswerAsync(node, question).PipeTo(Sender, useConfigureAwait: true, failure: cause =>
+            AnswerAsync(replica, question).PipeTo(Sender, useConfigureAwait: true, failure: cause =>
             {
                 _log.Info("{0} gets no answer about {1}: {2}", question.From, question.Topic, cause.Message);
                 return Array.Empty<byte>();
@@ -41,49 +41,50 @@ internal sealed class UpkeepActor(Func<ClusterNode?> started) : UntypedActor, IW
     protected override void PostStop() => _offered.Keys.ToList().ForEach(Close);
 
     /// <summary>The cases that use this actor's fields complete without waiting.</summary>
-    private async Task<byte[]> AnswerAsync(ClusterNode node, PeerQuestion question)
+    private async Task<byte[]> AnswerAsync(Replica replica, PeerQuestion question)
     {
         switch (question.Topic)
         {
             case PeerTopic.LowDisk:
-                node.Log.Disk?.Hear(new(question.From), (DiskLevel)question.Number);
+                replica.Log.Disk?.Hear(new(question.From), (DiskLevel)question.Number);
                 return [1];
             case PeerTopic.Offer:
-                return Offer(node, question) is { } offer ? JsonSerializer.SerializeToUtf8Bytes(offer) : [];
+                return Offer(replica, question) is { } offer ? JsonSerializer.SerializeToUtf8Bytes(offer) : [];
             case PeerTopic.Bytes when _offered.TryGetValue(question.From, out var source):
                 Timers.StartSingleTimer(question.From, new OfferEnded(question.From), OfferedFor);
-                var length = Math.Min(node.Settings.Raft.Compaction.MaxChunkBytes, source.Length - question.Number);
+                var length = Math.Min(replica.Settings.Raft.Compaction.MaxChunkBytes, source.Length - question.Number);
                 return source.Read(question.Number, (int)length);
             case PeerTopic.Events:
-                return await EventFileRepair.EncodeAsync(node, question.Name, question.Number, question.Count);
+                return await EventFileRepair.EncodeAsync(replica, question.Name, question.Number, question.Count);
             case PeerTopic.Hash:
-                return await StateHash.ReadAsync(node, question.Number) is { } hash ? JsonSerializer.SerializeToUtf8Bytes(hash) : [];
+                return await StateHash.ReadAsync(replica, question.Number) is { } hash ? JsonSerializer.SerializeToUtf8Bytes(hash) : [];
             default:
                 return [];
         }
     }
 
-    private SnapshotOffer? Offer(ClusterNode node, PeerQuestion question)
+    private SnapshotOffer? Offer(Replica replica, PeerQuestion question)
     {
         Close(question.From);
-        if (node.View.Damage.Problem is not null)
+        if (replica.View.Damage.Problem is not null)
         {
             return new(0, 0, 0, 0);
         }
 
-        var files = new SnapshotFiles(node.Log.Snapshots);
+        var files = new SnapshotFiles(replica.Log.Snapshots);
         if (files.List() is not [var newest, ..] || newest.Last.Index.Value < question.Number)
         {
             // Replayed entries count only once a leader has confirmed them.
-            if (node.WhenServing.IsCompletedSuccessfully)
+            if (replica.WhenServing.IsCompletedSuccessfully)
             {
-                node.Log.RequestSnapshot(new(question.Number));
+                replica.Log.RequestSnapshot(new(question.Number));
             }
 
             return null;
         }
 
-        var source = _offered[question.From] = new SnapshotSource(node.Log.Snapshots, newest, _ => node.View.Damage.IsSuspected = true);
+        var source =
+            _offered[question.From] = new SnapshotSource(replica.Log.Snapshots, newest, _ => replica.View.Damage.IsSuspected = true);
         Timers.StartSingleTimer(question.From, new OfferEnded(question.From), OfferedFor);
         using var own = files.Open(newest);
         var checksum = source.Read(own.Length - SnapshotFiles.ChecksumSize, SnapshotFiles.ChecksumSize);

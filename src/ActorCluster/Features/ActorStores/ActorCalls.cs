@@ -8,14 +8,14 @@ namespace ActorCluster.ActorStores;
 /// <summary>The calls of actors.proto, for gRPC and for plugins in the node's own process.</summary>
 /// <exception cref="CommandFailedException">From every task: the command was refused, or its outcome is unknown.</exception>
 /// <exception cref="ReadUnavailableException">From every task: no leader has confirmed a read.</exception>
-internal sealed class ActorCalls(ClusterNode node)
+internal sealed class ActorCalls(Replica replica)
 {
     /// <summary>How long a live query waits for news before it is answered with an empty page.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
-    private readonly SchedulerTime _time = new(node.System.Scheduler);
+    private readonly SchedulerTime _time = new(replica.System.Scheduler);
 
-    public ActorLeases Leases { get; } = new(node);
+    public ActorLeases Leases { get; } = new(replica);
 
     public async Task<Outcomes> ChangeAsync(Changes changes, CancellationToken cancellation)
     {
@@ -24,9 +24,9 @@ internal sealed class ActorCalls(ClusterNode node)
             throw new CommandFailedException(Failures.Invalid(ActorTranslation.NoKind).Failure);
         }
 
-        var room = ActorRoom.Of(node);
+        var room = ActorRoom.Of(replica);
         room.Limit(changes);
-        var answer = await node.SubmitAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
+        var answer = await replica.ExecuteAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
         var outcomes = answer.EnsureSuccess().Results[0].Actors;
         room.Explain(outcomes);
         return outcomes;
@@ -36,12 +36,12 @@ internal sealed class ActorCalls(ClusterNode node)
     {
         var query = ActorTranslation.ToCore(request);
         var name = request.HasId ? request.Id : request.HasTag ? request.Tag : null;
-        using var news = request.Waits ? node.View.QuerySignals.Next(request.Store, name) : null;
-        var page = (ActorPage)(await node.ReadAsync(query, Consistency.Linearizable, cancellation)).Result!;
+        using var news = request.Waits ? replica.View.QuerySignals.Next(request.Store, name) : null;
+        var page = (ActorPage)(await replica.ReadAsync(query, Consistency.Linearizable, cancellation)).Result!;
         if (news is not null && page is { Events.Count: 0, Ids.Count: 0 } && page.Next >= page.End && page.Next < request.Through)
         {
             await news.WaitAsync(LongestWait, _time, cancellation);
-            page = (ActorPage)(await node.ReadAsync(query, Consistency.Local, cancellation)).Result!;
+            page = (ActorPage)(await replica.ReadAsync(query, Consistency.Local, cancellation)).Result!;
         }
 
         return ActorTranslation.ToWire(page);
@@ -49,7 +49,7 @@ internal sealed class ActorCalls(ClusterNode node)
 
     public async Task<SnapshotReply> ReadSnapshotAsync(SnapshotRequest request, CancellationToken cancellation)
     {
-        var answer = await node.ReadAsync(ActorTranslation.ToCore(request), Consistency.Linearizable, cancellation);
+        var answer = await replica.ReadAsync(ActorTranslation.ToCore(request), Consistency.Linearizable, cancellation);
         return ActorTranslation.ToWire((FoundSnapshot)answer.Result!);
     }
 }

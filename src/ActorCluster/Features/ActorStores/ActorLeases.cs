@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.Core.Kv;
+using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -13,7 +14,7 @@ namespace ActorCluster.ActorStores;
 /// A lease of Akka.Coordination is a key on an etcd lease. Its value is "OWNER INSTANCE ROUND", and its revision is the fencing token.
 /// The quota of keys does not hold here: a full store must not keep a cluster from resolving a split.
 /// </summary>
-internal sealed class ActorLeases(ClusterNode node)
+internal sealed class ActorLeases(Replica replica)
 {
     private const int MaxNameLength = 1024;
 
@@ -64,7 +65,7 @@ internal sealed class ActorLeases(ClusterNode node)
         switch (request.Action, ClaimOf(held, request))
         {
             case (LeaseAction.Acquire or LeaseAction.Renew, Claim.Own) when held!.Lease != 0:
-                var isRenewed = await node.Leases.RenewAsync(held.Lease).WaitAsync(cancellation) > 0;
+                var isRenewed = await replica.Leases.RenewAsync(held.Lease).WaitAsync(cancellation) > 0;
                 return isRenewed ? new LeaseReply { Token = held.ModRevision.Value } : null;
             case (LeaseAction.Acquire, not Claim.Other):
                 return await TakeAsync(request, held, cancellation);
@@ -92,7 +93,7 @@ internal sealed class ActorLeases(ClusterNode node)
 
             txn.Compare.Add(Unchanged(RecordOf(request), last));
             txn.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = RecordOf(request), Value = put.Value } });
-            var now = ByteString.CopyFromUtf8($"{node.System.Scheduler.Now.ToUnixTimeMilliseconds()}");
+            var now = ByteString.CopyFromUtf8($"{replica.System.Scheduler.Now.ToUnixTimeMilliseconds()}");
             txn.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = TimeKeyOf(request), Value = now } });
         }
 
@@ -127,14 +128,15 @@ internal sealed class ActorLeases(ClusterNode node)
     /// <returns>Null if the etcd lease has run out meanwhile.</returns>
     private async Task<Answer?> ExecuteAsync(Operation operation, CancellationToken cancellation)
     {
-        var answer = await node.ExecuteBeyondQuotaAsync(CommandBytes.Of(node.System.Scheduler.Now, operation), cancellation);
+        var answer =
+            await replica.Log.Admission.ExecuteBeyondQuotaAsync(CommandBytes.Of(replica.System.Scheduler.Now, operation), cancellation);
         return answer.Failure?.Code == Failure.Types.Code.NotFound ? null : answer.EnsureSuccess();
     }
 
     private async Task<(KeyValue? Found, long Revision)> GetAsync(ByteString key, CancellationToken cancellation)
     {
         var query = new RangeQuery(new ReadRange(KeyRange.Single(key.Memory)));
-        var answer = await node.ReadAsync(query, Consistency.Linearizable, cancellation);
+        var answer = await replica.ReadAsync(query, Consistency.Linearizable, cancellation);
         return (((RangeQueryResult)answer.Result!).Range.KeyValues.FirstOrDefault(), answer.Revision);
     }
 

@@ -8,7 +8,7 @@ namespace ActorCluster.ActorStores;
 /// <param name="GrowthProblem">Why the node has no room; null if it has.</param>
 internal readonly record struct ActorRoom(ActorLimits Limits, string? GrowthProblem)
 {
-    public static ActorRoom Of(ClusterNode node) => new(node.Settings.Actors, node.Log.Admission.Capacity.GrowthProblem);
+    public static ActorRoom Of(Replica replica) => new(replica.Settings.Actors, replica.Log.Admission.Capacity.GrowthProblem);
 
     /// <summary>Writes the limits into the changes.</summary>
     public void Limit(Changes changes)

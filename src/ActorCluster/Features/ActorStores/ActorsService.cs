@@ -5,9 +5,9 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>Serves the plugins for Akka.NET that run in other processes.</summary>
-internal sealed class ActorsService(ClusterNode node, LongCalls longCalls) : Actors.ActorsBase
+internal sealed class ActorsService(Replica replica, LongCalls longCalls) : Actors.ActorsBase
 {
-    private readonly ActorCalls _calls = new(node);
+    private readonly ActorCalls _calls = new(replica);
 
     public override Task<Outcomes> Change(Changes request, ServerCallContext context) =>
         _calls.ChangeAsync(request, context.CancellationToken);

@@ -8,6 +8,7 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Spaces;
 using Google.Protobuf;
 using Grpc.Core;
 using static ActorCluster.Auth.Wire.ChangeAuth.Types;
@@ -15,7 +16,7 @@ using static ActorCluster.Auth.Wire.ChangeAuth.Types;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Auth service. Its callers have been admitted before, like those of every other service.</summary>
-internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
+internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
 {
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, KeyRange.From(default));
 
@@ -32,7 +33,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     }
 
     public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
-        node.View.Auth.Current.HasDefaultSpaces
+        replica.View.Auth.Current.HasDefaultSpaces
             ? throw WithoutLogins("take the users' default spaces away first")
             : new() { Header = await ChangeAsync(new() { Kind = Kind.Disable }, context) };
 
@@ -50,8 +51,8 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
             throw new GrpcException(GrpcStatusCode.FailedPrecondition, "etcdserver: authentication is not enabled");
         }
 
-        var login = await node.Gate.Logins.ByPasswordAsync(request.Name, request.Password, state, context.CancellationToken);
-        return new() { Header = header, Token = node.Gate.Tokens.Issue(login) };
+        var login = await replica.Gate.Logins.ByPasswordAsync(request.Name, request.Password, state, context.CancellationToken);
+        return new() { Header = header, Token = replica.Gate.Tokens.Issue(login) };
     }
 
     public override async Task<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, ServerCallContext context)
@@ -141,7 +142,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         var hasReplaced = before.Except(Held()).Any();
         return new() { Header = hasReplaced ? await RevokeAsync(Task.FromResult(header), context) : header };
 
-        IEnumerable<KeyPermission> Held() => node.View.Auth.Current.State.Roles.TryGetValue(request.Name, out var held) ? held : [];
+        IEnumerable<KeyPermission> Held() => replica.View.Auth.Current.State.Roles.TryGetValue(request.Name, out var held) ? held : [];
     }
 
     public override async Task<AuthRoleRevokePermissionResponse> RoleRevokePermission(
@@ -157,16 +158,17 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
         $"while authentication is off, etcd's clients name no user, and would not reach their default space: {remedy}");
 
     private async Task<ByteString> HashAsync(string password, string hashed, ServerCallContext context) =>
-        ByteString.CopyFrom(await node.Gate.Passwords.HashAsync(password, hashed, context.CancellationToken));
+        ByteString.CopyFrom(await replica.Gate.Passwords.HashAsync(password, hashed, context.CancellationToken));
 
     private async Task<ResponseHeader> ChangeAsync(ChangeAuth change, ServerCallContext context) =>
-        node.Header((await node.SubmitAsync(CommandBytes.Of(new Operation { Auth = change }), context.CancellationToken)).EnsureSuccess());
+        replica.Header(
+            (await replica.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), context.CancellationToken)).EnsureSuccess());
 
     /// <summary>Completes a change that takes access away.</summary>
     private async Task<ResponseHeader> RevokeAsync(Task<ResponseHeader> changing, ServerCallContext context)
     {
         var header = await changing;
-        return node.Spaces is { Plan.Current.Spaces.Count: > 0 } spaces && node.View.Auth.Current.State.IsEnabled
+        return replica.Spaces is { Plan.Current.Spaces.Count: > 0 } spaces && replica.View.Auth.Current.State.IsEnabled
             && await Spaces.Revocations.SpreadAsync(spaces, context.CancellationToken) is { } gap
             ? throw new GrpcException(GrpcStatusCode.FailedPrecondition, gap)
             : header;
@@ -174,8 +176,8 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
 
     private async Task<(AuthState State, ResponseHeader Header)> ReadAsync(ServerCallContext context)
     {
-        var answer = await node.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
-        return (node.View.Auth.Current.State, node.Header(answer));
+        var answer = await replica.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
+        return (replica.View.Auth.Current.State, replica.Header(answer));
     }
 
     /// <summary>The rules keep only the user root, who may have no password. Each check must see the change before it.</summary>
@@ -193,8 +195,8 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
             }
 
             // A caller who gives up must not free the turn.
-            var answer = await node.SubmitAsync(CommandBytes.Of(new Operation { Auth = change }), CancellationToken.None);
-            return node.Header(answer.EnsureSuccess());
+            var answer = await replica.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), CancellationToken.None);
+            return replica.Header(answer.EnsureSuccess());
         }
         finally
         {
@@ -206,7 +208,7 @@ internal sealed class AuthService(ClusterNode node) : Auth.Wire.Auth.AuthBase
     {
         var roots = users.Where(user => user.Roles.Contains(AuthState.Root)).ToList();
         if (roots.Count > 0 && roots.All(root => root.PasswordHash.IsEmpty)
-            && node.Settings.Tls.Clients is null or { Certificates: ClientCertificates.None })
+            && replica.Settings.Tls.Clients is null or { Certificates: ClientCertificates.None })
         {
             throw new GrpcException(
                 GrpcStatusCode.FailedPrecondition,

@@ -11,7 +11,7 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/breakers</c>: the circuit breakers of this node. Only its own application can name another member.</summary>
-internal sealed class BreakersApi(ClusterNode node)
+internal sealed class BreakersApi(Replica replica)
 {
     public void Map(IEndpointRouteBuilder web)
     {
@@ -36,7 +36,7 @@ internal sealed class BreakersApi(ClusterNode node)
     {
         name = breaker.Dependency,
         state = breaker.State.ToString().ToLowerInvariant(),
-        reason = node.Gate.HidesDetails(context) ? null : breaker.Reason,
+        reason = replica.Gate.HidesDetails(context) ? null : breaker.Reason,
         retryAtUnixMs = breaker.RetryAt?.ToUnixTimeMilliseconds(),
         openings = breaker.Openings,
         active = breaker.Active,
@@ -51,13 +51,13 @@ internal sealed class BreakersApi(ClusterNode node)
         QueryParameters.AllowOnly(context);
         var member = OwnCaller.HasSent(context) && context.Request.Headers[BreakersClient.MemberHeader] is [{ } other]
             ? new NodeId(other)
-            : node.Name;
-        await (await ControlActor.BreakersAsync(node, member, move, name, context.RequestAborted) switch
+            : replica.Name;
+        await (await ControlActor.BreakersAsync(replica, member, move, name, context.RequestAborted) switch
         {
             null => HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{member} does not answer"),
             [] when move == BreakerMove.Reset => HttpReplies.FailAsync(
                 context, StatusCodes.Status404NotFound, "not_found", $"{member} has no breaker '{name}': no call was made"),
-            var breakers => HttpReplies.WriteAsync(context, new { node = member.Name, breakers = JsonOf(context, breakers) }),
+            var breakers => HttpReplies.WriteAsync(context, new { replica = member.Name, breakers = JsonOf(context, breakers) }),
         });
     }
 

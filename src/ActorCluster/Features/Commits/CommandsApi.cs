@@ -1,15 +1,17 @@
 using System.Text;
 using System.Text.Json;
 using ActorCluster.ActorStores;
+using ActorCluster.Events;
 using ActorCluster.Grpc;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
 /// <summary><c>POST /v1/commands</c>: several operations, on any features, as one entry of the log: all of them happen, or none.</summary>
-internal sealed class CommandsApi(ClusterNode node)
+internal sealed class CommandsApi(Replica replica)
 {
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default);
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default);
@@ -24,12 +26,12 @@ internal sealed class CommandsApi(ClusterNode node)
             throw new BadRequestException($"operations[{empty}] is empty: give it a field such as \"put\" or \"publish\"");
         }
 
-        CommandCost.Check(command, node.Settings.Memory.AnswerBytes);
-        var actorRoom = ActorRoom.Of(node);
+        CommandCost.Check(command, replica.Settings.Memory.AnswerBytes);
+        var actorRoom = ActorRoom.Of(replica);
         foreach (var operation in command.Operations)
         {
             // Before the log: applying an entry must not depend on a node's settings.
-            var most = node.Settings.Events.MaxFetchEvents;
+            var most = replica.Settings.Events.MaxFetchEvents;
             operation.Fetch?.MaxEvents = Math.Min(operation.Fetch.MaxEvents, most);
             operation.TopicChange?.Receive?.MaxEvents = Math.Min(operation.TopicChange.Receive.MaxEvents, most);
             if (operation.Actors is { } changes)
@@ -38,13 +40,13 @@ internal sealed class CommandsApi(ClusterNode node)
             }
 
             if (operation.TopicChange is { ConfigureGroup.Webhook: not null } change
-                && node.TopicService.Calls.Check(Events.TopicChangeTranslation.ToCore(change)) is { } rejection)
+                && replica.TopicService.Calls.Check(Events.TopicChangeTranslation.ToCore(change)) is { } rejection)
             {
                 throw new BadRequestException(rejection.Message);
             }
         }
 
-        var answer = await node.SagaService.ExecuteAsync(command.Operations, context.RequestAborted);
+        var answer = await replica.SagaService.ExecuteAsync(command.Operations, context.RequestAborted);
         if (answer.Failure is { } failure)
         {
             await HttpReplies.FailAsync(context, failure);
@@ -58,7 +60,7 @@ internal sealed class CommandsApi(ClusterNode node)
 
         var bytes = answer.Results.Sum(result =>
             AnswerLimit.SizeOf(result.Put) + AnswerLimit.SizeOf(result.DeleteRange) + AnswerLimit.SizeOf(result.Txn));
-        if (AnswerLimit.Problem(bytes, node.Settings.Memory.JsonBytes) is { } problem)
+        if (AnswerLimit.Problem(bytes, replica.Settings.Memory.JsonBytes) is { } problem)
         {
             var text = $"the command was applied, but {problem}";
             await HttpReplies.FailAsync(context, StatusCodes.Status500InternalServerError, "internal", text);

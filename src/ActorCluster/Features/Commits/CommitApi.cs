@@ -2,19 +2,20 @@ using ActorCluster.Events;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http.Commits;
 
 /// <summary><c>POST /v1/commit</c>: conditions, key writes, events and starts as one entry of the log.</summary>
-internal sealed class CommitApi(ClusterNode node)
+internal sealed class CommitApi(Replica replica)
 {
     public async Task CommitAsync(HttpContext context)
     {
         var request = await CommitRequest.ReadAsync(context);
         var ((conditions, writes, batches, starts), workflows) = (request, request.WorkflowStarts);
-        var most = node.Settings.Requests.MaxOperations;
+        var most = replica.Settings.Requests.MaxOperations;
         if (conditions.Count + request.StreamConditions.Count > most || writes.Count > most
             || starts.Count + workflows.Count > most)
         {
@@ -22,7 +23,7 @@ internal sealed class CommitApi(ClusterNode node)
                 $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
         }
 
-        var oversized = workflows.Select(start => node.WorkflowService.CheckPayload("input", start.Input));
+        var oversized = workflows.Select(start => replica.WorkflowService.CheckPayload("input", start.Input));
         if (oversized.FirstOrDefault(each => each is not null) is { } large)
         {
             throw new BadRequestException(large.Message);
@@ -34,12 +35,12 @@ internal sealed class CommitApi(ClusterNode node)
             LogFormat.OperationOf(LogFormat.RequireKeysKind, new TxnRequest { Compare = { conditions } }),
             .. request.Delivery is { } delivery ? ConsumerKinds.Acknowledging(delivery) : [],
             new() { Txn = new() { Success = { writes } } },
-            .. request.StreamConditions.Select(each => LogFormat.OperationOf(Modules.EventModule.StreamConditionKind, each.Encode().Span)),
+            .. request.StreamConditions.Select(each => LogFormat.OperationOf(Modules.TopicKinds.StreamConditionKind, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),
             .. workflows.Select(WorkflowCommands.ToWire),
-            .. new EventsApi(node).WithIds(context.Request, batches).Select(TopicService.OperationOf),
+            .. new EventsApi(replica).WithIds(context.Request, batches).Select(TopicService.OperationOf),
         ];
-        var answer = (await node.SagaService.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();
+        var answer = (await replica.SagaService.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();
         var published = answer.Results.TakeLast(batches.Count).Select(each => PublishedReply.Of(EventsTranslation.ToCore(each.Published)));
         var isRepeat = !answer.Results[0].Txn.Succeeded;
         var (sagaIds, workflowIds) = (starts.Select(start => start.Id), workflows.Select(start => start.Id));

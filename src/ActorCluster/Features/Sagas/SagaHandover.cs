@@ -9,7 +9,7 @@ namespace ActorCluster;
 /// stand still, and hold the places of limits that they share with other versions. The member must have all definitions of this node too,
 /// so leadership cannot go back and forth.
 /// </summary>
-internal sealed class SagaHandover(ClusterNode node)
+internal sealed class SagaHandover(Replica replica)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -17,8 +17,8 @@ internal sealed class SagaHandover(ClusterNode node)
     private static readonly TimeSpan PauseAfterTransfer = TimeSpan.FromMinutes(1);
 
     /// <summary>The names of a node's definitions, without and with their versions.</summary>
-    public static HashSet<string> DefinitionsOf(ClusterNode node) =>
-        [.. node.SagaService.Registry.Versions.SelectMany(each => new[] { each.Name, StrandedSagas.NameOf(each.Name, each.Version) })];
+    public static HashSet<string> DefinitionsOf(Replica replica) =>
+        [.. replica.SagaService.Registry.Versions.SelectMany(each => new[] { each.Name, StrandedSagas.NameOf(each.Name, each.Version) })];
 
     /// <param name="report">A voter's.</param>
     /// <param name="own">The leader's definitions.</param>
@@ -29,29 +29,30 @@ internal sealed class SagaHandover(ClusterNode node)
 
     public async Task RunAsync()
     {
-        var (ended, pause, applied) = (node.Scope.WhenStopped, Interval, 0L);
+        var (ended, pause, applied) = (replica.Scope.WhenStopped, Interval, 0L);
         while (await Task.WhenAny(ended, Task.Delay(pause)) != ended)
         {
             pause = Interval;
             if (await FindSuccessorAsync(applied) is { } successor)
             {
-                node.Scope.Log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
-                await node.TransferLeadershipAsync(successor);
+                replica.Scope.Log.Info(
+                    "Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
+                await replica.Log.TransferLeadershipAsync(successor);
                 pause = PauseAfterTransfer;
             }
 
-            applied = node.View.Machine.Applied.Index.Value;
+            applied = replica.View.Machine.Applied.Index.Value;
         }
     }
 
     private async Task<NodeId?> FindSuccessorAsync(long applied)
     {
-        var missing = node.SagaService.Stranded.Needed();
-        var own = missing.Count == 0 ? [] : DefinitionsOf(node);
+        var missing = replica.SagaService.Stranded.Needed();
+        var own = missing.Count == 0 ? [] : DefinitionsOf(replica);
         missing.ExceptWith(own);
-        foreach (var voter in node.Members.Voters.Where(voter => missing.Count > 0 && voter != node.Name))
+        foreach (var voter in replica.Members.Voters.Where(voter => missing.Count > 0 && voter != replica.Name))
         {
-            var report = await ReportActor.AskAsync(node, voter, BreakerMove.None, "", CancellationToken.None, withDefinitions: true);
+            var report = await ReportActor.AskAsync(replica, voter, BreakerMove.None, "", CancellationToken.None, withDefinitions: true);
             if (report is not null && IsBetter(report, own, missing, applied))
             {
                 return voter;

@@ -51,7 +51,7 @@ internal sealed class ScheduleActions(IReplica replica, SagaService sagas, Workf
     public async Task<Answer> FireAsync(
         ScheduleOperation change, ScheduleAction action, RunRecord run, string user, CancellationToken cancellation)
     {
-        var changed = ScheduleModule.ToWire(change);
+        var changed = ScheduleKinds.ToWire(change);
         if (action.Kind != ActionKind.Saga)
         {
             var effect = action.Kind == ActionKind.Event ? EventOf(change.Name, action, run) : StartOf(action, run);

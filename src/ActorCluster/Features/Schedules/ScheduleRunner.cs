@@ -42,7 +42,7 @@ internal sealed class ScheduleRunner(
             step = instead;
         }
 
-        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ScheduleModule.ToWire(step)), cancellation);
+        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ScheduleKinds.ToWire(step)), cancellation);
         if (answer.Failure?.Code == Code.Conflict)
         {
             return;

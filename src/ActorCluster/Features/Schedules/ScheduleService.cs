@@ -19,7 +19,7 @@ internal sealed class ScheduleService(IReplica replica, ScheduleActions actions,
     /// <returns>The schedule afterwards; null if it is deleted.</returns>
     public async Task<StoredSchedule?> ChangeAsync(ScheduleOperation change, CancellationToken cancellation)
     {
-        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ScheduleModule.ToWire(change)), cancellation);
+        var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ScheduleKinds.ToWire(change)), cancellation);
         return ((ScheduleChanged)answer.EnsureSuccess().Results[0].Local!).Schedule;
     }
 

@@ -115,7 +115,7 @@ internal sealed class SubscriptionMember(GroupCalls calls, Func<string, string?,
 
     private async Task<Machine.Wire.Answer> ExecuteAsync(SubscriptionOperation operation, CancellationToken cancellation)
     {
-        var command = CommandBytes.Of(calls.Time.GetUtcNow(), SubscriptionModule.ToWire(operation));
+        var command = CommandBytes.Of(calls.Time.GetUtcNow(), SubscriptionKinds.ToWire(operation));
         return (await calls.Replica.ExecuteAsync(command, cancellation)).EnsureSuccess();
     }
 }

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Routing;
 namespace ActorCluster.Http.Workflows;
 
 /// <summary>The routes that subscribe workflows to topics.</summary>
-internal sealed class SubscriptionsApi(ClusterNode node)
+internal sealed class SubscriptionsApi(Replica replica)
 {
     private const string One = "/v1/topics/{topic}/groups/{group}/workflow";
 
@@ -61,15 +61,15 @@ internal sealed class SubscriptionsApi(ClusterNode node)
 
     private async Task ListAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(context, new SubscriptionsQuery());
+        var answer = await replica.ReadAsync(context, new SubscriptionsQuery());
         var found = ((FoundSubscriptions)answer.Result!).Subscriptions;
         await HttpReads.WriteAsync(context, answer, new SubscriptionList([.. found.Select(ReplyOf)]));
     }
 
     private async Task ChangeAsync(HttpContext context, SubscriptionOperation change, object reply)
     {
-        var command = CommandBytes.Of(node.System.Scheduler.Now, SubscriptionModule.ToWire(change));
-        (await node.SubmitAsync(command, context.RequestAborted)).EnsureSuccess();
+        var command = CommandBytes.Of(replica.System.Scheduler.Now, SubscriptionKinds.ToWire(change));
+        (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
         await HttpReplies.WriteAsync(context, reply);
     }
 }

@@ -3,12 +3,13 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Http;
 using ActorCluster.Sagas;
+using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Page;
 
 /// <summary>What the page asks its node. None of it needs a leader: the page matters most when there is none.</summary>
-internal sealed class PageApi(ClusterNode node)
+internal sealed class PageApi(Replica replica)
 {
     public const int RowsPerPage = 50;
 
@@ -17,8 +18,8 @@ internal sealed class PageApi(ClusterNode node)
     {
         var body = await JsonBodies.ReadObjectAsync(context, "user", "password");
         var (user, password) = (JsonBodies.Text(body, "user"), JsonBodies.Text(body, "password"));
-        await node.TryCatchUpAsync(TimeProvider.System, context.RequestAborted);
-        var state = node.View.Auth.Current.State;
+        await replica.TryCatchUpAsync(TimeProvider.System, context.RequestAborted);
+        var state = replica.View.Auth.Current.State;
         if (!state.IsEnabled)
         {
             throw new BadRequestException("authentication is off: no login is needed");
@@ -26,8 +27,8 @@ internal sealed class PageApi(ClusterNode node)
 
         try
         {
-            var login = await node.Gate.Logins.ByPasswordAsync(user, password, state, context.RequestAborted);
-            await HttpReplies.WriteAsync(context, new { token = node.Gate.Tokens.Issue(login) });
+            var login = await replica.Gate.Logins.ByPasswordAsync(user, password, state, context.RequestAborted);
+            await HttpReplies.WriteAsync(context, new { token = replica.Gate.Tokens.Issue(login) });
         }
         catch (AccessRefusedException refusal)
         {
@@ -38,15 +39,15 @@ internal sealed class PageApi(ClusterNode node)
     /// <summary><c>GET /ui/api/overview</c>: asks every member, and gives an <see cref="Overview"/>.</summary>
     public async Task OverviewAsync(HttpContext context)
     {
-        var members = node.Members;
+        var members = replica.Members;
         var reports = await Task.WhenAll(members.Members.Select(
-            member => ReportActor.AskAsync(node, member.Name, BreakerMove.None, "", context.RequestAborted)));
-        var counts = node.View.Counts;
+            member => ReportActor.AskAsync(replica, member.Name, BreakerMove.None, "", context.RequestAborted)));
+        var counts = replica.View.Counts;
         var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
-        var shown = reports.OfType<MemberReport>().Select(report => node.Gate.HidesDetails(context) ? report.WithoutReasons() : report);
-        var overview = Overview.Of(node.Name, members, [.. shown], sagas, counts?.GroupPositions() ?? []);
+        var shown = reports.OfType<MemberReport>().Select(report => replica.Gate.HidesDetails(context) ? report.WithoutReasons() : report);
+        var overview = Overview.Of(replica.Name, members, [.. shown], sagas, counts?.GroupPositions() ?? []);
         overview = overview.With(counts?.Schedules[Core.Schedules.ScheduleState.Failing] ?? 0);
-        overview = overview with { HasSpaces = node.Root.Spaces?.Plan.Current.Spaces.Count > 0 };
+        overview = overview with { HasSpaces = replica.Node.Default.Spaces?.Plan.Current.Spaces.Count > 0 };
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
     }
 
@@ -55,10 +56,10 @@ internal sealed class PageApi(ClusterNode node)
     {
         var (prefix, from) = (context.Request.Query["prefix"].ToString(), context.Request.Query["from"].ToString());
         var query = new TopicStatusQuery { Prefix = prefix, From = from, Limit = RowsPerPage + 1 };
-        var found = ((TopicStatuses)(await node.ReadAsync(context, query)).Result!).Topics;
+        var found = ((TopicStatuses)(await replica.ReadAsync(context, query)).Result!).Topics;
         var topics = await Task.WhenAll(found.Take(RowsPerPage).Select(async topic =>
         {
-            var answer = await node.ReadAsync(new GroupStatusQuery(topic.Topic), Consistency.Local, context.RequestAborted);
+            var answer = await replica.ReadAsync(new GroupStatusQuery(topic.Topic), Consistency.Local, context.RequestAborted);
             var groups = (answer.Result as GroupStatuses)?.Groups ?? [];
             return new
             {
@@ -78,9 +79,9 @@ internal sealed class PageApi(ClusterNode node)
     {
         var body = await JsonBodies.ReadObjectAsync(context, "node", "name");
         var (at, name) = (JsonBodies.Text(body, "node"), JsonBodies.Text(body, "name"));
-        var member = node.Members.Members.FirstOrDefault(each => each.Name.Name == at)
+        var member = replica.Members.Members.FirstOrDefault(each => each.Name.Name == at)
             ?? throw new BadRequestException($"there is no member '{at}'");
-        await (await ReportActor.AskAsync(node, member.Name, move, name, context.RequestAborted) switch
+        await (await ReportActor.AskAsync(replica, member.Name, move, name, context.RequestAborted) switch
         {
             null => HttpReplies.FailAsync(
                 context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{at} does not answer; its breaker may still be moved"),

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Unicode;
 using ActorCluster.Core.Kv;
 using ActorCluster.Http;
+using ActorCluster.Kv;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Page;
@@ -11,7 +12,7 @@ namespace ActorCluster.Page;
 /// <c>GET /ui/api/keys?prefix=&amp;from=</c> lists a page of keys with the beginnings of their values; <c>?key=</c> gives one key whole.
 /// A prefix is text. The other two are base64url, because keys are any bytes.
 /// </summary>
-internal sealed class PageKeys(ClusterNode node)
+internal sealed class PageKeys(Replica replica)
 {
     private const int ListedBytes = 160;
 
@@ -32,7 +33,7 @@ internal sealed class PageKeys(ClusterNode node)
     {
         var range = RangeOf(context);
         var read = new ReadRange(range) { Limit = PageApi.RowsPerPage + 1, SkipsCount = true };
-        var found = ((RangeQueryResult)(await node.ReadAsync(context, new RangeQuery(read))).Result!).Range.KeyValues;
+        var found = ((RangeQueryResult)(await replica.ReadAsync(context, new RangeQuery(read))).Result!).Range.KeyValues;
         var shown = range.IsSingle ? int.MaxValue : ListedBytes;
         await HttpReplies.WriteAsync(context, new
         {
@@ -82,5 +83,5 @@ internal sealed class PageKeys(ClusterNode node)
         }
     }
 
-    private long SecondsLeft(long lease) => Math.Max(0, (long)node.Leases.Remaining(lease).TotalSeconds);
+    private long SecondsLeft(long lease) => Math.Max(0, (long)replica.Leases.Remaining(lease).TotalSeconds);
 }

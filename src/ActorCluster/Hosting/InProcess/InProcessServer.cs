@@ -15,20 +15,20 @@ namespace ActorCluster.Hosting.InProcess;
 /// </summary>
 internal sealed class InProcessServer
 {
-    private static readonly ConditionalWeakTable<ClusterNode, InProcessServer> Servers = [];
+    private static readonly ConditionalWeakTable<Replica, InProcessServer> Servers = [];
     private static readonly TimeSpan StreamsEndWithin = TimeSpan.FromSeconds(1);
 
-    private readonly ClusterNode _node;
+    private readonly Replica _replica;
     private readonly CancellationTokenSource _stopped = new();
     private readonly Lazy<RequestDelegate> _pipeline;
 
-    private InProcessServer(ClusterNode node)
+    private InProcessServer(Replica replica)
     {
-        (_node, _pipeline) = (node, new Lazy<RequestDelegate>(Build));
-        Spaces.HttpRelay.Offer(node);
+        (_replica, _pipeline) = (replica, new Lazy<RequestDelegate>(Build));
+        Spaces.HttpRelay.Offer(replica);
     }
 
-    public static InProcessServer Of(ClusterNode node) => Servers.GetValue(node, static node => new InProcessServer(node));
+    public static InProcessServer Of(Replica replica) => Servers.GetValue(replica, static replica => new InProcessServer(replica));
 
     /// <summary>Begins to answer a request.</summary>
     /// <param name="request">Its method, URL and headers.</param>
@@ -37,13 +37,13 @@ internal sealed class InProcessServer
     /// <exception cref="CallFailedException">The node has stopped. It never comes back, so the call is not repeated.</exception>
     public InProcessCall Begin(HttpRequestMessage request, byte[] body, CancellationToken closed)
     {
-        if (_node.Scope.WhenStopped.IsCompleted)
+        if (_replica.Scope.WhenStopped.IsCompleted)
         {
-            var cause = _node.Failed is { } failure ? $": {failure.What}" : "";
-            throw new CallFailedException(ErrorCodes.Unavailable, $"the node '{_node.Name}' in this process has stopped{cause}");
+            var cause = _replica.Fault.Failure is { } failure ? $": {failure.What}" : "";
+            throw new CallFailedException(ErrorCodes.Unavailable, $"the node '{_replica.Name}' in this process has stopped{cause}");
         }
 
-        var call = new InProcessCall(new InProcessRequest(request, body, ClientPipeline.MaxBodyBytes(_node)));
+        var call = new InProcessCall(new InProcessRequest(request, body, ClientPipeline.MaxBodyBytes(_replica)));
         OwnCaller.Mark(call.Context);
 
         // As over the network, the node must not run in the caller's synchronization context, ambient transaction or culture.
@@ -71,7 +71,7 @@ internal sealed class InProcessServer
         {
             if (!call.IsAborted)
             {
-                _node.System.Log.Error(cause, "{0} failed", call.Context.Request.Path);
+                _replica.System.Log.Error(cause, "{0} failed", call.Context.Request.Path);
             }
 
             call.Abort();
@@ -84,9 +84,9 @@ internal sealed class InProcessServer
 
     private RequestDelegate Build()
     {
-        var builder = ClientPipeline.CreateBuilder(_node);
+        var builder = ClientPipeline.CreateBuilder(_replica);
         builder.WebHost.UseKestrelCore(); // An application cannot be built without a server. This one is never started.
-        var web = ClientPipeline.Build(builder, _node);
+        var web = ClientPipeline.Build(builder, _replica);
         var pipeline = web.UseEndpoints(_ => { }).Build();
         _ = StopWithNodeAsync(web);
         return context =>
@@ -98,8 +98,8 @@ internal sealed class InProcessServer
 
     private async Task StopWithNodeAsync(WebApplication web)
     {
-        await _node.Scope.WhenStopped;
-        if (!_node.IsRoot)
+        await _replica.Scope.WhenStopped;
+        if (!_replica.IsDefault)
         {
             // The node goes on, so its clients should get a status after which they come back, and not a broken stream.
             web.Lifetime.StopApplication();

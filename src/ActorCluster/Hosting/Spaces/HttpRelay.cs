@@ -20,7 +20,7 @@ internal static class HttpRelay
 {
     private const int PieceBytes = 32 << 10;
 
-    public static void Offer(ClusterNode node) => node.Spaces?.Access.Offer(RelayProtocol.Http, ServeAsync);
+    public static void Offer(Replica node) => node.Spaces?.Access.Offer(RelayProtocol.Http, ServeAsync);
 
     /// <summary>Has another node answer a client's request, and disposes of the call.</summary>
     public static async Task SendAsync(HttpContext context, RelayCall call, string? path, X509Certificate2? certificate)
@@ -101,7 +101,7 @@ internal static class HttpRelay
         }
     }
 
-    private static async Task ServeAsync(ClusterNode replica, RelayCall call)
+    private static async Task ServeAsync(Replica replica, RelayCall call)
     {
         var (body, limit) = (new Pipe(new(useSynchronizationContext: false)), new BodyLimit(ClientPipeline.MaxBodyBytes(replica)));
         var inner = RelayedHead.Read(await call.RequireAsync(), body.Reader);

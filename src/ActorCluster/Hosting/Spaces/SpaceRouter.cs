@@ -19,7 +19,7 @@ namespace ActorCluster.Hosting.Spaces;
 /// </summary>
 internal sealed class SpaceRouter(NodeSpaces spaces)
 {
-    private ClusterNode Root => spaces.Root;
+    private Replica Root => spaces.Root;
 
     public Task PassAsync(HttpContext context, RequestDelegate next) => PassAsync(context, next, pathInside: null);
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Hosting;
+using ActorCluster.Kv;
 using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -56,7 +57,7 @@ public sealed class ClusterTestClock
             {
                 var stopTicks = Math.Min(due.UtcTicks, _time.NextStop(time).UtcTicks);
                 var skip = TimeSpan.FromTicks(Math.Clamp(stopTicks - Now.UtcTicks, 0, left.Ticks));
-                node.Leases.Age(skip, _time.KeptLeases());
+                node.Replica.Leases.Age(skip, _time.KeptLeases());
                 _time.Skip(skip);
                 left -= skip;
             }
@@ -75,7 +76,7 @@ public sealed class ClusterTestClock
         var hasWorker = _services.GetService<HostedWorker>() is not null;
         for (var quiet = 0; ;)
         {
-            var survey = new WorkSurvey(node, _time, consumers, cancellation) { ExpectsWorker = hasWorker };
+            var survey = new WorkSurvey(node.Replica, _time, consumers, cancellation) { ExpectsWorker = hasWorker };
             await survey.RunAsync();
             if (MustWaitFor(survey.Unfinished, node.System.Log))
             {

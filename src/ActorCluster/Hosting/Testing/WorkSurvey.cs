@@ -3,15 +3,20 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Events;
+using ActorCluster.Kv;
 using ActorCluster.Machine;
+using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
+using ActorCluster.Schedules;
+using ActorCluster.Workflows;
 using Akka.Actor;
 using TopicConsumer = ActorCluster.Client.TopicConsumer;
 
 namespace ActorCluster.Testing;
 
 /// <summary>One pass over a node's features. It starts the work that is due, and records what is unfinished and what is due next.</summary>
-internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<TopicConsumer> consumers, CancellationToken cancellation)
+internal sealed class WorkSurvey(Replica replica, TestTime time, IReadOnlyList<TopicConsumer> consumers, CancellationToken cancellation)
 {
     private const int SagasDeletedAtOnce = 100;
 
@@ -32,23 +37,23 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
 
     public async Task RunAsync()
     {
-        var before = (node.View.Machine.Applied, time.Activity);
+        var before = (replica.View.Machine.Applied, time.Activity);
         Note(time.MayHaveQueuedWork(), "an idle thread pool after a timer's callback");
         Note(time.IsBusy(), "code that a timer has woken");
 
         // A read comes first: the state machine answers it after notifying the sagas of all that it has applied.
         await SurveyTopicsAsync();
         await SurveyReadModelsAsync();
-        DueAt(await node.Schedules.Runner.StepAsync(cancellation) ?? long.MaxValue, $"schedules (entry {before.Applied.Index})");
+        DueAt(await replica.Schedules.Runner.StepAsync(cancellation) ?? long.MaxValue, $"schedules (entry {before.Applied.Index})");
         await SurveySagasAsync();
         await DeleteEndedSagasAsync();
         await SurveyWorkflowsAsync();
-        foreach (var lease in node.Leases.Ids().Except(time.KeptLeases()))
+        foreach (var lease in replica.Leases.Ids().Except(time.KeptLeases()))
         {
-            DueAt(NowUnixMs + (long)node.Leases.Remaining(lease).TotalMilliseconds, $"the end of lease {lease}");
+            DueAt(NowUnixMs + (long)replica.Leases.Remaining(lease).TotalMilliseconds, $"the end of lease {lease}");
         }
 
-        Note(node.RequestsInFlight > 0 || before != (node.View.Machine.Applied, time.Activity), "a steady stream of requests");
+        Note(replica.Log.Requests.Count > 0 || before != (replica.View.Machine.Applied, time.Activity), "a steady stream of requests");
     }
 
     private async Task SurveyTopicsAsync()
@@ -58,7 +63,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
         foreach (var (topic, _) in duties.Maintenance.Where(each => each.AtUnixMs <= NowUnixMs))
         {
             Unfinished.Add($"the retention of topic {topic}");
-            await node.TopicService.Calls.ExecuteAsync([new MaintainTopic(topic)], cancellation);
+            await replica.TopicService.Calls.ExecuteAsync([new MaintainTopic(topic)], cancellation);
         }
 
         foreach (var hook in duties.Webhooks)
@@ -80,8 +85,9 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
     private async Task SurveyMemberAsync(string topic, string group, string member, int running, bool hasRoom)
     {
         // With an invalid name both queries are rejected, and the consumer is about to report that.
-        var due = (await node.ReadAsync(new ReceiveDueQuery(topic, group, member), Consistency.Local, cancellation)).Result as ReceiveDue;
-        var found = (await node.ReadAsync(new GroupStatusQuery(topic, group), Consistency.Local, cancellation)).Result as GroupStatuses;
+        var due =
+            (await replica.ReadAsync(new ReceiveDueQuery(topic, group, member), Consistency.Local, cancellation)).Result as ReceiveDue;
+        var found = (await replica.ReadAsync(new GroupStatusQuery(topic, group), Consistency.Local, cancellation)).Result as GroupStatuses;
         var status = found?.Groups.SingleOrDefault();
         var held = status?.Members.Where(each => each.Member == member).Sum(each => each.Held) ?? 0;
         var isBusy = Math.Max(held, running) > time.SleepingCalls(member) || (hasRoom && (due?.AtUnixMs ?? 0) <= NowUnixMs);
@@ -91,7 +97,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
     /// <summary>A read model must have taken an event before a skip lets retention remove it.</summary>
     private async Task SurveyReadModelsAsync()
     {
-        foreach (var model in node.QueryService.Status().Where(model => model is { Problem: null, Topic.Length: > 0 }))
+        foreach (var model in replica.QueryService.Status().Where(model => model is { Problem: null, Topic.Length: > 0 }))
         {
             var end = await AskAsync<OffsetResult>(new OffsetQuery(model.Topic, StartAt.Now));
             Note(model.Position.Next < end.Offset, $"read model {model.Name} (position {model.Position.Value})");
@@ -100,7 +106,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
 
     private async Task SurveySagasAsync()
     {
-        var all = await ProbeAsync<SagaProbe.All>(node.System.ActorSelection($"/user/{SagasActor.Name}"));
+        var all = await ProbeAsync<SagaProbe.All>(replica.System.ActorSelection($"/user/{SagasActor.Name}"));
         DueAt(all is { IsBusy: false } ? all.DueUnixMs : 0, "the scheduling of sagas");
         await Task.WhenAll((all?.Actors ?? []).Select(async actor =>
         {
@@ -119,7 +125,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
 
     private async Task DeleteEndedSagasAsync()
     {
-        if (node.Settings.Sagas.KeepEnded is { Ticks: > 0 } keep)
+        if (replica.Settings.Sagas.KeepEnded is { Ticks: > 0 } keep)
         {
             var before = NowUnixMs - (long)keep.TotalMilliseconds;
             var query = new SagasQuery(null, SagasDeletedAtOnce) { IsNewestFirst = true, DeletableBeforeUnixMs = before };
@@ -127,21 +133,21 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
             {
                 Unfinished.Add($"the deletion of saga {first.Id}");
                 var command = CommandBytes.Of(time.GetUtcNow(), [.. ended.Select(saga => SagaCommands.Delete(saga.Id, before))]);
-                (await node.ForSagas.ExecuteAsync(command, cancellation)).EnsureSuccess();
+                (await replica.Log.ExecuteAsync(command, cancellation)).EnsureSuccess();
             }
         }
     }
 
     private async Task SurveyWorkflowsAsync()
     {
-        var keepEndedMs = node.Settings.Workflows.KeepEndedMs;
+        var keepEndedMs = replica.Settings.Workflows.KeepEndedMs;
         var duties = await AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(keepEndedMs) { WithLeases = true });
         Note(ExpectsWorker && duties.Workers.Count == 0, "the connection of the workflow worker");
         Unfinished.UnionWith(duties.Leases.Select(lease => $"{lease.Name} of workflow instance {lease.Key.Id} (lease {lease.Number})"));
         DueAt(duties.DueUnixMs, $"the timers of workflows (due at {duties.DueUnixMs})");
         if (duties.DueUnixMs <= NowUnixMs)
         {
-            await node.WorkflowService.ExecuteAsync(new AdvanceWorkflows(keepEndedMs), cancellation);
+            await replica.WorkflowService.ExecuteAsync(new AdvanceWorkflows(keepEndedMs), cancellation);
         }
     }
 
@@ -160,7 +166,7 @@ internal sealed class WorkSurvey(ClusterNode node, TestTime time, IReadOnlyList<
     }
 
     private Task<T> AskAsync<T>(Query query)
-        where T : QueryResult => node.TopicService.Calls.AskAsync<T>(query, Consistency.Local, cancellation);
+        where T : QueryResult => replica.TopicService.Calls.AskAsync<T>(query, Consistency.Local, cancellation);
 
     private void DueAt(long unixMs, string work)
     {

@@ -13,7 +13,7 @@ using static ActorCluster.Http.Routing.RouteChecks;
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/registers/{key}</c>: single keys without a leader. A value travels as the body, as it is.</summary>
-internal sealed class RegistersApi(ClusterNode node)
+internal sealed class RegistersApi(Replica replica)
 {
     private static readonly QueryParameter Version = new("version", typeof(long));
 
@@ -37,7 +37,7 @@ internal sealed class RegistersApi(ClusterNode node)
     {
         QueryParameters.AllowOnly(context);
         var key = KeyOf(context);
-        await WriteAsync(context, key, await node.RegisterService.GetAsync(key, context.RequestAborted), isWrite: false);
+        await WriteAsync(context, key, await replica.RegisterService.GetAsync(key, context.RequestAborted), isWrite: false);
     }
 
     public async Task SetAsync(HttpContext context)
@@ -49,15 +49,15 @@ internal sealed class RegistersApi(ClusterNode node)
             context,
             key,
             version is { } expected
-                ? await node.RegisterService.CompareAndSetAsync(key, expected, value, context.RequestAborted)
-                : await node.RegisterService.SetAsync(key, value, context.RequestAborted),
+                ? await replica.RegisterService.CompareAndSetAsync(key, expected, value, context.RequestAborted)
+                : await replica.RegisterService.SetAsync(key, value, context.RequestAborted),
             isWrite: true);
     }
 
     public async Task DeleteAsync(HttpContext context)
     {
         var key = KeyOf(context);
-        var answer = await node.RegisterService.DeleteAsync(key, VersionOf(context), context.RequestAborted);
+        var answer = await replica.RegisterService.DeleteAsync(key, VersionOf(context), context.RequestAborted);
         await WriteAsync(context, key, answer, isWrite: true);
     }
 

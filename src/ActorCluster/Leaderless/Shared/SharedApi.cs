@@ -12,7 +12,7 @@ using static ActorCluster.Http.Routing.RouteChecks;
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/shared</c>: what this node reads and writes also when it is cut off from all others.</summary>
-internal sealed class SharedApi(ClusterNode node)
+internal sealed class SharedApi(Replica replica)
 {
     private static readonly QueryParameter[] Level = [QueryParameter.OneOf("level", "one", "majority", "all"), "within"];
 
@@ -43,7 +43,7 @@ internal sealed class SharedApi(ClusterNode node)
     public Task NamesAsync(HttpContext context) => AnswerAsync(context, async () =>
     {
         QueryParameters.AllowOnly(context);
-        var names = await node.Shared.NamesAsync(context.RequestAborted);
+        var names = await replica.Shared.NamesAsync(context.RequestAborted);
         await HttpReplies.WriteAsync(context, new
         {
             names = names.Select(known => new { kind = known.Kind.ToString().ToLowerInvariant(), name = known.Name }),
@@ -52,18 +52,19 @@ internal sealed class SharedApi(ClusterNode node)
 
     /// <summary><c>GET /v1/shared/counters/{name}</c></summary>
     public Task CounterAsync(HttpContext context) =>
-        ReadAsync(context, demand => node.Shared.Counter(NameOf(context)).GetAsync(demand, context.RequestAborted));
+        ReadAsync(context, demand => replica.Shared.Counter(NameOf(context)).GetAsync(demand, context.RequestAborted));
 
     /// <summary><c>POST /v1/shared/counters/{name}</c>: <c>{"add": 5}</c>, or <c>{"add": -5}</c>.</summary>
     public Task ChangeCounterAsync(HttpContext context) => WriteAsync(context, async demand =>
     {
         var body = await JsonBodies.ReadObjectAsync(context, "add");
-        return await node.Shared.Counter(NameOf(context)).IncrementAsync(JsonBodies.Number(body, "add", null), demand, context.RequestAborted);
+        return await replica.Shared.Counter(NameOf(context))
+            .IncrementAsync(JsonBodies.Number(body, "add", null), demand, context.RequestAborted);
     });
 
     /// <summary><c>GET /v1/shared/flags/{name}</c></summary>
     public Task FlagAsync(HttpContext context) =>
-        ReadAsync(context, demand => node.Shared.Flag(NameOf(context)).GetAsync(demand, context.RequestAborted));
+        ReadAsync(context, demand => replica.Shared.Flag(NameOf(context)).GetAsync(demand, context.RequestAborted));
 
     /// <summary>
     /// <c>POST /v1/shared/flags/{name}</c>: enables it. A body that asks for anything else must not enable it, for that cannot be undone.
@@ -75,29 +76,31 @@ internal sealed class SharedApi(ClusterNode node)
             throw new BadRequestException("a flag takes no body: the request enables it, for good");
         }
 
-        return await node.Shared.Flag(NameOf(context)).EnableAsync(demand, context.RequestAborted);
+        return await replica.Shared.Flag(NameOf(context)).EnableAsync(demand, context.RequestAborted);
     });
 
     /// <summary><c>GET /v1/shared/sets/{name}</c></summary>
     public Task SetAsync(HttpContext context) =>
-        ReadAsync(context, demand => node.Shared.Set(NameOf(context)).GetAsync(demand, context.RequestAborted));
+        ReadAsync(context, demand => replica.Shared.Set(NameOf(context)).GetAsync(demand, context.RequestAborted));
 
     /// <summary><c>POST /v1/shared/sets/{name}</c>: <c>{"add": ["a"], "remove": ["b"]}</c>, or one of them.</summary>
     public Task ChangeSetAsync(HttpContext context) => WriteAsync(context, async demand =>
     {
         var body = await JsonBodies.ReadObjectAsync(context, "add", "remove");
-        return await node.Shared.Set(NameOf(context)).ChangeAsync(Texts(body, "add"), Texts(body, "remove"), demand, context.RequestAborted);
+        return await replica.Shared.Set(NameOf(context))
+            .ChangeAsync(Texts(body, "add"), Texts(body, "remove"), demand, context.RequestAborted);
     });
 
     /// <summary><c>GET /v1/shared/maps/{name}</c></summary>
     public Task MapAsync(HttpContext context) =>
-        ReadAsync(context, demand => node.Shared.Map(NameOf(context)).GetAsync(demand, context.RequestAborted));
+        ReadAsync(context, demand => replica.Shared.Map(NameOf(context)).GetAsync(demand, context.RequestAborted));
 
     /// <summary><c>POST /v1/shared/maps/{name}</c>: <c>{"set": {"k": "v"}, "remove": ["l"]}</c>, or one of them.</summary>
     public Task ChangeMapAsync(HttpContext context) => WriteAsync(context, async demand =>
     {
         var body = await JsonBodies.ReadObjectAsync(context, "set", "remove");
-        return await node.Shared.Map(NameOf(context)).ChangeAsync(Entries(body, "set"), Texts(body, "remove"), demand, context.RequestAborted);
+        return await replica.Shared.Map(NameOf(context))
+            .ChangeAsync(Entries(body, "set"), Texts(body, "remove"), demand, context.RequestAborted);
     });
 
     private static Task ReadAsync<T>(HttpContext context, Func<SharedDemand, Task<SharedAnswer<T>>> read) =>

@@ -2,11 +2,12 @@ using System.Collections.Concurrent;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Machine;
+using ActorCluster.ReadModels;
 
 namespace ActorCluster;
 
 /// <summary>Asks members for their log formats, and for the topics that their read models follow.</summary>
-internal sealed class MemberFormats(ClusterNode node)
+internal sealed class MemberFormats(Replica replica)
 {
     private readonly ConcurrentDictionary<NodeId, IReadOnlyList<ProjectedOffset>> _projectionsOfOthers = [];
 
@@ -14,12 +15,12 @@ internal sealed class MemberFormats(ClusterNode node)
     public Machine.Wire.Operation[] ProjectionsOfMembers() =>
     [
         .. _projectionsOfOthers.Select(other => EventKinds.Projections(other.Key.Name, other.Value)),
-        EventKinds.Projections(node.Name.Name, node.Positions.Initial),
+        EventKinds.Projections(replica.Name.Name, replica.Positions.Initial),
     ];
 
     public async Task<int?> LogFormatOfAsync(NodeId member)
     {
-        var report = await ReportActor.AskAsync(node, member, BreakerMove.None, "", CancellationToken.None, withDefinitions: true);
+        var report = await ReportActor.AskAsync(replica, member, BreakerMove.None, "", CancellationToken.None, withDefinitions: true);
         if (report?.Projections is { } projections)
         {
             _projectionsOfOthers[member] = projections;

@@ -8,10 +8,10 @@ namespace ActorCluster.Modules;
 /// <summary>Finds the declarations of all modules.</summary>
 internal static class OperationCatalog
 {
-    private static readonly IFeatureModule[] All =
+    private static readonly IOperationSet[] All =
     [
-        new KeyModule(), new EventModule(), new SagaModule(), new ActorStoreModule(), new AuthModule(), new FormatModule(),
-        new TimeModule(), new WorkflowModule(), new ScheduleModule(), new SubscriptionModule(), new KafkaModule(), new SpaceModule(),
+        new KeyKinds(), new TopicKinds(), new SagaKinds(), new ActorStoreKinds(), new AuthKinds(), new FormatKinds(),
+        new TimeKinds(), new WorkflowKinds(), new ScheduleKinds(), new SubscriptionKinds(), new KafkaKinds(), new SpaceKinds(),
     ];
 
     private static readonly Dictionary<int, OperationKind> ByNumber = All.SelectMany(each => each.Kinds).ToDictionary(kind => kind.Number);

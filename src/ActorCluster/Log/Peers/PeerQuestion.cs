@@ -34,17 +34,18 @@ internal sealed record PeerQuestion(PeerTopic Topic, long Number, string Name = 
     public string To { get; init; } = "";
 
     /// <summary>Returns null if the member cannot answer or stays silent, as members of earlier releases do.</summary>
-    public async Task<byte[]?> AskAsync(ClusterNode node, NodeId member, TimeSpan? timeout = null)
+    public async Task<byte[]?> AskAsync(Replica replica, NodeId member, TimeSpan? timeout = null)
     {
-        var json = JsonSerializer.SerializeToUtf8Bytes(this with { Cluster = node.ClusterId, From = node.Name.Name, To = member.Name });
-        var reply = node.Peers.ActorOf(member, node.Scope.PathOf(UpkeepActor.Name)) is { } actor
-            ? await ScheduledAsk.SendAsync(node.System, actor, json, timeout ?? DefaultTimeout)
+        var json =
+            JsonSerializer.SerializeToUtf8Bytes(this with { Cluster = replica.ClusterId, From = replica.Name.Name, To = member.Name });
+        var reply = replica.Peers.ActorOf(member, replica.Scope.PathOf(UpkeepActor.Name)) is { } actor
+            ? await ScheduledAsk.SendAsync(replica.System, actor, json, timeout ?? DefaultTimeout)
             : null;
         return reply is [_, ..] ? reply : null;
     }
 
-    public async Task<T?> AskAsync<T>(ClusterNode node, NodeId member, TimeSpan? timeout = null)
-        where T : class => await AskAsync(node, member, timeout) is { } json ? JsonSerializer.Deserialize<T>(json) : null;
+    public async Task<T?> AskAsync<T>(Replica replica, NodeId member, TimeSpan? timeout = null)
+        where T : class => await AskAsync(replica, member, timeout) is { } json ? JsonSerializer.Deserialize<T>(json) : null;
 }
 
 /// <summary>A member's snapshot. A size of 0 means that the member's own state is damaged.</summary>

@@ -1,7 +1,9 @@
 using System.Text.Json;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
+using ActorCluster.ReadModels;
 using ActorCluster.Runtime;
+using ActorCluster.Sagas;
 using ActorCluster.Sagas.Calls;
 using ActorCluster.Telemetry;
 using Akka.Actor;
@@ -20,7 +22,7 @@ internal enum BreakerMove
 /// browser may reach only one node.
 /// </summary>
 /// <param name="started">Gives the node; null while it starts.</param>
-internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
+internal sealed class ReportActor(Func<Replica?> started) : UntypedActor
 {
     public const string Name = "report";
 
@@ -33,47 +35,47 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
 
     private readonly ActivityWindow _window = new();
 
-    public static Props Props(Func<ClusterNode?> started) => Akka.Actor.Props.Create(() => new ReportActor(started));
+    public static Props Props(Func<Replica?> started) => Akka.Actor.Props.Create(() => new ReportActor(started));
 
     /// <summary>A member's report; null if none comes in time. After a move it lists only the breaker that was moved.</summary>
     public static Task<MemberReport?> AskAsync(
-        ClusterNode node, NodeId member, BreakerMove move, string breaker, CancellationToken cancellation, bool withDefinitions = false) =>
-        AskAsync(node, member, new Question(node.ClusterId, member.Name, move, breaker, withDefinitions), cancellation);
+        Replica replica, NodeId member, BreakerMove move, string breaker, CancellationToken cancellation, bool withDefinitions = false) =>
+        AskAsync(replica, member, new Question(replica.ClusterId, member.Name, move, breaker, withDefinitions), cancellation);
 
     /// <summary>Asks all other members which saga actions run in their processes.</summary>
-    public static Task<MemberActions[]> AskForActionsAsync(ClusterNode node) =>
-        Task.WhenAll(node.Members.Members.Select(member => member.Name).Where(member => member != node.Name).Select(async member =>
+    public static Task<MemberActions[]> AskForActionsAsync(Replica replica) =>
+        Task.WhenAll(replica.Members.Members.Select(member => member.Name).Where(member => member != replica.Name).Select(async member =>
         {
-            var question = new Question(node.ClusterId, member.Name, BreakerMove.None, "", WithDefinitions: false, WithActions: true);
-            var report = await AskAsync(node, member, question, CancellationToken.None);
+            var question = new Question(replica.ClusterId, member.Name, BreakerMove.None, "", WithDefinitions: false, WithActions: true);
+            var report = await AskAsync(replica, member, question, CancellationToken.None);
             return new MemberActions(member, report?.Term ?? 0, report is null ? null : (report.SagaActions ?? []).ToHashSet());
         }));
 
-    private static async Task<MemberReport?> AskAsync(ClusterNode node, NodeId member, Question question, CancellationToken cancellation)
+    private static async Task<MemberReport?> AskAsync(Replica replica, NodeId member, Question question, CancellationToken cancellation)
     {
-        var address = node.Peers.AddressOf(member);
-        if (address is null && member != node.Name)
+        var address = replica.Peers.AddressOf(member);
+        if (address is null && member != replica.Name)
         {
             return null;
         }
 
-        var path = $"{(member == node.Name ? null : address)}{node.Scope.PathOf(Name)}";
+        var path = $"{(member == replica.Name ? null : address)}{replica.Scope.PathOf(Name)}";
         var timeout = question.Move == BreakerMove.None ? ReportWithin : MoveWithin;
-        var reply = ScheduledAsk.SendAsync(node.System, path, JsonSerializer.SerializeToUtf8Bytes(question), timeout);
+        var reply = ScheduledAsk.SendAsync(replica.System, path, JsonSerializer.SerializeToUtf8Bytes(question), timeout);
         return await reply.WaitAsync(cancellation) is { } report ? JsonSerializer.Deserialize<MemberReport>(report) : null;
     }
 
     protected override void OnReceive(object message)
     {
         // A node of another cluster may have taken a member's address.
-        if (started() is { } node && message is byte[] json && JsonSerializer.Deserialize<Question>(json) is { } question
-            && question.Cluster == node.ClusterId && question.Member == node.Name.Name)
+        if (started() is { } replica && message is byte[] json && JsonSerializer.Deserialize<Question>(json) is { } question
+            && question.Cluster == replica.ClusterId && question.Member == replica.Name.Name)
         {
-            var breakers = question.Move == BreakerMove.None ? Breakers(node) : Move(node, question);
-            var definitions = question.WithDefinitions && !node.IsAside ? SagaHandover.DefinitionsOf(node) : null;
-            var projections = question.WithDefinitions ? node.Positions.Initial : null;
-            var report = Report(node, breakers) with { SagaDefinitions = definitions, Projections = projections };
-            var actions = question.WithActions ? node.SagaService.Calls.Actions.Ids(node.System.Scheduler.Now) : null;
+            var breakers = question.Move == BreakerMove.None ? Breakers(replica) : Move(replica, question);
+            var definitions = question.WithDefinitions && !replica.IsAside ? SagaHandover.DefinitionsOf(replica) : null;
+            var projections = question.WithDefinitions ? replica.Positions.Initial : null;
+            var report = Report(replica, breakers) with { SagaDefinitions = definitions, Projections = projections };
+            var actions = question.WithActions ? replica.SagaService.Calls.Actions.Ids(replica.System.Scheduler.Now) : null;
             Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(report with { SagaActions = actions }));
         }
         else
@@ -82,31 +84,33 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
         }
     }
 
-    private static IEnumerable<BreakerStatus> Breakers(ClusterNode node) =>
-        node.Breakers.Status().OrderBy(breaker => breaker.State == BreakerState.Closed).Take(MaxBreakers);
+    private static IEnumerable<BreakerStatus> Breakers(Replica replica) =>
+        replica.Breakers.Status().OrderBy(breaker => breaker.State == BreakerState.Closed).Take(MaxBreakers);
 
-    private static BreakerStatus[] Move(ClusterNode node, Question question) =>
-        node.Breakers.Status().Any(breaker => breaker.Dependency == question.Breaker)
-            ? [question.Move == BreakerMove.Isolate ? node.Breakers.Isolate(question.Breaker) : node.Breakers.Reset(question.Breaker)!]
+    private static BreakerStatus[] Move(Replica replica, Question question) =>
+        replica.Breakers.Status().Any(breaker => breaker.Dependency == question.Breaker)
+            ? [question.Move == BreakerMove.Isolate ? replica.Breakers.Isolate(
+                question.Breaker) : replica.Breakers.Reset(question.Breaker)!]
             : [];
 
-    private MemberReport Report(ClusterNode node, IEnumerable<BreakerStatus> breakers)
+    private MemberReport Report(Replica replica, IEnumerable<BreakerStatus> breakers)
     {
-        var status = node.Status();
-        var withCauses = node.Gate.ShowsCauses;
-        var ofBreakers = node.Breakers.Warnings(withCauses);
-        List<Concern> ofWorkflows = [.. node.Metrics.WorkflowConcerns];
+        var status = replica.Status();
+        var withCauses = replica.ShowsCauses;
+        var ofBreakers = replica.Breakers.Warnings(withCauses);
+        List<Concern> ofWorkflows = [.. replica.Metrics.WorkflowConcerns];
         var linked = ofBreakers.Concat(ofWorkflows.Select(concern => concern.Text));
-        var failed = Requests(node, RequestOutcome.Failed).Sum();
-        var all = Requests(node, Enum.GetValues<RequestOutcome>());
+        var failed = Requests(replica, RequestOutcome.Failed).Sum();
+        var all = Requests(replica, Enum.GetValues<RequestOutcome>());
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
         {
             Revision = status.Revision,
-            LogFormat = ClusterNode.KnownLogFormat,
+            LogFormat = Machine.LogFormat.Known,
             Release = Releases.Own,
-            Kafka = node.Root.View.KafkaAddress,
-            Concerns = [.. FailingSteps(node, withCauses).Take(MaxSteps), .. PausedModels(node), .. SkippingModels(node), .. ofWorkflows],
-            Recent = _window.Add(node.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
+            Kafka = replica.Node.Default.View.KafkaAddress,
+            Concerns =
+                [.. FailingSteps(replica, withCauses).Take(MaxSteps), .. PausedModels(replica), .. SkippingModels(replica), .. ofWorkflows],
+            Recent = _window.Add(replica.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 
             // The overview has lines of its own for breakers, workflows and stuck sagas, with links.
             Warnings = [.. status.Warnings.Except(linked).Where(text => !text.Contains("--status stuck"))],
@@ -115,24 +119,24 @@ internal sealed class ReportActor(Func<ClusterNode?> started) : UntypedActor
         };
     }
 
-    private static IEnumerable<Concern> FailingSteps(ClusterNode node, bool withCauses) =>
-        from step in node.Metrics.FailingSteps
+    private static IEnumerable<Concern> FailingSteps(Replica replica, bool withCauses) =>
+        from step in replica.Metrics.FailingSteps
         where step.Failures >= MinFailuresShown
         orderby step.Failures descending
         select new Concern(
             $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{(withCauses ? $": {step.Error}" : "")}",
             $"sagas?definition={Uri.EscapeDataString(step.Definition)}");
 
-    private static IEnumerable<Concern> PausedModels(ClusterNode node) =>
-        node.Metrics.PausedModels.Select(name => new Concern($"read model {name} is paused", "models"));
+    private static IEnumerable<Concern> PausedModels(Replica replica) =>
+        replica.Metrics.PausedModels.Select(name => new Concern($"read model {name} is paused", "models"));
 
-    private static IEnumerable<Concern> SkippingModels(ClusterNode node) =>
-        from model in node.QueryService.Status()
+    private static IEnumerable<Concern> SkippingModels(Replica replica) =>
+        from model in replica.QueryService.Status()
         where model.Skipped > 0
         select new Concern($"read model {model.Name} has skipped {PlainText.Count(model.Skipped, "event", "events")}", "models");
 
-    private static long[] Requests(ClusterNode node, params RequestOutcome[] outcomes) => outcomes
-        .SelectMany(outcome => new[] { node.Metrics.Grpc[outcome].Counts(), node.Metrics.Http[outcome].Counts() })
+    private static long[] Requests(Replica replica, params RequestOutcome[] outcomes) => outcomes
+        .SelectMany(outcome => new[] { replica.Metrics.Grpc[outcome].Counts(), replica.Metrics.Http[outcome].Counts() })
         .Aggregate((sums, counts) => [.. sums.Zip(counts, (sum, count) => sum + count)]);
 
     private sealed record Question(

@@ -89,7 +89,7 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
     {
         if (_advancing is not { IsCompleted: false } && _aging.Next(now) is { } advance)
         {
-            _advancing = view.Replica?.ExecuteAsync(CommandBytes.Of(scheduler.Now, TimeModule.ToWire(advance)), CancellationToken.None);
+            _advancing = view.Replica?.ExecuteAsync(CommandBytes.Of(scheduler.Now, TimeKinds.ToWire(advance)), CancellationToken.None);
         }
     }
 

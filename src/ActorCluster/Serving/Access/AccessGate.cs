@@ -19,16 +19,18 @@ internal sealed class AccessGate
 {
     private static readonly TimeSpan SecondLookWithin = TimeSpan.FromSeconds(1);
 
-    private readonly ClusterNode _node;
-    private readonly ClusterNode _replica;
+    private readonly Replica _default;
+    private readonly Replica _replica;
     private readonly AuthView _view;
 
-    public AccessGate(ClusterNode node)
+    public AccessGate(Replica replica)
     {
-        (_node, _replica, _view) = (node.Root, node, node.View.Auth);
-        var shared = node.IsRoot ? null : node.Root.Gate;
-        Passwords = shared?.Passwords ?? new Passwords(node.Settings.Auth.BcryptCost);
-        Tokens = shared?.Tokens ?? new Tokens(node.Settings.Auth.TokenTtl, new SchedulerTime(node.System.Scheduler));
+        _default = replica.Node.Default;
+        _replica = replica;
+        _view = replica.View.Auth;
+        var shared = replica.IsDefault ? null : replica.Node.Default.Gate;
+        Passwords = shared?.Passwords ?? new Passwords(replica.Settings.Auth.BcryptCost);
+        Tokens = shared?.Tokens ?? new Tokens(replica.Settings.Auth.TokenTtl, new SchedulerTime(replica.System.Scheduler));
         Logins = shared?.Logins ?? new Logins(Passwords, Tokens);
     }
 
@@ -42,16 +44,9 @@ internal sealed class AccessGate
     /// Whether requests pass unchecked. A node that has just started cannot know that authentication is off. Nor can a node without a
     /// leader, once the user root exists.
     /// </summary>
-    public bool IsOpen => _node.WhenServing.IsCompletedSuccessfully
+    public bool IsOpen => _default.WhenServing.IsCompletedSuccessfully
         && _view.Current.State is { IsEnabled: false } state
-        && (_node.View.Member.Leader is not null || !state.Users.ContainsKey(AuthState.Root));
-
-    /// <summary>Whether causes of failures are shown without a login. A node that has just started may not know of logins yet.</summary>
-    public bool ShowsCauses => !_view.Current.State.IsEnabled && KnowsUsers;
-
-    /// <summary>False while the log of a node that has just started may hold changes of users that it has not applied.</summary>
-    private bool KnowsUsers =>
-        _node.WhenServing.IsCompletedSuccessfully || _view.WhenRecovered is { IsCompletedSuccessfully: true, Result: true };
+        && (_default.View.Member.Leader is not null || !state.Users.ContainsKey(AuthState.Root));
 
     /// <summary>Whether this request passes unchecked.</summary>
     public bool IsOpenTo(HttpContext context) => IsOpen || OwnCaller.HasSent(context);
@@ -63,7 +58,8 @@ internal sealed class AccessGate
     public Grants? GrantsOf(HttpContext context) => context.Features.Get<Caller>()?.Grants;
 
     /// <summary>Whether an answer must leave out causes of failures and URLs of services: they can quote data or hold keys.</summary>
-    public bool HidesDetails(HttpContext context) => !ShowsCauses && !OwnCaller.HasSent(context) && !(MayReadAll(context) && KnowsUsers);
+    public bool HidesDetails(HttpContext context) =>
+        !_replica.ShowsCauses && !OwnCaller.HasSent(context) && !(MayReadAll(context) && _replica.KnowsUsers);
 
     /// <summary>Admits a request, and notes its caller in it.</summary>
     /// <param name="context">The request.</param>
@@ -90,19 +86,19 @@ internal sealed class AccessGate
     /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
     public async ValueTask<ReadDemand> RefreshAsync(ReadDemand level, bool isDiagnosis, CancellationToken cancellation)
     {
-        level = !_replica.IsRoot ? Consistency.Local
+        level = !_replica.IsDefault ? Consistency.Local
             : level.Consistency == Consistency.Linearizable ? level with { Consistency = Consistency.Lease }
             : level;
-        if (level.Consistency != Consistency.Lease && !_node.WhenServing.IsCompletedSuccessfully)
+        if (level.Consistency != Consistency.Lease && !_default.WhenServing.IsCompletedSuccessfully)
         {
             // A local read waits for the disk.
-            await _node.CatchUpAsync(Consistency.Local, cancellation);
+            await _default.CatchUpAsync(Consistency.Local, cancellation);
             level = isDiagnosis || await _view.WhenRecovered ? level : Consistency.Lease;
         }
 
         if (level != Consistency.Local)
         {
-            await _node.CatchUpAsync(level, cancellation);
+            await _default.CatchUpAsync(level, cancellation);
         }
 
         return level;
@@ -151,10 +147,10 @@ internal sealed class AccessGate
         {
             await (Checks(context, auth) ? judge(auth) : default);
         }
-        catch (AccessRefusedException) when (mayBeBehind && _node.View.Member.Leader is not null)
+        catch (AccessRefusedException) when (mayBeBehind && _default.View.Member.Leader is not null)
         {
             // Without the leader's answer the refusal stands.
-            Task caughtUp = _node.CatchUpAsync(Consistency.Lease, context.RequestAborted).WaitAsync(SecondLookWithin);
+            Task caughtUp = _default.CatchUpAsync(Consistency.Lease, context.RequestAborted).WaitAsync(SecondLookWithin);
             await caughtUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_view.Current == auth)
             {
@@ -163,5 +159,14 @@ internal sealed class AccessGate
 
             await JudgeAsync(context, mayBeBehind: false, judge);
         }
+    }
+}
+
+internal static class AccessServices
+{
+    extension(Replica replica)
+    {
+        /// <summary>Checks the access rights of client requests. Calls from within the process bypass this check.</summary>
+        public AccessGate Gate => replica.Services.Get<AccessGate>();
     }
 }

@@ -13,26 +13,26 @@ using Microsoft.AspNetCore.Http.Features;
 namespace ActorCluster.Access;
 
 /// <summary>Holds every gRPC call against the <see cref="AccessTable"/>, before a service sees it.</summary>
-internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
+internal sealed class GrpcGuard(Replica replica, int maxRequestBytes)
 {
     public static bool Guards(HttpRequest request) => GrpcServices.Has(request.Path) || GrpcEndpoint.Takes(request);
 
     public Task PassAsync(HttpContext context, RequestDelegate next)
     {
-        if (LeaderLoss.RefusalOf(node, context.Request) is { } refusal && Guards(context.Request))
+        if (LeaderLoss.RefusalOf(replica, context.Request) is { } refusal && Guards(context.Request))
         {
             Refuse(context, refusal, TimeSpan.Zero);
             return Task.CompletedTask;
         }
 
-        return node.Gate.IsOpenTo(context) || !Guards(context.Request) ? next(context) : CheckAsync(context, next);
+        return replica.Gate.IsOpenTo(context) || !Guards(context.Request) ? next(context) : CheckAsync(context, next);
     }
 
     private void Refuse(HttpContext context, GrpcException refusal, TimeSpan after)
     {
         context.Response.ContentType = "application/grpc";
         GrpcEndpoint.Refuse(context, refusal);
-        node.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(after);
+        replica.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(after);
     }
 
     private async Task CheckAsync(HttpContext context, RequestDelegate next)
@@ -64,7 +64,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
             if (rule.Parser is not null && context.Request.Headers.GrpcEncoding == "gzip")
             {
                 // A few bytes can unpack to megabytes: only for a caller who is logged in.
-                await node.Gate.AdmitAsync(context, certificate, Consistency.Local, _ => default);
+                await replica.Gate.AdmitAsync(context, certificate, Consistency.Local, _ => default);
             }
 
             var message = rule.Parser is null ? null : await PeekAsync(context, rule.Parser);
@@ -76,7 +76,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
                 AlarmRequest { Action: not AlarmRequest.Types.AlarmAction.Get } => Consistency.Linearizable,
                 _ => rule.IsLocal ? Consistency.Local : Consistency.Linearizable,
             };
-            await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));
+            await replica.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));
             return null;
         }
         catch (GrpcException refusal)
@@ -101,7 +101,7 @@ internal sealed class GrpcGuard(ClusterNode node, int maxRequestBytes)
     private async ValueTask<IMessage> PeekAsync(HttpContext context, MessageParser parser)
     {
         var reader = context.Request.BodyReader;
-        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context, maxRequestBytes, node.Uploads);
+        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context, maxRequestBytes, replica.Node.Uploads);
         var message = parser.ParseFrom(bytes);
         var frame = new ArrayBufferWriter<byte>((int)bytes.Length + GrpcClient.FrameHeaderSize);
         reader.AdvanceTo(end);

@@ -13,16 +13,16 @@ using Microsoft.AspNetCore.Routing;
 namespace ActorCluster.Access;
 
 /// <summary>Checks every HTTP request against its route's <see cref="AccessRule"/>.</summary>
-internal sealed class HttpGuard(ClusterNode node)
+internal sealed class HttpGuard(Replica replica)
 {
     private readonly ConditionalWeakTable<RouteEndpoint, AccessRule> _rules = [];
-    private readonly LongRequests _longRequests = new(node);
+    private readonly LongRequests _longRequests = new(replica);
 
     /// <summary>Guards the node's routes under a path of an application's.</summary>
     /// <remarks>Client certificates name no user there: the application's server may trust other authorities than the node.</remarks>
-    public static IEndpointConventionBuilder Protect(IEndpointConventionBuilder routes, ClusterNode node)
+    public static IEndpointConventionBuilder Protect(IEndpointConventionBuilder routes, Replica replica)
     {
-        var (guard, crossSite) = (new HttpGuard(node), new CrossSiteGuard(node.Settings.Auth.TrustedOrigins));
+        var (guard, crossSite) = (new HttpGuard(replica), new CrossSiteGuard(replica.Settings.Auth.TrustedOrigins));
         string? livez = null;
         routes.Add(endpoint =>
         {
@@ -58,8 +58,8 @@ internal sealed class HttpGuard(ClusterNode node)
     private Task PassAsync(HttpContext context, AccessRule rule, X509Certificate2? certificate, RequestDelegate next)
     {
         // Taken before the check, which may wait: a change meanwhile must start the guard, too.
-        var authChanged = node.View.Auth.Current.WhenReplaced;
-        return !rule.NeedsLogin || node.Gate.IsOpenTo(context) || (rule.IsDiagnosis && !node.View.Auth.Current.State.IsEnabled)
+        var authChanged = replica.View.Auth.Current.WhenReplaced;
+        return !rule.NeedsLogin || replica.Gate.IsOpenTo(context) || (rule.IsDiagnosis && !replica.View.Auth.Current.State.IsEnabled)
             ? AnswerAsync(context, rule, authChanged, next)
             : CheckAsync(context, rule, certificate, authChanged, next);
     }
@@ -72,7 +72,7 @@ internal sealed class HttpGuard(ClusterNode node)
             : Consistency.Linearizable;
         try
         {
-            await node.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, null), rule.IsDiagnosis);
+            await replica.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, null), rule.IsDiagnosis);
         }
         catch (AccessRefusedException refusal)
         {

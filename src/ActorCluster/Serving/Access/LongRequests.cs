@@ -10,7 +10,7 @@ using Microsoft.Extensions.Hosting;
 namespace ActorCluster.Access;
 
 /// <summary>Ends HTTP streams and waiting requests with a reason when their caller loses a permission or their server stops.</summary>
-internal sealed class LongRequests(ClusterNode node)
+internal sealed class LongRequests(Replica replica)
 {
     /// <summary>A request that is just being answered can finish in this time.</summary>
     private static readonly TimeSpan GraceAtStop = TimeSpan.FromMilliseconds(200);
@@ -30,7 +30,7 @@ internal sealed class LongRequests(ClusterNode node)
             var answer = next(context);
             if (await Task.WhenAny(answer, authChanged) != answer)
             {
-                await Task.WhenAny(answer, node.Gate.GuardStreamAsync(context, ended.Token));
+                await Task.WhenAny(answer, replica.Gate.GuardStreamAsync(context, ended.Token));
                 await ended.CancelAsync();
             }
 

@@ -10,7 +10,7 @@ using Failure = ActorCluster.Machine.Wire.Failure;
 namespace ActorCluster.Grpc;
 
 /// <summary>Turns the failures of the <see cref="GrpcServices"/> into etcd's codes and texts, and measures their short calls.</summary>
-internal sealed class CallOutcomes(ClusterNode node) : Interceptor
+internal sealed class CallOutcomes(Replica replica) : Interceptor
 {
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
@@ -42,7 +42,7 @@ internal sealed class CallOutcomes(ClusterNode node) : Interceptor
                 && request is not Client.Wire.Topics.ReceiveRequest { WaitMs: > 0 }
                 && !context.Method.StartsWith($"{DurableTask.ResponseEndpoint.Service}WaitFor", StringComparison.Ordinal))
             {
-                node.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));
+                replica.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));
             }
         }
     }
@@ -92,7 +92,7 @@ internal sealed class CallOutcomes(ClusterNode node) : Interceptor
         };
         if (refusal.Code == GrpcStatusCode.Internal)
         {
-            node.System.Log.Error(cause, "{0} failed", context.Method);
+            replica.System.Log.Error(cause, "{0} failed", context.Method);
         }
 
         Metadata trailers = refusal.Detail is { } detail ? [new(GrpcException.DetailHeader, GrpcEndpoint.Escaped(detail))] : [];

@@ -12,18 +12,18 @@ internal static class LeaderLoss
     public static bool EndsCall(HttpRequest request) => request.Headers["hasleader"] == "true";
 
     /// <summary>Why a new call that needs a leader is refused at once, so that its client tries another node; null if it is not.</summary>
-    public static GrpcException? RefusalOf(ClusterNode node, HttpRequest request) =>
-        node.View.WithoutLeader is { TotalSeconds: >= SecondsWithoutLeader } time && EndsCall(request)
+    public static GrpcException? RefusalOf(Replica replica, HttpRequest request) =>
+        replica.View.WithoutLeader is { TotalSeconds: >= SecondsWithoutLeader } time && EndsCall(request)
             ? new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText)
             {
-                Detail = $"{node.Name} has known no leader for {time.TotalSeconds:0} s; try again once a majority of the members runs",
+                Detail = $"{replica.Name} has known no leader for {time.TotalSeconds:0} s; try again once a majority of the members runs",
             }
             : null;
 
-    public static async Task WaitAsync(ClusterNode node, CancellationToken cancellationToken)
+    public static async Task WaitAsync(Replica replica, CancellationToken cancellationToken)
     {
         using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        for (var without = 0; without < SecondsWithoutLeader; without = node.View.Member.Leader is null ? without + 1 : 0)
+        for (var without = 0; without < SecondsWithoutLeader; without = replica.View.Member.Leader is null ? without + 1 : 0)
         {
             await seconds.WaitForNextTickAsync(cancellationToken);
         }

@@ -7,7 +7,7 @@ namespace ActorCluster.Grpc;
 /// <summary>
 /// Runs calls that last as long as their clients like, and ends them with UNAVAILABLE when another node would serve better.
 /// </summary>
-internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifetime)
+internal sealed class LongCalls(Replica replica, IHostApplicationLifetime lifetime)
 {
     /// <summary>Whether the call has the metadata of etcd's <c>WithRequireLeader</c>.</summary>
     public static bool NeedsLeader(ServerCallContext context) => LeaderLoss.EndsCall(context.GetHttpContext().Request);
@@ -19,7 +19,7 @@ internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifet
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         var guard = Task.WhenAll(
-            RunPartAsync(cancellationToken => node.Gate.GuardStreamAsync(context.GetHttpContext(), cancellationToken)),
+            RunPartAsync(cancellationToken => replica.Gate.GuardStreamAsync(context.GetHttpContext(), cancellationToken)),
             NeedsLeader(context) ? RunPartAsync(RequireLeaderAsync) : Task.CompletedTask);
         var work = Task.WhenAll(parts.Select(RunPartAsync));
         await Task.WhenAny(work);
@@ -48,7 +48,7 @@ internal sealed class LongCalls(ClusterNode node, IHostApplicationLifetime lifet
 
     private async Task RequireLeaderAsync(CancellationToken cancellationToken)
     {
-        await LeaderLoss.WaitAsync(node, cancellationToken);
+        await LeaderLoss.WaitAsync(replica, cancellationToken);
         throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText);
     }
 }

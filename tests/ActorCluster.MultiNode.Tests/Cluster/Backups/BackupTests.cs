@@ -69,7 +69,7 @@ public sealed class BackupTests : IDisposable
         await left.Node.EnableAuthAsync();
         using var calls = new EtcdCalls(left.Client);
         await lost.StopAsync();
-        await Eventually.HoldsAsync("it knows no leader", () => Task.FromResult(left.Node.View.Member.Leader is null));
+        await Eventually.HoldsAsync("it knows no leader", () => Task.FromResult(left.Node.Replica.View.Member.Leader is null));
 
         using var anonymous = calls.Maintenance.Snapshot(new());
         var refusal = await Assert.ThrowsAsync<RpcException>(() => EtcdCalls.NextAsync(anonymous.ResponseStream));

@@ -62,7 +62,7 @@ public sealed class SalvageTests
         await Eventually.HoldsAsync("the log is shortened", async () =>
         {
             await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => node.Node.Keys.PutAsync("k", "v")));
-            return node.Node.View.Member.Base.Value > 0;
+            return node.Node.Replica.View.Member.Base.Value > 0;
         });
         await node.Node.Keys.PutAsync("k", "v");
         await node.StopAsync();
@@ -85,7 +85,7 @@ public sealed class SalvageTests
         await using var node = await ServedNode.AloneAsync("actorcluster { snapshot.entries = 10, raft.compaction.tail-entries = 1 }");
         await Eventually.HoldsAsync("the log is shortened several times", async () =>
         {
-            var isShortened = node.Node.View.Member.Base.Value > 25;
+            var isShortened = node.Node.Replica.View.Member.Base.Value > 25;
             await node.Node.Keys.PutAsync("k", "v");
             return isShortened;
         });

@@ -58,7 +58,7 @@ public sealed class SideDataTests : IDisposable
 
             File.Delete(own);
             await Eventually.HoldsAsync("the warning ends", () => !Warns(old));
-            Assert.Matches(@"actorcluster_backup_age_seconds\S* \d{1,3}\b", string.Concat(old.Node.Metrics.ToPrometheus()));
+            Assert.Matches(@"actorcluster_backup_age_seconds\S* \d{1,3}\b", string.Concat(old.Node.Replica.Metrics.ToPrometheus()));
         }
 
         await using var node = new ServedNode("a", ServedNode.Member("a"));
@@ -69,7 +69,7 @@ public sealed class SideDataTests : IDisposable
         Assert.Equal(2, (await node.Node.Registers.CompareAndSetAsync("r", 1, "2"u8.ToArray())).Version);
         Assert.Contains("\"value\":5", (await node.GetAsync("/v1/shared/counters/c")).ToString());
 
-        static bool Warns(ServedNode served) => served.Node.Status().Warnings.Any(warning => warning.Contains("scheduled backup"));
+        static bool Warns(ServedNode served) => served.Node.Replica.Status().Warnings.Any(warning => warning.Contains("scheduled backup"));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

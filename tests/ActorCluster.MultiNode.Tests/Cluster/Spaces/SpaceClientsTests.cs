@@ -65,7 +65,7 @@ public sealed class SpaceClientsTests : IAsyncLifetime
         await _own.Auth.RevokeRoleAsync("ann", "team");
 
         Assert.All(_cluster.Nodes.Except([_outside]), node =>
-            Assert.DoesNotContain("team", node.Node.View.Auth.Current.State.Users["ann"].Roles));
+            Assert.DoesNotContain("team", node.Node.Replica.View.Auth.Current.State.Users["ann"].Roles));
         Assert.Equal(ErrorCodes.PermissionDenied, await CodeOfAsync(ann.Keys.PutAsync("k", "w")));
     }
 

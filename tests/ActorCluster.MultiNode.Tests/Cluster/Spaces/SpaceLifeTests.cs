@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.MultiNode.Tests.Harness;
+using ActorCluster.Spaces;
 using ActorCluster.Tests.Harness;
 using ActorCluster.TestSupport;
 using Microsoft.Data.Sqlite;
@@ -45,7 +46,8 @@ public sealed class SpaceLifeTests : IAsyncLifetime
         await _cluster.WhenAsync("a", SpaceState.Awake);
         await _cluster.WhenAsync("a", SpaceState.Asleep);
         await Eventually.HoldsAsync("the event is published without a request", () =>
-            _cluster.Nodes.SelectMany(node => node.Node.Spaces!.Awake).Any(each => each.View.Counts?.LastOffsetOf("later").Value == 1));
+            _cluster.Nodes.SelectMany(
+                node => node.Node.Replica.Spaces!.Awake).Any(each => each.View.Counts?.LastOffsetOf("later").Value == 1));
     }
 
     [Fact]
@@ -62,7 +64,7 @@ public sealed class SpaceLifeTests : IAsyncLifetime
         });
 
         List<WeakReference> WeakReplicas() =>
-            [.. _cluster.Nodes.SelectMany(node => node.Node.Spaces!.Awake).Select(replica => new WeakReference(replica))];
+            [.. _cluster.Nodes.SelectMany(node => node.Node.Replica.Spaces!.Awake).Select(replica => new WeakReference(replica))];
     }
 
     [Fact]

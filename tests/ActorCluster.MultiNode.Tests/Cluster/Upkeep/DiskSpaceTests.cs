@@ -27,7 +27,7 @@ public sealed class DiskSpaceTests
     {
         await using var cluster = await FilledCluster.StartAsync(3);
         await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
-        var disk = cluster.Nodes[0].Node.Log.Disk!;
+        var disk = cluster.Nodes[0].Node.Replica.Log.Disk!;
         await ReportFullAsync(1);
         await client.Keys.PutAsync("k", "v");
 
@@ -42,7 +42,7 @@ public sealed class DiskSpaceTests
         async Task ReportFullAsync(params int[] members)
         {
             var report = new PeerQuestion(PeerTopic.LowDisk, (long)DiskLevel.RefusesGrowth);
-            await Task.WhenAll(members.Select(member => report.AskAsync(cluster.Nodes[member].Node, new("n1"))));
+            await Task.WhenAll(members.Select(member => report.AskAsync(cluster.Nodes[member].Node.Replica, new("n1"))));
             disk.Measure();
         }
     }
@@ -51,7 +51,7 @@ public sealed class DiskSpaceTests
     public async Task One_low_disk_refuses_growth_while_another_member_is_down()
     {
         await using var cluster = await FilledCluster.StartAsync(3);
-        var disk = cluster.Nodes[0].Node.Log.Disk!;
+        var disk = cluster.Nodes[0].Node.Replica.Log.Disk!;
         await cluster.Nodes[2].StopAsync();
 
         await Eventually.HoldsAsync("growth is refused", () =>
@@ -104,20 +104,20 @@ public sealed class DiskSpaceTests
     public async Task An_idle_node_repeats_a_failed_snapshot_on_request()
     {
         await using var served = await ServedNode.AloneAsync();
-        var (node, log) = (served.Node, served.Node.Log);
+        var (node, log) = (served.Node, served.Node.Replica.Log);
         await Eventually.HoldsAsync("the format is agreed", () => log.AgreeOnFormatAsync(Machine.LogFormat.Known, default).AsTask());
-        await node.CatchUpAsync(default(CancellationToken));
-        var last = node.View.Machine.Applied;
+        await node.Replica.CatchUpAsync(default(CancellationToken));
+        var last = node.Replica.View.Machine.Applied;
         var obstacle = Directory.CreateDirectory(Path.Combine(log.Snapshots.Path, $"{last.Index}-{last.Term}.snapshot.part"));
         log.RequestSnapshot(last.Index);
-        await Eventually.HoldsAsync("it fails", () => node.View.HasSnapshotFailed);
+        await Eventually.HoldsAsync("it fails", () => node.Replica.View.HasSnapshotFailed);
 
         obstacle.Delete();
 
         await Eventually.HoldsAsync("it is written", () =>
         {
             log.RequestSnapshot(last.Index);
-            return node.View.Member.Snapshot >= last.Index;
+            return node.Replica.View.Member.Snapshot >= last.Index;
         });
     }
 

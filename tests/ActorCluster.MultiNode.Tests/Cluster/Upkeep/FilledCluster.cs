@@ -18,7 +18,7 @@ internal sealed class FilledCluster(ServedNode[] nodes) : IAsyncDisposable
         var cluster = new FilledCluster([.. names.Select(name => new ServedNode(name, members + settings))]);
         await cluster.StartAsync();
         await Task.WhenAll(cluster.Nodes.Select(node => node.Node.WhenServing)).WaitAsync(ServedNode.Patience);
-        var log = cluster.Nodes[0].Node.Log;
+        var log = cluster.Nodes[0].Node.Replica.Log;
         await Eventually.HoldsAsync("the format is agreed", () => log.AgreeOnFormatAsync(Machine.LogFormat.Known, default).AsTask());
         await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
         foreach (var round in Enumerable.Range(0, Rounds * ValuesInRound).Chunk(ValuesInRound))
@@ -29,7 +29,7 @@ internal sealed class FilledCluster(ServedNode[] nodes) : IAsyncDisposable
                 await client.Topics.PublishAsync("t", new NewEvent("e", "", Value(number)));
             }
 
-            Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Log.SnapshotAsync(dropsTail: true))), Assert.True);
+            Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Log.SnapshotAsync(dropsTail: true))), Assert.True);
         }
 
         return cluster;
@@ -44,7 +44,7 @@ internal sealed class FilledCluster(ServedNode[] nodes) : IAsyncDisposable
 
     public static string[] Files(ServedNode node, string suffix) =>
     [
-        .. new DirectoryInfo(node.Node.Log.Snapshots.Path).GetFiles($"*.{suffix}")
+        .. new DirectoryInfo(node.Node.Replica.Log.Snapshots.Path).GetFiles($"*.{suffix}")
             .OrderByDescending(file => file.Length >> 19).ThenBy(file => file.LastWriteTimeUtc).Select(file => file.FullName),
     ];
 
@@ -58,10 +58,10 @@ internal sealed class FilledCluster(ServedNode[] nodes) : IAsyncDisposable
         foreach (var served in nodes)
         {
             var node = served.Node;
-            var scrub = new ActorCluster.Upkeep.Scrub(node.Log.Snapshots, _ => Task.CompletedTask);
+            var scrub = new ActorCluster.Upkeep.Scrub(node.Replica.Log.Snapshots, _ => Task.CompletedTask);
             await node.WhenServing.WaitAsync(ServedNode.Patience);
             await Eventually.HoldsAsync(
-                $"{node.Name} is repaired", async () => node.View.Damage.Problem is null && await scrub.RunAsync(new(1)) is []);
+                $"{node.Name} is repaired", async () => node.Replica.View.Damage.Problem is null && await scrub.RunAsync(new(1)) is []);
             await using var client = new ActorClusterClient(served.Client);
             await client.Keys.PutAsync("later", "1");
             var events = await client.Topics.ReadAsync("t").ToListAsync();

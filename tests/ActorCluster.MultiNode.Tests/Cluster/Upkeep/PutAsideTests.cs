@@ -22,7 +22,8 @@ public sealed class PutAsideTests
 
         await node.WarnsAsync($"put aside in {aside}.");
         Assert.False(node.Warns($"{aside}-2"));
-        Assert.DoesNotContain(aside, Assert.Single(node.Node.Checkup.Last.PublicWarnings, warning => warning.Contains("put aside")));
+        Assert.DoesNotContain(
+            aside, Assert.Single(node.Node.Replica.Node.Checkup.Last.PublicWarnings, warning => warning.Contains("put aside")));
         Assert.Equal("v", await Salvage.ValueAsync("k", "--from", aside));
         Directory.Delete(aside, recursive: true);
         await Eventually.HoldsAsync("the warning ends", () => !node.Warns("put aside"));
@@ -54,6 +55,6 @@ public sealed class PutAsideTests
     private static Task WriteUntilSnapshotAsync(ServedNode node, long index) => Eventually.HoldsAsync("a snapshot is written", async () =>
     {
         await node.Node.Keys.PutAsync("other", "v");
-        return node.Node.View.Member.Snapshot.Value > index;
+        return node.Node.Replica.View.Member.Snapshot.Value > index;
     });
 }

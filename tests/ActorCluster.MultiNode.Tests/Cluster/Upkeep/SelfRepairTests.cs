@@ -18,7 +18,7 @@ public sealed class SelfRepairTests
         foreach (var (index, node) in cluster.Nodes.Index())
         {
             ((FileDamage)index).Inflict(Files(node, "events")[index]);
-            node.Node.View.Damage.IsSuspected = true;
+            node.Node.Replica.View.Damage.IsSuspected = true;
         }
 
         await cluster.AssertHealsAsync();
@@ -31,7 +31,7 @@ public sealed class SelfRepairTests
         var damaged = Files(cluster.Nodes[0], "snapshot").MaxBy(File.GetLastWriteTimeUtc)!;
 
         FileDamage.FlippedBit.Inflict(damaged);
-        cluster.Nodes[0].Node.View.Damage.IsSuspected = true;
+        cluster.Nodes[0].Node.Replica.View.Damage.IsSuspected = true;
 
         await Eventually.HoldsAsync("the damaged file is deleted", () => !File.Exists(damaged));
         await cluster.AssertHealsAsync();
@@ -70,7 +70,8 @@ public sealed class SelfRepairTests
         await Task.WhenAll(cluster.Nodes.Select(node => node.Node.WhenServing)).WaitAsync(ServedNode.Patience);
         var receive = cluster.Nodes[0].PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m", "max": 5}""");
 
-        await Eventually.HoldsAsync("no node has a state", () => cluster.Nodes.All(node => node.Node.View.Damage.Fatal is not null));
+        await Eventually.HoldsAsync(
+            "no node has a state", () => cluster.Nodes.All(node => node.Node.Replica.View.Damage.Fatal is not null));
         await receive;
         await cluster.AssertHealsAsync();
         await cluster.StopAsync();
@@ -128,7 +129,7 @@ public sealed class SelfRepairTests
     public async Task The_leader_and_a_follower_repair_all_their_files_of_a_kind(string suffix, FileDamage damage, bool isStopped)
     {
         await using var cluster = await StartAsync(3);
-        var victims = cluster.Nodes.OrderBy(node => node.Node.View.Member.LeaderRules is null).Take(2).ToList();
+        var victims = cluster.Nodes.OrderBy(node => node.Node.Replica.View.Member.LeaderRules is null).Take(2).ToList();
         await (isStopped ? cluster.StopAsync() : Task.CompletedTask);
 
         victims.SelectMany(node => Files(node, suffix)).ToList().ForEach(file => damage.Inflict(file));
@@ -147,7 +148,7 @@ public sealed class SelfRepairTests
         var (node, file) = (cluster.Nodes[0].Node, Files(cluster.Nodes[0], "events")[0]);
 
         FileDamage.FlippedBit.Inflict(file);
-        await Eventually.HoldsAsync("the node warns", () => node.Status().Warnings.Any(warning => warning.Contains(file)));
+        await Eventually.HoldsAsync("the node warns", () => node.Replica.Status().Warnings.Any(warning => warning.Contains(file)));
         await cluster.Nodes[0].PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m"}""");
 
         await node.WhenTerminated.WaitAsync(ServedNode.Patience);
@@ -167,9 +168,9 @@ public sealed class SelfRepairTests
     public async Task Only_a_member_whose_keys_differ_gets_the_CORRUPT_alarm()
     {
         await using var cluster = await StartAsync(3);
-        var leader = cluster.Nodes.Single(node => node.Node.View.Member.LeaderRules is not null).Node;
-        await StateHash.CompareAsync(leader);
-        Assert.Empty(leader.View.KeySpace.Alarms);
+        var leader = cluster.Nodes.Single(node => node.Node.Replica.View.Member.LeaderRules is not null).Node;
+        await StateHash.CompareAsync(leader.Replica);
+        Assert.Empty(leader.Replica.View.KeySpace.Alarms);
 
         await leader.InspectAsync(state =>
         {
@@ -178,9 +179,9 @@ public sealed class SelfRepairTests
             state.Store.Put(KeyTables.Changes, key, value);
             return key;
         });
-        await StateHash.CompareAsync(leader);
+        await StateHash.CompareAsync(leader.Replica);
 
-        await leader.CatchUpAsync(default(CancellationToken));
-        Assert.Equal([new(leader.MemberId(leader.Name), 2)], leader.View.KeySpace.Alarms);
+        await leader.Replica.CatchUpAsync(default(CancellationToken));
+        Assert.Equal([new(leader.MemberId(leader.Name), 2)], leader.Replica.View.KeySpace.Alarms);
     }
 }

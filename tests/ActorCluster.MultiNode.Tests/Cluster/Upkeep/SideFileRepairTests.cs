@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Settings;
+using ActorCluster.Shared;
 using Microsoft.Data.Sqlite;
 using Xunit;
 using SharedLevel = ActorCluster.Shared.SharedLevel;
@@ -27,7 +28,7 @@ public sealed class SideFileRepairTests
         Assert.False((await victim.Node.Shared.Counter("c").GetAsync(SharedLevel.Majority)).IsReached);
 
         await witness.StartAsync();
-        await Eventually.HoldsAsync("its copy is filled", () => victim.Node.SharedParts!.IsFilled);
+        await Eventually.HoldsAsync("its copy is filled", () => victim.Node.Replica.SharedParts!.IsFilled);
         Assert.Equal(1, (await victim.Node.Shared.Counter("c").GetAsync(SharedLevel.Majority)).Value);
     }
 

@@ -63,8 +63,8 @@ public sealed class ReadModelAccessTests(PostgresServer server)
         }
 
         Assert.True((await reader.ReadModels.GetAsync("hidden")).ReadModels is [{ From: "", Skipped: 1, LastSkipped: null }]);
-        Assert.DoesNotContain("secret", string.Concat(served.Node.Metrics.ToPrometheus()));
-        Assert.Contains("read_model=\"hidden\"} 1", string.Concat(served.Node.Metrics.ToPrometheus()));
+        Assert.DoesNotContain("secret", string.Concat(served.Node.Replica.Metrics.ToPrometheus()));
+        Assert.Contains("read_model=\"hidden\"} 1", string.Concat(served.Node.Replica.Metrics.ToPrometheus()));
     }
 
     private static async Task FillAsync(ServedNode served)

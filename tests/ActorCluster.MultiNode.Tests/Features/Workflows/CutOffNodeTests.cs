@@ -1,4 +1,5 @@
 using ActorCluster.Core.Workflows;
+using ActorCluster.Workflows;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Workflows;
@@ -28,5 +29,5 @@ public sealed class CutOffNodeTests
     }
 
     private static async Task<bool> HasWorkerAsync(ServedNode node) =>
-        (await node.Node.WorkflowService.AskAsync<WorkerList>(new WorkersQuery(), Consistency.Local, default)).Workers.Count > 0;
+        (await node.Node.Replica.WorkflowService.AskAsync<WorkerList>(new WorkersQuery(), Consistency.Local, default)).Workers.Count > 0;
 }

@@ -94,7 +94,7 @@ public sealed class ReconnectTests : IAsyncLifetime
         var id = await client.ScheduleNewOrchestrationInstanceAsync("flow");
         await Eventually.HoldsAsync("it runs", () => runs == 1);
 
-        _nodes = [.. _nodes.OrderBy(node => node.Node.WorkflowService.Sessions.IsEmpty)];
+        _nodes = [.. _nodes.OrderBy(node => node.Node.Replica.WorkflowService.Sessions.IsEmpty)];
         await _nodes[0].Node.System.Terminate();
         await _nodes[0].StopAsync();
         await OutlastAsync(TimeSpan.FromSeconds(8));
@@ -106,7 +106,7 @@ public sealed class ReconnectTests : IAsyncLifetime
     }
 
     private Task<WorkflowCounts> CountsAsync() =>
-        _nodes[1].Node.WorkflowService.AskAsync<WorkflowCounts>(new WorkflowCountsQuery(), Consistency.Linearizable, default);
+        _nodes[1].Node.Replica.WorkflowService.AskAsync<WorkflowCounts>(new WorkflowCountsQuery(), Consistency.Linearizable, default);
 
     /// <summary>Waits until the cluster has fired a timer, and so has handled all that was due before it.</summary>
     private async Task OutlastAsync(TimeSpan time)

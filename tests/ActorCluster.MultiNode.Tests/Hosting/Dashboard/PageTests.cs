@@ -1,5 +1,6 @@
 using System.Net;
 using ActorCluster.Auth.Wire;
+using ActorCluster.Kv;
 using ActorCluster.MultiNode.Tests.Access;
 using Microsoft.Playwright;
 using Xunit;
@@ -107,7 +108,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
     [FactNeeding("chromium")]
     public async Task A_binary_key_shows_its_lease_and_a_long_value_fits_a_phone()
     {
-        await host.Node.Leases.GrantAsync(long.MaxValue, 600, default);
+        await host.Node.Replica.Leases.GrantAsync(long.MaxValue, 600, default);
         var value = Convert.ToBase64String([.. Enumerable.Repeat((byte)'x', 3000)]);
         await host.PostAsync("/v3/kv/put", $$"""{"key": "ev8=", "value": "{{value}}", "lease": "{{long.MaxValue}}"}""");
         var page = await browser.OpenAsync($"{host.Application}/ops/cluster/#/keys?prefix=z");

@@ -107,7 +107,7 @@ public sealed class SharedTransferTests : IAsyncLifetime
         await _nodes[0].StartAsync();
         Assert.Equal(5, (await added[0].Shared.Counter("c2999").GetAsync(Patiently(SharedLevel.Majority))).Value);
 
-        static bool Warns(ClusterNode node) => node.Status().Warnings.Any(text => text.Contains("too few members answer"));
+        static bool Warns(ClusterNode node) => node.Replica.Status().Warnings.Any(text => text.Contains("too few members answer"));
     }
 
     [Fact]

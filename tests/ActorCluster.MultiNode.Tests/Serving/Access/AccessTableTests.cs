@@ -6,9 +6,11 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
+using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Workflows;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Routing;
 using Xunit;
@@ -37,7 +39,7 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
             let pattern = route.RoutePattern.RawText!
             from method in route.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["ANY"]
             select GrpcServices.Has(pattern) ? pattern : $"{method} {pattern}";
-        string[] served = [.. routes, .. KvService.Of(_node).Keys, .. KvService.ReadsOf(_node).Keys];
+        string[] served = [.. routes, .. KvService.Of(_node.Replica).Keys, .. KvService.ReadsOf(_node.Replica).Keys];
         string[] tried = [.. AccessCase.All.Select(one => one.Way.Split('?')[0])];
 
         Assert.True(!served.Except(tried).Any(), $"AccessCase.All lacks:\n{string.Join('\n', served.Except(tried))}");
@@ -54,7 +56,7 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
             foreach (var (entrance, send) in Entrances(way, ToJson(body)))
             {
                 var outcome = await send(user is null ? null : _node.TokenOf(user));
-                if (!_node.View.Auth.Current.State.IsEnabled)
+                if (!_node.Replica.View.Auth.Current.State.IsEnabled)
                 {
                     await _node.EnableAuthAsync();
                 }
@@ -150,17 +152,18 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
 
     private async Task PrepareKeysAsync()
     {
-        if (_node.Leases.Ids().Contains(7))
+        if (_node.Replica.Leases.Ids().Contains(7))
         {
-            await _node.Leases.RevokeAsync(7, default);
+            await _node.Replica.Leases.RevokeAsync(7, default);
         }
 
-        await _node.Leases.GrantAsync(7, 600, default);
+        await _node.Replica.Leases.GrantAsync(7, 600, default);
         var leased = new Operation { Put = new PutRequest { Key = ByteString.CopyFromUtf8("leased"), Lease = 7 } };
         var leader = new Operation { Put = new PutRequest { Key = ByteString.CopyFromUtf8("e/1") } };
         (await _node.ExecuteAsync(CommandBytes.Of(leased, leader), default)).EnsureSuccess();
-        await _node.WorkflowService.ExecuteAsync(new StartWorkflow("id", "order", null) { Replaces = WorkflowStatuses.All }, default);
-        await _node.WorkflowService.ExecuteAsync(new TerminateWorkflow("id", null), default);
+        await _node.Replica.WorkflowService.ExecuteAsync(
+            new StartWorkflow("id", "order", null) { Replaces = WorkflowStatuses.All }, default);
+        await _node.Replica.WorkflowService.ExecuteAsync(new TerminateWorkflow("id", null), default);
     }
 
     private static string ToJson(string body) => Regex.Replace(

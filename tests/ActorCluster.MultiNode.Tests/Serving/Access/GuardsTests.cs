@@ -110,7 +110,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
         Assert.Contains("was added without a password", change.Status.Detail);
         var enable = await Assert.ThrowsAsync<RpcException>(async () => await auth.AuthEnableAsync(new()));
         Assert.Contains("could log in", enable.Status.Detail);
-        Assert.False(served.Node.View.Auth.Current.State.IsEnabled);
+        Assert.False(served.Node.Replica.View.Auth.Current.State.IsEnabled);
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     {
         var passwords = new Auth.Passwords(cost: 4);
         var logins = new Auth.Logins(passwords, new Auth.Tokens(TimeSpan.FromMinutes(1), TimeProvider.System));
-        var state = guarded.Node.View.Auth.Current.State;
+        var state = guarded.Node.Replica.View.Auth.Current.State;
         await Assert.ThrowsAsync<Auth.AccessRefusedException>(async () => await logins.ByPasswordAsync("root", "old", state, default));
 
         // Waiting for a turn would end with the canceled token.
@@ -296,7 +296,7 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
         await Assert.ThrowsAsync<RpcException>(() => Task.WhenAll(users.Select(
             user => auth.UserDeleteAsync(new() { Name = user }, new Metadata { { "token", served.Node.TokenOf(user) } }).ResponseAsync)));
 
-        Assert.Single(users, served.Node.View.Auth.Current.State.Users.ContainsKey);
+        Assert.Single(users, served.Node.Replica.View.Auth.Current.State.Users.ContainsKey);
     }
 
     [Theory]

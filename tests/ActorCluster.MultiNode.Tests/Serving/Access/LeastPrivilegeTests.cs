@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Sagas;
 using ActorCluster.Server.Nodes;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Access.TestUsers;
@@ -31,7 +32,7 @@ public sealed class LeastPrivilegeTests : IDisposable
         }
 
         Assert.Null(await ErrorOfAsync("open", "b"));
-        Assert.Equal("open", Assert.Single(node.Node.SagaService.Registry.All, definition => definition.TrustsInput).Name);
+        Assert.Equal("open", Assert.Single(node.Node.Replica.SagaService.Registry.All, definition => definition.TrustsInput).Name);
 
         async Task<string?> ErrorOfAsync(string definition, string tenant) =>
             (await alice.Sagas.WaitForEndAsync(await alice.Sagas.StartAsync(definition, new { tenant }))).Error;

@@ -30,7 +30,7 @@ public sealed class RestartedNodeTests
         await first.StopAsync();
         File.Delete(Path.Combine(first.Folder, "n1", "applied"));
         await RestartAloneAsync();
-        Assert.False(first.Node.View.Auth.Current.State.IsEnabled);
+        Assert.False(first.Node.Replica.View.Auth.Current.State.IsEnabled);
         Assert.Equal(ErrorCodes.Unavailable, await LocalReadAsync(first, user: null));
         for (var i = 0; i < first.Node.Settings.Breakers.Default.MaxFailures; i++)
         {
@@ -38,8 +38,8 @@ public sealed class RestartedNodeTests
                 () => first.Node.Breakers.CallAsync<int>("b", _ => throw new IOException("private"), default));
         }
 
-        await Eventually.HoldsAsync("it opens", () => first.Node.Status().Warnings.Any(warning => warning.Contains("b is open")));
-        Assert.DoesNotContain(first.Node.Status().Warnings, warning => warning.Contains("private"));
+        await Eventually.HoldsAsync("it opens", () => first.Node.Replica.Status().Warnings.Any(warning => warning.Contains("b is open")));
+        Assert.DoesNotContain(first.Node.Replica.Status().Warnings, warning => warning.Contains("private"));
 
         async Task StartBothAsync()
         {
@@ -51,7 +51,7 @@ public sealed class RestartedNodeTests
         {
             await Task.WhenAll(first.StopAsync(), second.StopAsync());
             await first.StartAsync("actorcluster.requests.timeout = 2s");
-            await first.Node.View.Auth.WhenRecovered.WaitAsync(ServedNode.Patience);
+            await first.Node.Replica.View.Auth.WhenRecovered.WaitAsync(ServedNode.Patience);
         }
     }
 
@@ -67,7 +67,7 @@ public sealed class RestartedNodeTests
         await Eventually.HoldsAsync("it has a snapshot", async () =>
         {
             await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => first.Node.Keys.PutAsync("k", "v")));
-            return first.Node.Status().Snapshot.Value > 0;
+            return first.Node.Replica.Status().Snapshot.Value > 0;
         });
         await first.Node.AddUserAsync("later");
         await Task.WhenAll(first.StopAsync(), second.StopAsync());
@@ -75,7 +75,7 @@ public sealed class RestartedNodeTests
 
         await first.StartAsync();
 
-        await Eventually.HoldsAsync("it knows of logins", () => first.Node.View.Auth.Current.State.IsEnabled);
+        await Eventually.HoldsAsync("it knows of logins", () => first.Node.Replica.View.Auth.Current.State.IsEnabled);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
         var login = Convert.ToBase64String(System.Text.Encoding.UTF8.GetBytes($"root:{TestUsers.Password}"));
         http.DefaultRequestHeaders.Authorization = new("Basic", login);

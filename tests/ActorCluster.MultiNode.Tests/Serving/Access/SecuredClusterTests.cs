@@ -66,8 +66,8 @@ public sealed class SecuredClusterTests : IAsyncLifetime
         await using var repaired = NodeOf("n3");
         await repaired.StartAsync();
         await repaired.Node.WhenServing.WaitAsync(ServedNode.Patience);
-        Assert.Equal(["app", "root"], repaired.Node.View.Auth.Current.State.Users.Keys);
-        Assert.False(repaired.Node.Gate.IsOpen);
+        Assert.Equal(["app", "root"], repaired.Node.Replica.View.Auth.Current.State.Users.Keys);
+        Assert.False(repaired.Node.Replica.Gate.IsOpen);
         Assert.DoesNotContain(Password, _cluster.Log);
     }
 

@@ -35,7 +35,7 @@ internal static class TestUsers
 
     public static async Task EnableAuthAsync(this ClusterNode node)
     {
-        if (!node.View.Auth.Current.State.Users.ContainsKey("root"))
+        if (!node.Replica.View.Auth.Current.State.Users.ContainsKey("root"))
         {
             await node.AddUserAsync("root");
         }
@@ -58,7 +58,7 @@ internal static class TestUsers
     }
 
     public static string TokenOf(this ClusterNode node, string user) =>
-        node.Gate.Tokens.Issue(Login.Of(user, node.View.Auth.Current.State)!);
+        node.Replica.Gate.Tokens.Issue(Login.Of(user, node.Replica.View.Auth.Current.State)!);
 
     public static async Task ChangeAsync(this ClusterNode node, ChangeAuth change) =>
         (await node.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), default)).EnsureSuccess();

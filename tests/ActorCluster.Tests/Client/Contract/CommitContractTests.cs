@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Workflows;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Contract;
@@ -48,8 +49,8 @@ public sealed class CommitContractTests(ContractCluster fixture) : ContractSuite
 
         Assert.Null(await cluster.Keys.GetAsync(Name));
         Assert.Equal([id, "2"], (await cluster.QueryAsync($"select id, version from _workflows where name = '{Name}'")).Rows.Single());
-        await Fixture.Node.WorkflowService.ExecuteAsync(new Core.Workflows.TerminateWorkflow(id, null), default);
-        await Fixture.Node.WorkflowService.ExecuteAsync(new Core.Workflows.PurgeWorkflow(id), default);
+        await Fixture.Node.Replica.WorkflowService.ExecuteAsync(new Core.Workflows.TerminateWorkflow(id, null), default);
+        await Fixture.Node.Replica.WorkflowService.ExecuteAsync(new Core.Workflows.PurgeWorkflow(id), default);
         Assert.True((await cluster.CommitAsync(commit)).IsRepeat);
         Assert.Empty((await cluster.QueryAsync($"select id from _workflows where name = '{Name}'")).Rows);
     }

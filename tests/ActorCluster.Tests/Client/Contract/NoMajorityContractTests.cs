@@ -17,7 +17,7 @@ public sealed class NoMajorityContractTests
         using var embedded = node.CreateClient(retryFor: TimeSpan.Zero);
         using var remote = new ActorClusterClient(node.Settings.Self.Client.ToString(), retryFor: TimeSpan.Zero);
         await cluster.KillAsync(cluster.Nodes[1]);
-        await Eventually.HoldsAsync("the node has lost its leader", () => node.View.Member.Leader is null);
+        await Eventually.HoldsAsync("the node has lost its leader", () => node.Replica.View.Member.Leader is null);
 
         Task[] writes = [.. Writes(embedded), .. Writes(remote)];
         foreach (var write in writes)

@@ -85,7 +85,7 @@ public sealed class SchedulesContractTests(ContractCluster fixture) : ContractSu
         var failing = await UntilAsync(schedule => schedule.Status == ScheduleStatus.Failing);
         Assert.Equal($"{Name} needs write permission for '+topics/{Name}'", failing.Problem);
         await AssertRefusedAsync(ErrorCodes.PermissionDenied, () => user.Schedules.TriggerAsync(Name));
-        Assert.Equal(failing.Runs, Fixture.Node.View.Counts!.LastOffsetOf(Name).Value);
+        Assert.Equal(failing.Runs, Fixture.Node.Replica.View.Counts!.LastOffsetOf(Name).Value);
         await root.Schedules.DeleteAsync(Name);
 
         Task GrantAsync(string key) => root.Auth.GrantPermissionAsync(Name, new RolePermission(PermittedAccess.ReadWrite, key));

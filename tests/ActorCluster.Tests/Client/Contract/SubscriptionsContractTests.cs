@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Hosting;
+using ActorCluster.Workflows;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -48,7 +49,8 @@ public sealed class SubscriptionsContractTests(ContractCluster fixture) : Contra
         await root.Auth.RevokePermissionAsync(Name, $"+workflows/{Name}");
         await root.Topics.PublishAsync(Name, NewEvent.Of("", $"{Name}-2", 2));
 
-        await Eventually.HoldsAsync("it is a dead letter", () => Fixture.Node.View.Counts!.LastOffsetOf($"{Name}.g.dead").Value == 1);
+        await Eventually.HoldsAsync(
+            "it is a dead letter", () => Fixture.Node.Replica.View.Counts!.LastOffsetOf($"{Name}.g.dead").Value == 1);
         Assert.Null(await FindAsync($"{Name}-2"));
         await root.Topics.DeleteAsync(Name);
         await Eventually.HoldsAsync(
@@ -56,5 +58,6 @@ public sealed class SubscriptionsContractTests(ContractCluster fixture) : Contra
     }
 
     private async Task<WorkflowInfo?> FindAsync(string id) =>
-        (await Fixture.Node.WorkflowService.AskAsync<WorkflowFound>(new WorkflowQuery(id, true), Consistency.Local, default)).Workflow;
+        (await Fixture.Node.Replica.WorkflowService.AskAsync<WorkflowFound>(new WorkflowQuery(id, true), Consistency.Local, default))
+            .Workflow;
 }

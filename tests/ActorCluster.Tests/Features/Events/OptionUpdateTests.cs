@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Events;
 using Xunit;
 
 namespace ActorCluster.Tests.Events;
@@ -31,7 +32,7 @@ public sealed class OptionUpdateTests(EventNode node) : IClassFixture<EventNode>
 
         Assert.Contains("give 5000", $"{await node.CallAsync(400, "PATCH hook/groups/g", """{"maxBackoffMs": 2000}""")}");
         var query = new StoredOptionsQuery("hook", "g");
-        var stored = await node.Node.TopicService.Calls.AskAsync<StoredOptions>(query, Consistency.Local, default);
+        var stored = await node.Node.Replica.TopicService.Calls.AskAsync<StoredOptions>(query, Consistency.Local, default);
         Assert.Equal(options with { MaxAttempts = 0 }, stored.Group);
     }
 
@@ -39,7 +40,7 @@ public sealed class OptionUpdateTests(EventNode node) : IClassFixture<EventNode>
     public async Task A_replacement_warns_of_the_options_that_it_resets_without_naming_them()
     {
         List<string> logged = [];
-        node.Node.TopicService.Calls.Warn = logged.Add;
+        node.Node.Replica.TopicService.Calls.Warn = logged.Add;
         await node.CallAsync(201, "PUT reset", """{"duplicateWindowMs": 86400000, "maxEvents": 5}""");
 
         var reply = await node.CallAsync(200, "PUT reset", """{"maxAgeMs": 7, "maxEvents": 0}""");

@@ -59,7 +59,8 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         });
         await Topics.ConfigureGroupAsync("t", "g", new() { Webhook = new($"http://{old.Address}", "s") });
         await PublishAsync("a");
-        await Eventually.HoldsAsync("the status warns", () => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains(warning)));
+        await Eventually.HoldsAsync(
+            "the status warns", () => _cluster.Nodes[0].Replica.Status().Warnings.Any(text => text.Contains(warning)));
 
         await PublishAsync("b");
         await ConfigureAsync(next, "witness");
@@ -104,7 +105,8 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
 
         await PublishAsync("b");
 
-        await Eventually.HoldsAsync("the status warns", () => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains("postponed")));
+        await Eventually.HoldsAsync(
+            "the status warns", () => _cluster.Nodes[0].Replica.Status().Warnings.Any(text => text.Contains("postponed")));
     }
 
     [Fact]
@@ -128,7 +130,7 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         await Eventually.HoldsAsync("another group has posted both events", () => witness.Calls.Count == 2);
         Assert.Single(hook.Calls);
 
-        bool Warns() => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains("has postponed events by Retry-After"));
+        bool Warns() => _cluster.Nodes[0].Replica.Status().Warnings.Any(text => text.Contains("has postponed events by Retry-After"));
     }
 
     [Theory]
@@ -155,7 +157,8 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         Assert.Equal(0, (await DoneAsync()).DeadLetters);
         await Eventually.HoldsAsync("the warning has ended", () => !Warns());
 
-        bool Warns() => _cluster.Nodes[0].Status().Warnings.Any(text => text.Contains($"the web hook of group g of topic t {cause}"));
+        bool Warns() =>
+            _cluster.Nodes[0].Replica.Status().Warnings.Any(text => text.Contains($"the web hook of group g of topic t {cause}"));
     }
 
     [Fact]

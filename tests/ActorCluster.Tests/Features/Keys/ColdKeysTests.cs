@@ -43,7 +43,7 @@ public sealed class ColdKeysTests
 
         var compaction = new CompactionRequest { Revision = deleted.Header.Revision, Physical = true };
         await CallAsync(calls, "Compact", compaction, CompactionResponse.Parser);
-        Assert.Equal(0, node.View.KeySpace.CountedBytes);
+        Assert.Equal(0, node.Replica.View.KeySpace.CountedBytes);
     }
 
     private static async Task CheckWatchAsync(CallInvoker calls, bool inFragments)

@@ -22,7 +22,7 @@ public sealed class MissingRetractTests
     {
         await using var host = await ActorClusterTestHost.StartAsync(all => all.AddActorCluster(node => node.AddProjection<Stock>()));
 
-        var warnings = host.Services.GetRequiredService<ClusterNode>().Status().Warnings;
+        var warnings = host.Services.GetRequiredService<ClusterNode>().Replica.Status().Warnings;
 
         Assert.Single(warnings, warning => warning.Contains("Stock does not override Retract", StringComparison.Ordinal));
     }

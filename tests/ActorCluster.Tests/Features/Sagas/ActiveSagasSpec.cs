@@ -73,7 +73,7 @@ public sealed class ActiveSagasSpec
 
         (await node.Topics.PublishAsync("news", [new("go", "all", "1"u8.ToArray())])).EnsureSuccess();
 
-        await Eventually.HoldsAsync("all have ended", () => node.View.Counts!.SagasOf(SagaStatus.Completed) == ids.Count);
+        await Eventually.HoldsAsync("all have ended", () => node.Replica.View.Counts!.SagasOf(SagaStatus.Completed) == ids.Count);
     }
 
     private static Task<LocalCluster> StartAsync(int maxActive, params SagaDefinition[] definitions) => LocalCluster.OpenAsync(

@@ -14,7 +14,7 @@ public sealed class CallMemorySpec : IAsyncLifetime
     private readonly ConcurrentQueue<string> _called = new();
     private LocalCluster _cluster = null!;
 
-    private SagaService Sagas => _cluster.Nodes[0].SagaService;
+    private SagaService Sagas => _cluster.Nodes[0].Replica.SagaService;
 
     public async Task InitializeAsync() => _cluster = await LocalCluster.OpenAsync(
         Directory.CreateTempSubdirectory("actorcluster-").FullName,

@@ -57,7 +57,7 @@ public sealed class ChangedStateTests : IAsyncLifetime
     });
 
     private Task WarnsAsync(string text) =>
-        Eventually.HoldsAsync("the leader warns", () => _changed.Status().Warnings.Any(warning => warning.Contains(text)));
+        Eventually.HoldsAsync("the leader warns", () => _changed.Replica.Status().Warnings.Any(warning => warning.Contains(text)));
 
     private async Task<SagaStatus> EndAsync() => (await _old.Sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status;
 

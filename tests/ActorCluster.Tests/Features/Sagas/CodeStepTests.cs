@@ -194,7 +194,7 @@ public sealed class CodeStepTests(SagaHost host)
         await host.Client.Sagas.SkipAsync(_name, "a");
         Assert.True((await host.UntilAsync(_name, _ => !Warns())).IsEnded);
 
-        bool Warns() => host.Node.Status().Warnings.Any(text => text.Contains($"no definition '{_name}' of version 1"));
+        bool Warns() => host.Node.Replica.Status().Warnings.Any(text => text.Contains($"no definition '{_name}' of version 1"));
     }
 
     private SagaDefinition Once(SagaStepAction action) => SagaDefinition.Named(_name).Step("a", action).WithMaxAttempts(1);

@@ -57,8 +57,9 @@ public sealed class FatalCallsTests : IDisposable
         }
 
         await cluster.StartNodesAsync([node.Name]);
-        await Eventually.HoldsAsync("it warns", () => cluster.Nodes[0].Status().Warnings.Any(text => text.Contains("during step 'pay'")));
-        Assert.Empty(cluster.Nodes[0].SagaService.Calls.Running);
+        await Eventually.HoldsAsync(
+            "it warns", () => cluster.Nodes[0].Replica.Status().Warnings.Any(text => text.Contains("during step 'pay'")));
+        Assert.Empty(cluster.Nodes[0].Replica.SagaService.Calls.Running);
     }
 
     [Fact]

@@ -30,7 +30,7 @@ public sealed class MissingChildTests
 
         var ended = knowing.Sagas.WhenEndedAsync("s");
         await Eventually.HoldsAsync("the leader warns", () =>
-            ended.IsCompleted || leader.Status().Warnings.Any(text => text.Contains("there is no saga definition 'child'")));
+            ended.IsCompleted || leader.Replica.Status().Warnings.Any(text => text.Contains("there is no saga definition 'child'")));
         await leader.TransferLeadershipAsync(knowing.Name);
         Assert.Equal(SagaStatus.Completed, (await ended.WaitAsync(LocalCluster.Patience))!.Status);
     }

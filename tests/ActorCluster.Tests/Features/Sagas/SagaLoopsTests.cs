@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Sagas;
 using Xunit;
 using static ActorCluster.Tests.Sagas.SagaHost;
 using SagaStarter = ActorCluster.Sagas.SagaStarter;
@@ -109,7 +110,7 @@ public sealed class SagaLoopsTests(SagaHost host)
     public void A_loop_is_refused_until_every_member_can_read_it_also_in_a_child()
     {
         var json = host.Define($"{{'name':'c','saga':{{'definition':{{'name':'child','steps':[{Ask}]}}}}}}");
-        var definition = host.Node.SagaService.Registry.ForNew("s", System.Text.Encoding.UTF8.GetBytes(json)).Definition!;
+        var definition = host.Node.Replica.SagaService.Registry.ForNew("s", System.Text.Encoding.UTF8.GetBytes(json)).Definition!;
         Assert.Null(SagaStarter.Prepare("s", definition, "[1]"u8.ToArray(), null, withBaseline: true).Problem);
         Assert.Contains("on every member", SagaStarter.Prepare("s", definition, "[1]"u8.ToArray(), null, withBaseline: false).Problem);
     }

@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.Sagas;
 using ActorCluster.Testing;
+using ActorCluster.Workflows;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
@@ -54,7 +55,7 @@ public sealed class ScheduleClockTests : IAsyncLifetime
     {
         await Schedules.PutAsync("h", new(ScheduleTarget.Workflow("w", "text", "v2")) { Every = Hour, Overlap = ScheduleOverlap.Skip });
         await _host.Clock.AdvanceAsync(2 * Hour);
-        await _host.Services.GetRequiredService<ClusterNode>().WorkflowService
+        await _host.Services.GetRequiredService<ClusterNode>().Replica.WorkflowService
             .ExecuteAsync(new Core.Workflows.TerminateWorkflow("h:20251024T130000Z", null), default);
         await _host.Clock.AdvanceAsync(Hour);
         var found = await _host.Cluster.QueryAsync("select id, name, version, status from _workflows order by id");

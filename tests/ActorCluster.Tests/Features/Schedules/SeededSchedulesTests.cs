@@ -4,8 +4,10 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Events;
+using ActorCluster.Sagas;
 using ActorCluster.Schedules;
 using ActorCluster.Tests.Seeded;
+using ActorCluster.Workflows;
 using Akka.Dispatch;
 using Akka.Event;
 using Xunit;
@@ -74,7 +76,7 @@ public sealed class SeededSchedulesTests
         for (var done = 0; done < Timings.Length; await cluster.Loop.Delay(TimeSpan.FromMilliseconds(100)))
         {
             var put = new PutSchedule($"s{done}", new(Timings[done], new(ActionKind.Event, $"t{done}"), Missed: MissedPolicy.All), "");
-            if (cluster.Leader?.Running is { } node && await SucceedsAsync(() => node.Schedules.PutAsync(put, default)))
+            if (cluster.Leader?.Running is { } node && await SucceedsAsync(() => node.Replica.Schedules.PutAsync(put, default)))
             {
                 done++;
             }
@@ -92,7 +94,7 @@ public sealed class SeededSchedulesTests
             {
                 // Its clock is ahead, so that it often decides before the leader does.
                 var (replica, time) = (new Misreading(node, wrongByMs), new Ahead(new SchedulerTime(node.System.Scheduler)));
-                var actions = new ScheduleActions(node, node.SagaService, node.WorkflowService, time);
+                var actions = new ScheduleActions(node, node.Replica.SagaService, node.Replica.WorkflowService, time);
                 var runner = new ScheduleRunner(replica, actions, () => AuthState.Empty, time, NoLogger.Instance);
                 cluster.Loop.Post(seeded.Process, new ActionRunnable(async () => await SucceedsAsync(() => runner.StepAsync(default))));
             }

@@ -52,8 +52,8 @@ public sealed class SeededSubscriptionsTests
         await ExecuteAsync(
             cluster,
             WorkflowCommands.ToWire(new StartWorkflow("i", "w", null) { KeepsExisting = true }),
-            SubscriptionModule.ToWire(new PutSubscription(new("t", "starts", SubscriptionAction.Start, "w"), IsFromFirst: true)),
-            SubscriptionModule.ToWire(new PutSubscription(new("t", "signals", SubscriptionAction.Signal, "w"), IsFromFirst: true)));
+            SubscriptionKinds.ToWire(new PutSubscription(new("t", "starts", SubscriptionAction.Start, "w"), IsFromFirst: true)),
+            SubscriptionKinds.ToWire(new PutSubscription(new("t", "signals", SubscriptionAction.Signal, "w"), IsFromFirst: true)));
         for (var number = 1; number <= Events; number++)
         {
             var next = new NewEvent("e", "i", Encoding.UTF8.GetBytes($"{number}")) { MessageId = $"{number}" };
@@ -71,7 +71,7 @@ public sealed class SeededSubscriptionsTests
             await cluster.Loop.Delay(TimeSpan.FromMilliseconds(cluster.Loop.Random.Next(1, 500)));
             if (cluster.AnyUp()?.Running is { } node)
             {
-                var sent = node.SubmitAsync(CommandBytes.Of(node.System.Scheduler.Now, operations), default);
+                var sent = node.Replica.ExecuteAsync(CommandBytes.Of(node.System.Scheduler.Now, operations), default);
                 if (await cluster.Loop.Within(sent, TimeSpan.FromSeconds(1)) is { Failure: null })
                 {
                     return;

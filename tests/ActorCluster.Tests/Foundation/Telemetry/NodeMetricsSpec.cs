@@ -75,7 +75,7 @@ public sealed partial class NodeMetricsSpec
         await cluster.KillAsync(dead);
 
         var next = await Eventually.GetAsync(
-            "another leads", () => Task.FromResult(cluster.Nodes.FirstOrDefault(node => node.View.Member.LeaderRules is not null)));
+            "another leads", () => Task.FromResult(cluster.Nodes.FirstOrDefault(node => node.Replica.View.Member.LeaderRules is not null)));
         Assert.InRange(Read(next)[Series(next, "raft_follower_lag", $"follower=\"{dead.Name}\"")]!.Value, 0, 10);
     }
 
@@ -132,7 +132,7 @@ public sealed partial class NodeMetricsSpec
         ];
         Assert.Equal(idle.Order(), after.Types.Keys.Where(name => after.Types[name] != "histogram" && after.Of(name).Count == 0).Order());
 
-        Assert.All(node.Metrics.Definitions, metric =>
+        Assert.All(node.Replica.Metrics.Definitions, metric =>
             Assert.All(metric.Read(), sample => Assert.Equal(metric.Labels, sample.Tags.Select(tag => tag.Key))));
 
         var alerts = await File.ReadAllTextAsync(Path.Combine(Repository.Root, "src/docs/operations/alerts.yml"));
@@ -194,7 +194,7 @@ public sealed partial class NodeMetricsSpec
     private static Task<LocalCluster> StartAsync() =>
         LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, Names, Settings, Order);
 
-    private static ParsedMetrics Read(ClusterNode node) => ParsedMetrics.Parse(string.Concat(node.Metrics.ToPrometheus()));
+    private static ParsedMetrics Read(ClusterNode node) => ParsedMetrics.Parse(string.Concat(node.Replica.Metrics.ToPrometheus()));
 
     private static string Series(ClusterNode node, string name, string? labels = null) =>
         $"actorcluster_{name}{{node=\"{node.Name}\"{(labels is null ? "" : $",{labels}")}}}";

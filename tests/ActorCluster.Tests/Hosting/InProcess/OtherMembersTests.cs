@@ -22,7 +22,7 @@ public sealed class OtherMembersTests
 
         var term = await client.Members.MoveLeaderAsync(follower.Name.Name);
         Assert.Same(follower, await cluster.LeaderAsync());
-        Assert.Equal(follower.Status().Term.Value, term);
+        Assert.Equal(follower.Replica.Status().Term.Value, term);
     }
 
     [Fact]

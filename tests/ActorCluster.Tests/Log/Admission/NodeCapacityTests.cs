@@ -117,8 +117,8 @@ public sealed class NodeCapacityTests
         await using var cluster = await StartOneAsync("");
         var node = cluster.Nodes[0];
         (await node.Topics.PublishAsync("a", One)).EnsureSuccess();
-        node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
-        node.Checkup.Heap.Check();
+        node.Replica.Node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
+        node.Replica.Node.Checkup.Heap.Check();
 
         AssertFull("of its heap", await node.Topics.PublishAsync("a", One));
         AssertFull("of its heap", await node.Sagas.StartAsync("s", Encoding.UTF8.GetBytes(Waiting), "{}"));
@@ -134,8 +134,8 @@ public sealed class NodeCapacityTests
         await node.Registers.SetAsync("r", new byte[1]);
         await shared.Set("s").AddAsync("a");
         await shared.Counter("c").IncrementAsync();
-        node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
-        node.Checkup.Heap.Check();
+        node.Replica.Node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
+        node.Replica.Node.Checkup.Heap.Check();
 
         Assert.Contains("of its heap", (await node.Registers.SetAsync("r", new byte[2])).Failure?.Message);
         Assert.Contains("of its heap", (await Assert.ThrowsAsync<CommandFailedException>(() => shared.Set("s").AddAsync("b"))).Message);
@@ -151,8 +151,8 @@ public sealed class NodeCapacityTests
         await using var cluster = await StartOneAsync("");
         var node = cluster.Nodes[0];
         Assert.Empty(await RefusalAsync("a"));
-        node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
-        node.Checkup.Heap.Check();
+        node.Replica.Node.Checkup.Heap = new HeapWatch(100, 70, () => 99, () => { });
+        node.Replica.Node.Checkup.Heap.Check();
 
         Assert.Contains("of its heap", await RefusalAsync("b"));
         Assert.Empty(await RefusalAsync("a"));
@@ -162,7 +162,8 @@ public sealed class NodeCapacityTests
             var append = new Actors.Wire.Append { Writer = 1, First = 1, Last = 1 };
             append.Events.Add(new Actors.Wire.StoredEvent { SequenceNr = 1, Body = Google.Protobuf.ByteString.CopyFromUtf8("event") });
             var change = new Actors.Wire.Change { Id = id, Write = 1, Append = append };
-            return (await new Actors.ActorCalls(node).ChangeAsync(new() { Store = "s", Items = { change } }, default)).Items[0].Message;
+            return (await new Actors.ActorCalls(node.Replica).ChangeAsync(new() { Store = "s", Items = { change } }, default))
+                .Items[0].Message;
         }
     }
 
@@ -289,7 +290,8 @@ public sealed class NodeCapacityTests
     private static Task<LocalCluster> StartOneAsync(string settings) =>
         LocalCluster.OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, [new("n1")], settings);
 
-    private static IEnumerable<string> WarningsOf(ClusterNode node) => node.Status().Warnings.Where(text => text.Contains("no room"));
+    private static IEnumerable<string> WarningsOf(ClusterNode node) =>
+        node.Replica.Status().Warnings.Where(text => text.Contains("no room"));
 
     private static void AssertFull(string limit, Answer answer)
     {

@@ -30,7 +30,7 @@ public sealed class AppliedMarkSpec
 
         var alone = cluster.Start(leader.Name);
         Assert.Equal(26, await RevisionAsync(alone, Consistency.Local));
-        Assert.Equal(alone.Status().Applied, alone.Status().Commit);
+        Assert.Equal(alone.Replica.Status().Applied, alone.Replica.Status().Commit);
 
         await cluster.StartNodesAsync(Names.Except([leader.Name]));
         await alone.Keys.PutAsync("k", "v");
@@ -161,7 +161,7 @@ public sealed class AppliedMarkSpec
         Assert.Equal(2, await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable));
     }
 
-    private static bool WarnsOfJournal(ClusterNode node) => node.Status().Warnings.Any(text => text.Contains("the journal lacks"));
+    private static bool WarnsOfJournal(ClusterNode node) => node.Replica.Status().Warnings.Any(text => text.Contains("the journal lacks"));
 
     private static void Copy(string from, string to)
     {
@@ -174,7 +174,7 @@ public sealed class AppliedMarkSpec
     private static Task KillAsync(LocalCluster cluster, IEnumerable<ClusterNode> nodes) => Task.WhenAll(nodes.Select(cluster.KillAsync));
 
     private static async Task<long> RevisionAsync(ClusterNode node, Consistency level) =>
-        (await node.CatchUpAsync(level, default)).Revision;
+        (await node.Replica.CatchUpAsync(level, default)).Revision;
 
     /// <summary>Writes revisions 2 and 3, stops all nodes, and takes the second write from some journals.</summary>
     private async Task LoseLastWriteAsync(LocalCluster cluster, NodeId[] losers)
@@ -194,6 +194,7 @@ public sealed class AppliedMarkSpec
         await Task.WhenAll(cluster.Nodes.Select(node => RevisionAsync(node, Consistency.Linearizable)));
         await Eventually.HoldsAsync(
             "all have stored it",
-            () => cluster.Nodes.All(node => StoppedJournal.Read(Path.Combine(_folder, node.Name.Name))!.Last.Index >= node.Status().Last));
+            () => cluster.Nodes.All(
+                node => StoppedJournal.Read(Path.Combine(_folder, node.Name.Name))!.Last.Index >= node.Replica.Status().Last));
     }
 }

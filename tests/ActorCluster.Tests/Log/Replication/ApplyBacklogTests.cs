@@ -22,10 +22,11 @@ public sealed class ApplyBacklogTests
             await leader.Keys.PutAsync($"k{number}", Value);
         }
 
-        await Eventually.HoldsAsync("it holds some entries", () => slow.View.Member.Last.Value > slow.View.Machine.Applied.Index.Value);
-        Assert.InRange(slow.View.Member.Last.Value, 0, leader.View.Member.Last.Value - (Puts / 2));
-        slow.Log.StateMachine.Tell(new StateControl.Resume());
-        await Eventually.HoldsAsync("it has caught up", () => slow.View.Machine.Revision == leader.View.Machine.Revision);
+        await Eventually.HoldsAsync(
+            "it holds some entries", () => slow.Replica.View.Member.Last.Value > slow.Replica.View.Machine.Applied.Index.Value);
+        Assert.InRange(slow.Replica.View.Member.Last.Value, 0, leader.Replica.View.Member.Last.Value - (Puts / 2));
+        slow.Replica.Log.StateMachine.Tell(new StateControl.Resume());
+        await Eventually.HoldsAsync("it has caught up", () => slow.Replica.View.Machine.Revision == leader.Replica.View.Machine.Revision);
     }
 
     [Fact]
@@ -40,23 +41,23 @@ public sealed class ApplyBacklogTests
             await follower.Keys.PutAsync($"k{number}", Value + Value);
         }
 
-        var last = leader.View.Member.Last;
+        var last = leader.Replica.View.Member.Last;
         var delayed = follower.Keys.PutAsync("delayed", Value);
         for (var read = 0; read < 20; read++)
         {
-            await follower.CatchUpAsync(CancellationToken.None);
+            await follower.Replica.CatchUpAsync(CancellationToken.None);
         }
 
-        Assert.Equal(last, leader.View.Member.Last);
-        leader.Log.StateMachine.Tell(new StateControl.Resume());
+        Assert.Equal(last, leader.Replica.View.Member.Last);
+        leader.Replica.Log.StateMachine.Tell(new StateControl.Resume());
         await delayed;
     }
 
     private static Task PauseAsync(ClusterNode node)
     {
         var pause = new StateControl.Pause();
-        node.View.MaxBacklogBytes = 5 * Value.Length;
-        node.Log.StateMachine.Tell(pause);
+        node.Replica.View.MaxBacklogBytes = 5 * Value.Length;
+        node.Replica.Log.StateMachine.Tell(pause);
         return pause.Taken.Task;
     }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Registers;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;
@@ -62,6 +63,6 @@ public sealed class LargeTrafficTests
         var gone = cluster.Nodes.First(node => node != leader).Name;
         Assert.Equal(ChangeOutcome.Done, (await leader.ChangeMembersAsync(new ConfigurationChange.Remove(gone), default)).Outcome);
         await leader.Keys.PutAsync("after", "1");
-        Assert.True(await leader.RegisterService.MoveAsync());
+        Assert.True(await leader.Replica.RegisterService.MoveAsync());
     }
 }

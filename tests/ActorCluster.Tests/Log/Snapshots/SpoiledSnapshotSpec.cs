@@ -22,8 +22,8 @@ public sealed class SpoiledSnapshotSpec
         await Eventually.HoldsAsync("the log is cut", async () =>
         {
             // More entries would make a second snapshot due.
-            await (leader.View.Member.Last.Value < 85 ? PutAsync(leader) : Task.CompletedTask);
-            return leader.View.Member.Base.Value > 20;
+            await (leader.Replica.View.Member.Last.Value < 85 ? PutAsync(leader) : Task.CompletedTask);
+            return leader.Replica.View.Member.Base.Value > 20;
         });
         await PutAsync(leader);
         var file = Assert.Single(Directory.GetFiles(leader.Settings.DataDirectory, "*.snapshot", SearchOption.AllDirectories));
@@ -37,7 +37,8 @@ public sealed class SpoiledSnapshotSpec
 
         var started = cluster.StartNodesAsync([behind.Name]);
 
-        await Eventually.HoldsAsync("the leader warns", () => leader.Status().Warnings.Any(text => text.Contains("cannot be sent")));
+        await Eventually.HoldsAsync(
+            "the leader warns", () => leader.Replica.Status().Warnings.Any(text => text.Contains("cannot be sent")));
         await started;
     }
 
@@ -61,7 +62,7 @@ public sealed class SpoiledSnapshotSpec
         async Task<bool> WarnsAsync()
         {
             await PutAsync(node);
-            return node.Status().Warnings.Any(warning => warning.Contains("snapshot could not be written"));
+            return node.Replica.Status().Warnings.Any(warning => warning.Contains("snapshot could not be written"));
         }
     }
 

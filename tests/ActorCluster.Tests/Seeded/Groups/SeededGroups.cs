@@ -117,7 +117,7 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
     {
         // All nodes are of one release. Asking them for it would leave the seeded thread.
         var topics = node.Running!.Topics;
-        OpenFor(node.Running.Log.Admission.Upgrades, LogFormat.Known);
+        OpenFor(node.Running.Replica.Log.Admission.Upgrades, LogFormat.Known);
         topics.Calls.RevisedReceives = new MemberConsent(() => Task.FromResult(bug != SeededGroupBug.NoMemberStandsIn), topics.Calls.Time);
         foreach (var group in Groups)
         {

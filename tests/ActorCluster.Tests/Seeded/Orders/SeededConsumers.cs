@@ -21,7 +21,7 @@ internal sealed class SeededConsumers(SeededCluster cluster, SeededTopic topic)
     /// <summary>Starts both in the node's process.</summary>
     public void Begin(SeededNode node)
     {
-        var (process, topics) = (node.Process!, node.Running!.TopicService);
+        var (process, topics) = (node.Process!, node.Running!.Replica.TopicService);
         _loop.Post(process, new ActionRunnable(async () => await ConsumeAsync(node.Name.Name, topics)));
         _loop.Post(process, new ActionRunnable(async () => await SubscribeAsync(node.Name.Name, node.Running!.Topics)));
     }

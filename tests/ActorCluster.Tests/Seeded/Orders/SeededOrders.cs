@@ -232,7 +232,8 @@ internal sealed class SeededOrders : IDisposable
             if (_cluster.AnyUp() is { } node)
             {
                 _loop.Trace.Say(node.Name.Name, $"is asked to start {id}");
-                var answer = await _loop.Within(node.Running!.SagaService.StartAsync(id, Definition, input), TimeSpan.FromSeconds(3));
+                var answer =
+                    await _loop.Within(node.Running!.Replica.SagaService.StartAsync(id, Definition, input), TimeSpan.FromSeconds(3));
                 _loop.Trace.Say(node.Name.Name, $"answers {id}: {answer}");
                 if (answer is { Failure: null })
                 {
@@ -250,7 +251,7 @@ internal sealed class SeededOrders : IDisposable
     {
         try
         {
-            var saga = await _loop.Within(node.SagaService.WhenEndedAsync(id), TimeSpan.FromSeconds(2));
+            var saga = await _loop.Within(node.Replica.SagaService.WhenEndedAsync(id), TimeSpan.FromSeconds(2));
             Demand.That(saga is null or { IsEnded: true }, $"{id} is called ended: {saga}");
         }
         catch (ReadUnavailableException)

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Tests.Simulation;
+using ActorCluster.Events;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
@@ -42,7 +43,7 @@ internal sealed class SeededPublisher(SeededCluster cluster, SeededTopic topic, 
                 var key = $"c{_loop.Random.Next(SeededOrders.Clients)}-{_loop.Random.Next(1, 9)}";
                 var answer = _loop.Random.Next(3) == 0
                     ? await WriteAndPublishAsync(node, new CommandKey(FirstWriter + number, sequence), key, text)
-                    : await _loop.Within(node.Running!.TopicService.PublishAsync(
+                    : await _loop.Within(node.Running!.Replica.TopicService.PublishAsync(
                         new ActorCluster.Core.Events.Publish(SeededTopic.Name, [new(SeededTopic.PublishedType, key, Encoding.UTF8.GetBytes(text))]),
                         CancellationToken.None), Patience);
                 Answered(node, text, answer);
@@ -61,7 +62,7 @@ internal sealed class SeededPublisher(SeededCluster cluster, SeededTopic topic, 
         };
         var command = new Command { AtUnixMs = node.Running!.System.Scheduler.Now.ToUnixTimeMilliseconds(), Operations = { new Operation { Put = put }, new Operation { Publish = publish } } };
         var floor = cluster.Checks.Observed;
-        var answer = await _loop.Within(node.Running!.SubmitAsync(command.ToByteArray(), CancellationToken.None), Patience);
+        var answer = await _loop.Within(node.Running!.Replica.ExecuteAsync(command.ToByteArray(), CancellationToken.None), Patience);
         if (answer is { Failure: null })
         {
             cluster.Checks.Acknowledged(write, answer, floor);

@@ -50,7 +50,7 @@ internal static class ForwardSource
     }
 
     /// <summary>Answers <see cref="RelayProtocol.Events"/>.</summary>
-    public static async Task ServeAsync(ClusterNode source, RelayCall call)
+    public static async Task ServeAsync(Replica source, RelayCall call)
     {
         var request = JsonSerializer.Deserialize<ForwardRequest>((await call.RequireAsync()).Span)!;
         var (rule, calls, publishes) = (request.Rule, source.TopicService.Calls, new Machine.Wire.Command());
@@ -111,7 +111,7 @@ internal static class ForwardSource
         GroupCalls calls, ForwardRule rule, string group, Consistency level, CancellationToken cancellation) =>
         calls.AskAsync<GroupResult>(new GroupQuery(rule.SourceTopic, group) { WithExistence = true }, level, cancellation);
 
-    private static async Task<IReadOnlyList<Event>> FetchAsync(ClusterNode source, ForwardRequest request, CancellationToken cancellation)
+    private static async Task<IReadOnlyList<Event>> FetchAsync(Replica source, ForwardRequest request, CancellationToken cancellation)
     {
         var (topics, rule) = (source.TopicService, request.Rule);
         var query = new EventsQuery(rule.SourceTopic, new(rule.Position + 1), request.MaxEvents, source.Settings.Requests.MaxBytes / 2);

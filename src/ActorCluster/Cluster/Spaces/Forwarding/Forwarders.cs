@@ -7,7 +7,7 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Spaces;
 
 /// <summary>At a log's leader, runs the rules that forward events into that log.</summary>
-internal sealed class Forwarders(ClusterNode node)
+internal sealed class Forwarders(Replica node)
 {
     private const int MaxEvents = 500;
     private const long WarnAfterMs = 10_000;
@@ -65,8 +65,8 @@ internal sealed class Forwarders(ClusterNode node)
     /// <summary>Returns false if the batch is too large for one entry.</summary>
     private async Task<bool> TryStoreAsync(AdvanceForward advance, Machine.Wire.Command publishes, bool canShrink)
     {
-        var command = CommandBytes.Of(node.System.Scheduler.Now, [SpaceModule.ToWire(advance), .. publishes.Operations]);
-        var answer = await node.SubmitAsync(command, CancellationToken.None);
+        var command = CommandBytes.Of(node.System.Scheduler.Now, [SpaceKinds.ToWire(advance), .. publishes.Operations]);
+        var answer = await node.ExecuteAsync(command, CancellationToken.None);
         return !(answer.Failure?.Code == Code.TooLarge && canShrink) && answer.EnsureSuccess() is not null;
     }
 

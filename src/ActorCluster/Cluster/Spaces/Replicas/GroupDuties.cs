@@ -1,10 +1,11 @@
+using ActorCluster.Breakers;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
 
 namespace ActorCluster.Spaces;
 
 /// <summary>The regular work of a running replica. As the leader, it makes its group follow the plan.</summary>
-internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, ClusterNode node)
+internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Replica node)
 {
     /// <summary>Commands wait during a transfer, so one that fails is not repeated at once.</summary>
     private const long TransferPauseMs = 10_000;
@@ -44,10 +45,10 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Clust
     public async Task RunOnceAsync()
     {
         await replica.Sleep.LookAsync(node);
-        var found = node.Checkup.Last;
-        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. node.Breakers.Warnings(node.Gate.ShowsCauses)];
+        var found = node.Node.Checkup.Last;
+        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. node.Breakers.Warnings(node.ShowsCauses)];
         string[] leaderless = node.View.WithoutLeader > LeaderlessWarningAfter ? ["it has no leader"] : [];
-        _warnings = [.. leaderless, .. node.Status().Warnings.Concat(node.CheckLog()).Except(ofNode)];
+        _warnings = [.. leaderless, .. node.Status().Warnings.Concat(node.Check()).Except(ofNode)];
         await node.Forwarders.FollowAsync(spaces);
         if (node.View.Member.LeaderRules is not null)
         {
@@ -76,7 +77,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Clust
         {
             // A leader that removed itself would leave its clients' commands with unknown outcomes.
             await (change is ConfigurationChange.Remove removal && removal.Name == node.Name
-                ? node.TransferLeadershipAsync(spaces.Beats.IsUp(space.Layout.Leader) ? space.Layout.Leader : null)
+                ? node.Log.TransferLeadershipAsync(spaces.Beats.IsUp(space.Layout.Leader) ? space.Layout.Leader : null)
                 : (Task)node.ChangeMembersAsync(change, CancellationToken.None));
         }
         else if (space.Layout.Stage != SpaceStage.Settled && ReplicaChanges.IsSettled(members, space.Layout) && await IsFoundedAsync(space))
@@ -97,7 +98,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Clust
             && spaces.Beats.Of(layout.Leader, layout.Group) is { IsServing: true, Warnings: [] })
         {
             _transferAtMs = Environment.TickCount64 + TransferPauseMs;
-            await node.TransferLeadershipAsync(layout.Leader);
+            await node.Log.TransferLeadershipAsync(layout.Leader);
         }
     }
 }

@@ -23,7 +23,7 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
     /// <summary>Whether no folder waits for its deletion.</summary>
     public bool IsClean => Volatile.Read(ref _cleanedRetirements) == _retirements;
 
-    private ClusterNode Root => spaces.Root;
+    private Replica Root => spaces.Root;
 
     public SpaceReplica? Find(ulong group) => _byGroup.TryGetValue(group, out var replica) ? replica : null;
 
@@ -107,5 +107,5 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
         Volatile.Write(ref _cleanedRetirements, retirements);
     }
 
-    private ReplicaFolder FolderOf(Space space, Replica replica) => ReplicaFolder.Of(Root.Settings.DataDirectory, space, replica);
+    private ReplicaFolder FolderOf(Space space, Seat replica) => ReplicaFolder.Of(Root.Settings.DataDirectory, space, replica);
 }

@@ -10,7 +10,7 @@ namespace ActorCluster.Spaces;
 /// Disposes of the replicas that this node no longer holds. A replica is deleted only if its space was deleted, or if it provably has no
 /// write that the others lack. Any other one is put aside for an operator. Each step can be repeated after a crash.
 /// </summary>
-internal sealed class ReplicaDisposal(ClusterNode root)
+internal sealed class ReplicaDisposal(Replica root)
 {
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
 

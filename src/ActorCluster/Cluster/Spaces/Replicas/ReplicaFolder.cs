@@ -61,7 +61,7 @@ internal sealed record ReplicaFolder(string Path)
 
     private string SleepMark => System.IO.Path.Combine(Path, "asleep");
 
-    public static ReplicaFolder Of(string nodeFolder, Space space, Replica replica) =>
+    public static ReplicaFolder Of(string nodeFolder, Space space, Seat replica) =>
         new(System.IO.Path.Combine(DataDirectory.SpacesFolder(nodeFolder), $"{space.Name}.{space.Layout.Group:x}.{replica.MemberId:x}"));
 
     /// <summary>Null if the path is not that of a replica's folder. One that was put aside may have been moved anywhere.</summary>

@@ -29,15 +29,15 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
     public void NoteUse() => Volatile.Write(ref _usedUntilMs, Environment.TickCount64 + (long)settings.Spaces.SleepAfter.TotalMilliseconds);
 
     /// <summary>The size of the keys, and that of the events at the last <see cref="LookAsync"/>.</summary>
-    public long BytesOf(ClusterNode node) => node.View.KeySpace.CountedBytes + _activity.EventBytes;
+    public long BytesOf(Replica node) => node.View.KeySpace.CountedBytes + _activity.EventBytes;
 
     /// <param name="node">The replica; null while it sleeps.</param>
-    public bool IsNeeded(ClusterNode? node) =>
+    public bool IsNeeded(Replica? node) =>
         _isChecking || _isErasing || _activity.HasWork || Environment.TickCount64 < Volatile.Read(ref _usedUntilMs)
         || _activity.DueUnixMs <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
         || (node is not null && IsBusy(node));
 
-    public async Task LookAsync(ClusterNode node)
+    public async Task LookAsync(Replica node)
     {
         if (node.WhenServing.IsCompletedSuccessfully)
         {
@@ -53,7 +53,7 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
     }
 
     /// <summary>Returns whether the replica may stop now; otherwise it first writes a snapshot.</summary>
-    public bool Prepare(ClusterNode node)
+    public bool Prepare(Replica node)
     {
         var applied = node.View.Machine.Applied.Index;
         if (applied - node.View.Member.Snapshot <= MaxReplayedEntries || node.View.HasSnapshotFailed)
@@ -65,7 +65,7 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
         return false;
     }
 
-    private static bool IsBusy(ClusterNode node) =>
+    private static bool IsBusy(Replica node) =>
         !node.WhenServing.IsCompletedSuccessfully || node.View.LeaseDeadlines.Count > 0 || node.View.Damage.Problem is not null
         || node.View.Counts is not { } counts || counts.SagasOf(SagaStatus.Running) + counts.SagasOf(SagaStatus.Compensating) > 0;
 }

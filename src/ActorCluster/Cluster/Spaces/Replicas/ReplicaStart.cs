@@ -7,24 +7,18 @@ using ActorCluster.Snapshots;
 
 namespace ActorCluster.Spaces;
 
-/// <summary>What a space's replica has from its node.</summary>
-/// <param name="Root">The node.</param>
-/// <param name="Scope">The replica's part of the actor system.</param>
-/// <param name="QuotaProblem">Returns why the space takes no more data; null if it does.</param>
-internal sealed record ReplicaHome(ClusterNode Root, LogScope Scope, Func<string?> QuotaProblem);
-
 /// <summary>Starts a space's replica: the same log and features as the node's own, with a folder and actors of its own.</summary>
-internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, PeerAccess peers)
+internal sealed class ReplicaStart(NodeSpaces spaces)
 {
     /// <summary>A node's replicas divide one log's memory among them. Smaller parts than this would cost too many snapshots.</summary>
     private const int MaxMemoryDivisor = 4;
 
     private static readonly TimeSpan LookupPause = TimeSpan.FromMilliseconds(200);
 
-    private ClusterNode Root => spaces.Root;
+    private Replica Root => spaces.Root;
 
     /// <exception cref="IOException">The folder cannot be used, or the space's backup is missing.</exception>
-    public async Task<ClusterNode> StartAsync(Space space, ReplicaFolder folder, Func<string?> quotaProblem)
+    public async Task<Replica> StartAsync(Space space, ReplicaFolder folder, Func<string?> quotaProblem)
     {
         var (settings, group) = (SettingsOf(space, folder), space.Layout.Group);
         var claim = DataDirectory.Claim(settings);
@@ -33,21 +27,17 @@ internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, Pee
         {
             await spaces.Backups.PrepareAsync(space, settings);
             var stores = DataDirectory.Stores(settings, scope.Log, Root.Log.Snapshots.Stores);
-            ClusterNode? node = null;
-            ClusterNode.StartPeerActors(scope, () => node);
-            node = new ClusterNode(
-                settings,
-                new NodeFeatures(settings, features) { CallsFile = DataDirectory.SagaCallsFile(settings) },
-                Root.System,
-                peers.Within(scope, envelope => spaces.Courier.Send(group, envelope)),
-                Random.Shared,
-                new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = stores },
-                (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
-                claim,
-                InFlightRequests.WakeAfterQueuedWork,
-                new(Root, scope, quotaProblem));
-            new BackgroundWork(node, node.Fault).Start();
-            return node;
+            var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = stores };
+            var peers = Root.Node.Peers.Within(scope, envelope => spaces.Courier.Send(group, envelope));
+            var replica = Root.Node.Start(new(settings, scope, peers, Random.Shared, snapshots)
+            {
+                Lookup = (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
+                Claim = claim,
+                Wake = InFlightRequests.WakeAfterQueuedWork,
+                QuotaProblem = quotaProblem,
+            });
+            new BackgroundWork(replica).Start();
+            return replica;
         }
         catch
         {
@@ -59,12 +49,12 @@ internal sealed class ReplicaStart(NodeSpaces spaces, NodeFeatures features, Pee
     }
 
     /// <summary>Answers <see cref="RelayProtocol.Members"/>.</summary>
-    public static async Task ServeMembersAsync(ClusterNode replica, RelayCall call)
+    public static async Task ServeMembersAsync(Replica replica, RelayCall call)
     {
         await replica.CatchUpAsync(Consistency.Linearizable, call.Aborted);
         var reply = new RecordWriter();
         reply.Bytes(replica.Members.Encode().Span);
-        reply.Number((long)replica.FoundedClusterId);
+        reply.Number((long)replica.View.ClusterId);
         await call.SendAsync(reply.Written);
     }
 

@@ -5,9 +5,9 @@ using Akka.Event;
 namespace ActorCluster.Spaces;
 
 /// <summary>A log that stays awake until this is disposed of.</summary>
-internal readonly struct ReplicaUse(ClusterNode node, SpaceReplica? replica) : IDisposable
+internal readonly struct ReplicaUse(Replica node, SpaceReplica? replica) : IDisposable
 {
-    public ClusterNode Node => node;
+    public Replica Node => node;
 
     public void Dispose() => replica?.EndUse();
 }
@@ -40,7 +40,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     public ReplicaSleep Sleep { get; } = new(spaces.Root.Settings, folder);
 
     /// <summary>Null while it sleeps or has failed.</summary>
-    public ClusterNode? Node => _running?.Node;
+    public Replica? Node => _running?.Node;
 
     /// <summary>Null while it sleeps.</summary>
     public ReplicaReport? Report => _failure is { } failure && !IsGivenUp
@@ -95,7 +95,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
     }
 
-    public async Task<ClusterNode?> WakeAsync()
+    public async Task<Replica?> WakeAsync()
     {
         await InTurnAsync(async () =>
         {
@@ -111,7 +111,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
 
     private async Task CareAsync()
     {
-        if (_running is { Node: { Failed: { } failure } failed })
+        if (_running is { Node: { Fault.Failure: { } failure } failed })
         {
             await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
             Fail(failed.View.Damage.Fatal is null ? failure : failure with { Kind = NodeFailureKind.Broken });
@@ -206,5 +206,5 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         }
     }
 
-    private sealed record Running(ClusterNode Node, GroupDuties Duties);
+    private sealed record Running(Replica Node, GroupDuties Duties);
 }

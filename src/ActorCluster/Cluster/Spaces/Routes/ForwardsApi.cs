@@ -11,11 +11,11 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Http.Spaces;
 
 /// <summary>The routes of the rules that forward another space's events into the selected one.</summary>
-internal sealed class ForwardsApi(ClusterNode node)
+internal sealed class ForwardsApi(Replica node)
 {
     private const string One = "/v1/topics/{topic}/forwards/{space}/{source}";
 
-    private NodeSpaces Spaces => node.Root.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
+    private NodeSpaces Spaces => node.Node.Default.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
 
     private string OwnSpace => node.Scope.Space ?? Space.Default;
 
@@ -81,7 +81,7 @@ internal sealed class ForwardsApi(ClusterNode node)
             .FirstOrDefault(rule => rule.Key == like.Key);
 
     private async Task ChangeAsync(ForwardOperation change, CancellationToken cancellation) =>
-        (await node.SubmitAsync(CommandBytes.Of(node.System.Scheduler.Now, SpaceModule.ToWire(change)), cancellation)).EnsureSuccess();
+        (await node.ExecuteAsync(CommandBytes.Of(node.System.Scheduler.Now, SpaceKinds.ToWire(change)), cancellation)).EnsureSuccess();
 
     private async Task<ForwardRule> AskSourceAsync(ForwardVerb verb, ForwardRule rule, CancellationToken cancellation)
     {

@@ -9,12 +9,12 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Http.Spaces;
 
 /// <summary>The routes that create, show and delete spaces, and drain members.</summary>
-internal sealed class SpacesApi(ClusterNode node)
+internal sealed class SpacesApi(Replica node)
 {
     private static readonly TimeSpan CreateWithin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
 
-    private NodeSpaces Spaces => node.Root.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
+    private NodeSpaces Spaces => node.Node.Default.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
 
     public void Map(IEndpointRouteBuilder web)
     {
@@ -84,7 +84,8 @@ internal sealed class SpacesApi(ClusterNode node)
 
     private async Task SpreadAsync(HttpContext context)
     {
-        var body = node.IsRoot ? await context.BodyAsync<SpreadBody>() : throw new BadRequestException("spread it from the default space");
+        var body =
+            node.IsDefault ? await context.BodyAsync<SpreadBody>() : throw new BadRequestException("spread it from the default space");
         await TopicSpreading.CreateAsync(Spaces, new(context.NameInPath("topic"), body.Partitions, body.Spaces), context.RequestAborted);
         await HttpReplies.WriteAsync(context, body);
     }

@@ -25,12 +25,12 @@ internal sealed class Courier
     private const int AloneAfter = 16;
 
     private readonly ConcurrentDictionary<NodeId, Link> _links = [];
-    private readonly ClusterNode _node;
+    private readonly Replica _node;
     private readonly Lazy<IActorRef> _actor;
     private ulong _lastGroup;
     private long _inRow;
 
-    public Courier(ClusterNode node, IParcelReceiver receiver)
+    public Courier(Replica node, IParcelReceiver receiver)
     {
         _node = node;
         _actor = new(() => node.System.ActorOf(Props.Create<Inbox>(this, receiver), Name));
@@ -104,7 +104,7 @@ internal sealed class Courier
             }
         }
 
-        private IActorRef? Target(ClusterNode node)
+        private IActorRef? Target(Replica node)
         {
             if (peer != node.Name && node.Peers.AddressOf(peer) is var address && address != _target.Address)
             {

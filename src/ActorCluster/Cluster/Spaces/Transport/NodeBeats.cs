@@ -29,7 +29,7 @@ internal sealed record NodeBeat(
 internal sealed record ReplicaReport(string Role, long Term, bool IsServing, long Applied, long Bytes, IReadOnlyList<string> Warnings);
 
 /// <summary>Sends this node's <see cref="NodeBeat"/>, and keeps the latest of each node. Thread-safe.</summary>
-internal sealed class NodeBeats(ClusterNode node, Courier courier)
+internal sealed class NodeBeats(Replica node, Courier courier)
 {
     private const long UpForMs = 5000;
 

@@ -51,12 +51,12 @@ internal static class EventRoutes
         QueryParameter.OneOf("format", "cloudevents"),
     ];
 
-    public static void Map(IEndpointRouteBuilder web, ClusterNode node)
+    public static void Map(IEndpointRouteBuilder web, Replica replica)
     {
-        MapTopics(web, new EventsApi(node));
-        MapGroups(web, new GroupsApi(node));
-        new StreamsApi(node).Map(web);
-        web.Strict("POST", "/v1/commit", new CommitApi(node).CommitAsync, Request(CheckCommitAsync),
+        MapTopics(web, new EventsApi(replica));
+        MapGroups(web, new GroupsApi(replica));
+        new StreamsApi(replica).Map(web);
+        web.Strict("POST", "/v1/commit", new CommitApi(replica).CommitAsync, Request(CheckCommitAsync),
             new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
             {
                 Headers = [IdempotencyKey],

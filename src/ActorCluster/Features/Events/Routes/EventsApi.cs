@@ -8,12 +8,12 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Http;
 
 /// <summary>Topics over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
-internal sealed class EventsApi(ClusterNode node)
+internal sealed class EventsApi(Replica replica)
 {
     public async Task TopicsAsync(HttpContext context)
     {
         var page = NamePage.Of(context);
-        var answer = await node.ReadAsync(context, new TopicStatusQuery { Prefix = page.Prefix, From = page.From, Limit = page.ToRead });
+        var answer = await replica.ReadAsync(context, new TopicStatusQuery { Prefix = page.Prefix, From = page.From, Limit = page.ToRead });
         var topics = ((TopicStatuses)answer.Result!).Topics;
         var reply = new TopicsReply(topics.Take(page.Limit), page.Next(topics, each => each.Topic), IgnoredNames.InDescribedQuery(context));
         await HttpReads.WriteAsync(context, answer, reply);
@@ -21,7 +21,7 @@ internal sealed class EventsApi(ClusterNode node)
 
     public async Task TopicAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(context, new TopicStatusQuery(context.Topic()));
+        var answer = await replica.ReadAsync(context, new TopicStatusQuery(context.Topic()));
         await (answer.Rejection is { } missing
             ? HttpReplies.FailAsync(context, missing)
             : HttpReads.WriteAsync(context, answer, ((TopicStatuses)answer.Result!).Topics[0]));
@@ -30,18 +30,18 @@ internal sealed class EventsApi(ClusterNode node)
     public async Task ConfigureAsync(HttpContext context)
     {
         var body = await context.JsonOrEmptyAsync();
-        await OptionRequests.ApplyAsync(context, node, new ConfigureTopic(context.Topic(), TypedBodies.Read<TopicOptions>(body)), body);
+        await OptionRequests.ApplyAsync(context, replica, new ConfigureTopic(context.Topic(), TypedBodies.Read<TopicOptions>(body)), body);
     }
 
     public async Task DeleteAsync(HttpContext context)
     {
-        await node.TopicService.Calls.ChangeAsync(new DeleteTopic(context.Topic()), context.RequestAborted);
+        await replica.TopicService.Calls.ChangeAsync(new DeleteTopic(context.Topic()), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new DeletedReply());
     }
 
     public async Task OffsetAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(context, new OffsetQuery(context.Topic(), context.From()));
+        var answer = await replica.ReadAsync(context, new OffsetQuery(context.Topic(), context.From()));
         await HttpReads.WriteAsync(context, answer, new OffsetReply(((OffsetResult)answer.Result!).Offset.Value));
     }
 
@@ -59,7 +59,7 @@ internal sealed class EventsApi(ClusterNode node)
             publish = publish with { ExpectedLast = new Offset(expected) };
         }
 
-        var answer = (await node.TopicService.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
+        var answer = (await replica.TopicService.PublishAsync(publish, context.RequestAborted)).EnsureSuccess();
         var reply = PublishedReply.Of(EventsTranslation.ToCore(answer.Results[0].Published));
         var warnings = CloudEventBodies.Warnings(context.Request, read.Events).Concat(doubts)
             .Concat(IgnoredNames.InDescribedQuery(context) ?? []);
@@ -69,7 +69,7 @@ internal sealed class EventsApi(ClusterNode node)
     public async Task PublishAllAsync(HttpContext context)
     {
         var batches = WithIds(context.Request, await EventBodies.ReadBatchesAsync(context));
-        var published = await node.TopicService.PublishAllAsync(batches, context.RequestAborted);
+        var published = await replica.TopicService.PublishAllAsync(batches, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new BatchesReply(published.Select(PublishedReply.Of)), StatusCodes.Status201Created);
     }
 
@@ -93,7 +93,7 @@ internal sealed class EventsApi(ClusterNode node)
         var view = new EventSelection(context);
         var isMoving = start.Kind is not (StartKind.First or StartKind.Offset);
         var from = isMoving
-            ? ((OffsetResult)(await node.ReadAsync(context, new OffsetQuery(topic, start))).Result!).Offset
+            ? ((OffsetResult)(await replica.ReadAsync(context, new OffsetQuery(topic, start))).Result!).Offset
             : new Offset(Math.Max(1, start.Value));
         var isExact = start.Kind == StartKind.Offset;
         if (!EventSelection.IsStream(context.Request))
@@ -103,7 +103,7 @@ internal sealed class EventsApi(ClusterNode node)
         }
 
         // Before the stream begins: a client that gets a stream takes its end for a lost connection and comes again.
-        var calls = node.TopicService.Calls;
+        var calls = replica.TopicService.Calls;
         var kept = await calls.RepeatAsync(
             _ => calls.AskAsync<OffsetResult>(new OffsetQuery(topic, start), Consistency.Local, context.RequestAborted),
             context.RequestAborted);
@@ -113,11 +113,11 @@ internal sealed class EventsApi(ClusterNode node)
         }
 
         // A damaged file fails here, while the answer can still have a status.
-        var limits = node.Settings.Events;
+        var limits = replica.Settings.Events;
         var firstPage = new EventsQuery(topic, from, limits.MaxFetchEvents, limits.MaxFetchBytes) { SkipsRemoved = true };
-        await node.ReadAsync(firstPage, Consistency.Local, context.RequestAborted);
+        await replica.ReadAsync(firstPage, Consistency.Local, context.RequestAborted);
 
-        if (node.FoundedClusterId is not 0 and var cluster)
+        if (replica.View.ClusterId is not 0 and var cluster)
         {
             context.Response.Headers[FollowedCluster.Header] = $"{cluster:x16}";
         }
@@ -130,7 +130,7 @@ internal sealed class EventsApi(ClusterNode node)
     {
         try
         {
-            return await LastAsync(Consistency.Local) < offset && node.View.Member.Leader is not null
+            return await LastAsync(Consistency.Local) < offset && replica.View.Member.Leader is not null
                 && await LastAsync(Consistency.Linearizable) is var last && last < offset ? last : null;
         }
         catch (ReadUnavailableException)
@@ -139,7 +139,7 @@ internal sealed class EventsApi(ClusterNode node)
         }
 
         async Task<long> LastAsync(Consistency level) =>
-            (await node.TopicService.Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, StartAt.Now), level, cancellation))
+            (await replica.TopicService.Calls.AskAsync<OffsetResult>(new OffsetQuery(topic, StartAt.Now), level, cancellation))
                 .Offset.Value - 1;
     }
 
@@ -151,7 +151,8 @@ internal sealed class EventsApi(ClusterNode node)
             return batches;
         }
 
-        var (count, most) = (batches.Sum(batch => batch.Events.Count(each => each.MessageId.Length == 0)), node.Settings.Requests.MaxBytes);
+        var (count, most) =
+            (batches.Sum(batch => batch.Events.Count(each => each.MessageId.Length == 0)), replica.Settings.Requests.MaxBytes);
         if ((long)count * id.Length > most)
         {
             throw new BadRequestException(
@@ -170,12 +171,12 @@ internal sealed class EventsApi(ClusterNode node)
     private async Task StreamAsync(HttpContext context, Offset from, bool skipsRemoved, long? lastId, EventSelection view)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
-        using var memory = new SubscriberMemory(node.Subscribers, context.Abort);
-        var pages = node.TopicService.PagesAsync(context.Topic(), from, skipsRemoved, ended.Token, memory);
+        using var memory = new SubscriberMemory(replica.Node.Subscribers, context.Abort);
+        var pages = replica.TopicService.PagesAsync(context.Topic(), from, skipsRemoved, ended.Token, memory);
         var writing = EventStream.WriteAsync(context, pages, memory, lastId, view);
         if (LeaderLoss.EndsCall(context.Request))
         {
-            await Task.WhenAny(writing, LeaderLoss.WaitAsync(node, ended.Token));
+            await Task.WhenAny(writing, LeaderLoss.WaitAsync(replica, ended.Token));
             await ended.CancelAsync();
         }
 
@@ -191,15 +192,15 @@ internal sealed class EventsApi(ClusterNode node)
 
     private async Task PageAsync(HttpContext context, Offset from, bool isExact, EventSelection view)
     {
-        var max = (int)Math.Clamp(context.QueryNumber("max") ?? EventRequests.DefaultPage, 1, node.Settings.Events.MaxFetchEvents);
+        var max = (int)Math.Clamp(context.QueryNumber("max") ?? EventRequests.DefaultPage, 1, replica.Settings.Events.MaxFetchEvents);
         if (view.OnlyKey is { } key && await TryIndexAsync(context, key, from, max, view))
         {
             return;
         }
 
-        var scanned = view.IsFiltered ? node.Settings.Events.MaxFetchEvents : max;
-        var query = new EventsQuery(context.Topic(), from, scanned, node.Settings.Events.MaxFetchBytes) { SkipsRemoved = true };
-        var answer = await node.ReadAsync(context, query);
+        var scanned = view.IsFiltered ? replica.Settings.Events.MaxFetchEvents : max;
+        var query = new EventsQuery(context.Topic(), from, scanned, replica.Settings.Events.MaxFetchBytes) { SkipsRemoved = true };
+        var answer = await replica.ReadAsync(context, query);
         var page = (EventsResult)answer.Result!;
         if (isExact && from < page.First)
         {
@@ -217,13 +218,13 @@ internal sealed class EventsApi(ClusterNode node)
     /// <summary>Answers from the topic's index if it has one. Events that were removed before it was indexed are left to a scan.</summary>
     private async Task<bool> TryIndexAsync(HttpContext context, string key, Offset from, int max, EventSelection view)
     {
-        if (node.View.Counts?.IsIndexed(context.Topic()) != true)
+        if (replica.View.Counts?.IsIndexed(context.Topic()) != true)
         {
             return false;
         }
 
-        var query = new StreamQuery(context.Topic(), key, max, node.Settings.Events.MaxFetchBytes) { FromOffset = from.Value };
-        var answer = await node.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
+        var query = new StreamQuery(context.Topic(), key, max, replica.Settings.Events.MaxFetchBytes) { FromOffset = from.Value };
+        var answer = await replica.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
         if (answer.Result is not StreamPage page || from.Value < page.FirstOffset)
         {
             return false;

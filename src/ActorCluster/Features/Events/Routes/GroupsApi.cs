@@ -9,13 +9,13 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Http;
 
 /// <summary>Consumer groups over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
-internal sealed class GroupsApi(ClusterNode node)
+internal sealed class GroupsApi(Replica replica)
 {
     public async Task ListAsync(HttpContext context)
     {
         var page = NamePage.Of(context);
         var query = new GroupStatusQuery(context.Topic()) { Prefix = page.Prefix, From = page.From, Limit = page.ToRead };
-        var answer = await node.ReadAsync(context, query);
+        var answer = await replica.ReadAsync(context, query);
         var (groups, last) = (GroupStatuses)answer.Result!;
         var shown = await Task.WhenAll(groups.Take(page.Limit).Select(group => ReplyAsync(context, group, last)));
         await HttpReads.WriteAsync(context, answer, new GroupsReply(shown, page.Next(groups, each => each.Group)));
@@ -24,7 +24,7 @@ internal sealed class GroupsApi(ClusterNode node)
     /// <summary>A group that does not exist stands at 0.</summary>
     public async Task ShowAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(context, new GroupStatusQuery(context.Topic(), context.Group()));
+        var answer = await replica.ReadAsync(context, new GroupStatusQuery(context.Topic(), context.Group()));
         var (groups, last) = (GroupStatuses)answer.Result!;
         await HttpReads.WriteAsync(context, answer, groups is [var group]
             ? await ReplyAsync(context, group, last)
@@ -47,7 +47,7 @@ internal sealed class GroupsApi(ClusterNode node)
                 [$"the secret is used as plain text: if it is base64, leave out what stands before {Webhook.SecretPrefix}"],
             _ => [],
         };
-        await OptionRequests.ApplyAsync(context, node, configure, body, warnings);
+        await OptionRequests.ApplyAsync(context, replica, configure, body, warnings);
     }
 
     public async Task DeleteAsync(HttpContext context)
@@ -66,10 +66,10 @@ internal sealed class GroupsApi(ClusterNode node)
             Rejoin = body.Rejoin,
             CreateAt = !body.Create ? null : body.From is { } from ? EventRequests.StartOf("from", from) : StartAt.First,
         };
-        var received = await node.TopicService.Calls.ReceiveAsync(
+        var received = await replica.TopicService.Calls.ReceiveAsync(
             receive, context.WaitOf(body.WaitMs), context.RequestAborted, guardsUpTo: body.OnePerKey is null);
         var events = received.Events.Select(each => new EventReply(each.Event, each.Delivery));
-        var noLeader = received.Events.Count == 0 && node.View.Member.Leader is null;
+        var noLeader = received.Events.Count == 0 && replica.View.Member.Leader is null;
         await HttpReplies.WriteAsync(context, new ReceivedReply(received.Generation, received.RedeliverAfterMs, events, noLeader));
     }
 
@@ -83,7 +83,7 @@ internal sealed class GroupsApi(ClusterNode node)
             Reason = body.Reason ?? "",
         };
         var settled = body.Deliveries is { } deliveries
-            ? await node.TopicService.Calls.RefuseAsync(settle, deliveries, context.RequestAborted)
+            ? await replica.TopicService.Calls.RefuseAsync(settle, deliveries, context.RequestAborted)
             : await ChangeAsync(context, settle);
         await HttpReplies.WriteAsync(context, new SettledReply(settled.Position.Value, settled.Count, settled.NotHeld));
     }
@@ -96,7 +96,7 @@ internal sealed class GroupsApi(ClusterNode node)
         {
             MayCreate = body.Create,
         };
-        var isPossible = await node.TopicService.Calls.Replica.CanUseFormatAsync(LogFormat.SafeDeployments, context.RequestAborted);
+        var isPossible = await replica.TopicService.Calls.Replica.CanUseFormatAsync(LogFormat.SafeDeployments, context.RequestAborted);
         if (isPossible)
         {
             await ChangeAsync(context, declare);
@@ -128,7 +128,7 @@ internal sealed class GroupsApi(ClusterNode node)
     public async Task RedriveAsync(HttpContext context)
     {
         var body = await context.BodyAsync<RedriveBody>();
-        var redriven = await node.TopicService.Calls.RedriveAsync(
+        var redriven = await replica.TopicService.Calls.RedriveAsync(
             context.Topic(), context.Group(), body.Offsets, body.Discard, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new RedrivenReply(redriven.Count, redriven.Gone));
     }
@@ -142,7 +142,7 @@ internal sealed class GroupsApi(ClusterNode node)
             : TimeSpan.FromMilliseconds(JsonBodies.Number(body, "redeliverAfterMs", 1, EventRules.MaxRedeliverAfterMs));
         var member = JsonBodies.Text(body, "member");
         var max = (int)Math.Clamp(JsonBodies.Number(body, "max", EventRequests.DefaultPage), 1, int.MaxValue);
-        var answer = await node.TopicService.FetchAsync(
+        var answer = await replica.TopicService.FetchAsync(
             context.Topic(), context.Group(), member, max, wait, redeliverAfter, context.RequestAborted);
         var fetched = answer.EnsureSuccess().Results[0].Fetched;
         var isBusy = fetched.BusyWith.Length > 0;
@@ -151,7 +151,7 @@ internal sealed class GroupsApi(ClusterNode node)
             fetched.Position,
             isBusy ? fetched.BusyWith : null,
             isBusy ? DateTimeOffset.FromUnixTimeMilliseconds(fetched.BusyUntilUnixMs) : null,
-            NoLeader: fetched.Events.Count == 0 && node.View.Member.Leader is null,
+            NoLeader: fetched.Events.Count == 0 && replica.View.Member.Leader is null,
             IgnoredNames.InQuery(context).Concat(IgnoredNames.InBody(body, "member", "max", "waitMs", "redeliverAfterMs")).ForReply()));
     }
 
@@ -159,7 +159,7 @@ internal sealed class GroupsApi(ClusterNode node)
     {
         var body = await JsonBodies.ReadAsync(context);
         var (member, offset) = (JsonBodies.Text(body, "member"), new Offset(JsonBodies.Number(body, "offset", null)));
-        var answer = await node.TopicService.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
+        var answer = await replica.TopicService.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new PositionReply(answer.EnsureSuccess().Results[0].Acknowledged.Position));
     }
 
@@ -169,8 +169,9 @@ internal sealed class GroupsApi(ClusterNode node)
         if (group.KafkaGroup is { } name)
         {
             var query = new KafkaGroupQuery(name);
-            var view = (await node.TopicService.Calls.AskAsync<Found<GroupView>>(query, Consistency.Local, context.RequestAborted)).Value;
-            var kafka = view.Group.Advance(Math.Max(view.NowUnixMs, node.System.Scheduler.Now.ToUnixTimeMilliseconds()));
+            var view =
+                (await replica.TopicService.Calls.AskAsync<Found<GroupView>>(query, Consistency.Local, context.RequestAborted)).Value;
+            var kafka = view.Group.Advance(Math.Max(view.NowUnixMs, replica.System.Scheduler.Now.ToUnixTimeMilliseconds()));
             group = group with { Members = [.. kafka.Members.Keys.Select(id => new GroupMemberStatus(id, kafka.Generation, 0))] };
         }
 
@@ -186,7 +187,7 @@ internal sealed class GroupsApi(ClusterNode node)
         }
 
         var query = new FilterProblemQuery(context.Topic(), filter);
-        return (await node.TopicService.Calls.AskAsync<FilterProblem>(query, level, context.RequestAborted)).Message;
+        return (await replica.TopicService.Calls.AskAsync<FilterProblem>(query, level, context.RequestAborted)).Message;
     }
 
     /// <summary>
@@ -202,7 +203,7 @@ internal sealed class GroupsApi(ClusterNode node)
         }
 
         return JsonBodies.Optional(body, "redeliverAfterMs") is null && options.Webhook is null && options != new GroupOptions()
-            ? options with { RedeliverAfterMs = (long)node.Settings.Events.RedeliverAfter.TotalMilliseconds }
+            ? options with { RedeliverAfterMs = (long)replica.Settings.Events.RedeliverAfter.TotalMilliseconds }
             : options;
     }
 
@@ -220,8 +221,8 @@ internal sealed class GroupsApi(ClusterNode node)
     };
 
     private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) =>
-        GroupReply.Of(node.Gate.HidesDetails(context) ? WithoutDetails(group) : group, last);
+        GroupReply.Of(replica.Gate.HidesDetails(context) ? WithoutDetails(group) : group, last);
 
     private Task<TopicChanged> ChangeAsync(HttpContext context, GroupChange change) =>
-        node.TopicService.Calls.ChangeAsync(change, context.RequestAborted);
+        replica.TopicService.Calls.ChangeAsync(change, context.RequestAborted);
 }

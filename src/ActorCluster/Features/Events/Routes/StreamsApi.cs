@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
+using ActorCluster.Events;
 using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -9,7 +10,7 @@ using static ActorCluster.Http.Routing.RouteChecks;
 namespace ActorCluster.Http;
 
 /// <summary>The streams of a topic's keys over HTTP. The key is a query parameter, because it can be any text.</summary>
-internal sealed class StreamsApi(ClusterNode node)
+internal sealed class StreamsApi(Replica replica)
 {
     private const string Path = "/v1/topics/{topic}/stream";
 
@@ -41,7 +42,7 @@ internal sealed class StreamsApi(ClusterNode node)
 
     private async Task ReadAsync(HttpContext context)
     {
-        var (limits, name) = (node.Settings.Events, context.Request.Query["snapshot"].ToString());
+        var (limits, name) = (replica.Settings.Events, context.Request.Query["snapshot"].ToString());
         var max = (int)Math.Min(context.QueryNumber("max") ?? limits.MaxFetchEvents, limits.MaxFetchEvents);
         var query = new StreamQuery(context.Topic(), KeyOf(context), max, limits.MaxFetchBytes)
         {
@@ -54,7 +55,7 @@ internal sealed class StreamsApi(ClusterNode node)
             throw new BadRequestException("a read with a snapshot goes forwards from it: leave out from and backwards");
         }
 
-        var answer = await node.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
+        var answer = await replica.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
         var page = answer.Rejection is { } refused ? throw new CommandFailedException(Failures.Of(refused)) : (StreamPage)answer.Result!;
         var events = page.Events.Select(each => new EventReply(each.Event, Version: each.Version));
         var snapshot = page.Snapshot is { } found ? new SnapshotReply(found.Version, found.Data.ToArray()) : null;
@@ -64,7 +65,7 @@ internal sealed class StreamsApi(ClusterNode node)
 
     private async Task EraseAsync(HttpContext context)
     {
-        var erased = await node.TopicService.ChangeAsync(new EraseStream(context.Topic(), KeyOf(context)), context.RequestAborted);
+        var erased = await replica.TopicService.ChangeAsync(new EraseStream(context.Topic(), KeyOf(context)), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ErasedReply(erased));
     }
 
@@ -73,7 +74,7 @@ internal sealed class StreamsApi(ClusterNode node)
         var body = await context.BodyAsync<SnapshotBody>();
         var snapshot = new StreamSnapshot(body.Name, body.Version, body.Tag, body.Data);
         var save = new SaveStreamSnapshot(context.Topic(), KeyOf(context), body.Offset, snapshot);
-        await node.TopicService.ChangeAsync(save, context.RequestAborted);
+        await replica.TopicService.ChangeAsync(save, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new SavedReply(body.Version));
     }
 }

@@ -15,7 +15,7 @@ namespace ActorCluster.Grpc;
 /// virtual methods.
 /// </summary>
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
-internal class TopicsService(ClusterNode node, LongCalls longCalls, IHostApplicationLifetime lifetime)
+internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicationLifetime lifetime)
 {
     private const long LongestWaitMs = 60_000;
 
@@ -33,12 +33,12 @@ internal class TopicsService(ClusterNode node, LongCalls longCalls, IHostApplica
             service is null ? null : new UnaryServerMethod<P.AcknowledgeRequest, P.AcknowledgeResponse>(service.Acknowledge));
     }
 
-    public static async ValueTask<IMessage> PublishAsync(ClusterNode node, ReadOnlySequence<byte> block, CancellationToken cancellation)
+    public static async ValueTask<IMessage> PublishAsync(Replica replica, ReadOnlySequence<byte> block, CancellationToken cancellation)
     {
         Task<Machine.Wire.Answer> publishing;
         try
         {
-            publishing = node.TopicService.PublishAsync(block, cancellation);
+            publishing = replica.TopicService.PublishAsync(block, cancellation);
         }
         catch (FormatException cause)
         {
@@ -52,7 +52,7 @@ internal class TopicsService(ClusterNode node, LongCalls longCalls, IHostApplica
 
     public virtual async Task Subscribe(P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context)
     {
-        if (node.FoundedClusterId is not 0 and var cluster)
+        if (replica.View.ClusterId is not 0 and var cluster)
         {
             await context.WriteResponseHeadersAsync([new(FollowedCluster.Header, $"{cluster:x16}")]);
         }
@@ -77,13 +77,13 @@ internal class TopicsService(ClusterNode node, LongCalls longCalls, IHostApplica
         };
 
         // Such calls are many and mostly short, so the caller's permissions are watched only once any have changed.
-        var authChanged = context.GetHttpContext().Features.Get<Auth.Caller>()?.WhenOutdated ?? node.View.Auth.Current.WhenReplaced;
+        var authChanged = context.GetHttpContext().Features.Get<Auth.Caller>()?.WhenOutdated ?? replica.View.Auth.Current.WhenReplaced;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
         var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.WaitMs, 0, LongestWaitMs));
-        var receiving = node.TopicService.Calls.ReceiveAsync(receive, wait, ended.Token);
+        var receiving = replica.TopicService.Calls.ReceiveAsync(receive, wait, ended.Token);
         if (await Task.WhenAny(receiving, authChanged) != receiving)
         {
-            await Task.WhenAny(node.Gate.GuardStreamAsync(context.GetHttpContext(), ended.Token), receiving);
+            await Task.WhenAny(replica.Gate.GuardStreamAsync(context.GetHttpContext(), ended.Token), receiving);
             await ended.CancelAsync();
         }
 
@@ -102,7 +102,7 @@ internal class TopicsService(ClusterNode node, LongCalls longCalls, IHostApplica
     {
         var settle = new SettleEvents(
             request.Topic, request.Group, request.Member, request.Generation, Settlement.Acknowledge, request.Offsets);
-        return new() { NotHeld = { (await node.TopicService.Calls.ChangeAsync(settle, context.CancellationToken)).NotHeld } };
+        return new() { NotHeld = { (await replica.TopicService.Calls.ChangeAsync(settle, context.CancellationToken)).NotHeld } };
     }
 
     private static Method<TRequest, TResponse> MethodOf<TRequest, TResponse>(string name, MethodType type)
@@ -152,14 +152,14 @@ internal class TopicsService(ClusterNode node, LongCalls longCalls, IHostApplica
         Generation = received.Generation,
         RedeliverAfterMs = received.RedeliverAfterMs,
         Events = { received.Events.Select(each => WireOf(each.Event, each.Delivery)) },
-        NoLeader = received.Events.Count == 0 && node.View.Member.Leader is null,
+        NoLeader = received.Events.Count == 0 && replica.View.Member.Leader is null,
     };
 
     private async Task SendAsync(
         P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context, CancellationToken cancellation)
     {
         var from = new Offset(request.FromOffset == 0 ? 1 : request.FromOffset);
-        var (calls, first) = (node.TopicService.Calls, new EventsQuery(request.Topic, from, 1, 0) { SkipsRemoved = true });
+        var (calls, first) = (replica.TopicService.Calls, new EventsQuery(request.Topic, from, 1, 0) { SkipsRemoved = true });
         var kept = await calls.AskAsync<EventsResult>(first, Consistency.Local, cancellation);
         if (request.FromOffset > 0 && from < kept.First)
         {
@@ -167,8 +167,8 @@ internal class TopicsService(ClusterNode node, LongCalls longCalls, IHostApplica
         }
 
         await pages.WriteAsync(new(), cancellation);
-        using var memory = new SubscriberMemory(node.Subscribers, context.GetHttpContext().Abort);
-        await foreach (var page in node.TopicService.PagesAsync(request.Topic, from, request.FromOffset == 0, cancellation, memory))
+        using var memory = new SubscriberMemory(replica.Node.Subscribers, context.GetHttpContext().Abort);
+        await foreach (var page in replica.TopicService.PagesAsync(request.Topic, from, request.FromOffset == 0, cancellation, memory))
         {
             // In pieces, so that a slow client is not taken for one that stands still.
             var (piece, bytes) = (new P.EventPage(), 0);

@@ -11,7 +11,7 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Election service: a lock whose holder publishes a value. It has nothing to do with the leader of the cluster.</summary>
-internal sealed class ElectionService(ClusterNode node, Contenders contenders, LongCalls calls) : Election.ElectionBase
+internal sealed class ElectionService(Replica replica, Contenders contenders, LongCalls calls) : Election.ElectionBase
 {
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
     {
@@ -25,14 +25,14 @@ internal sealed class ElectionService(ClusterNode node, Contenders contenders, L
         var put = new PutRequest { Key = KeyOf(request.Leader), Value = request.Value, Lease = request.Leader.Lease };
         var answer = await IfLeadsAsync(request.Leader, new RequestOp { RequestPut = put }, context);
         return answer.Results[0].Txn.Succeeded
-            ? new ProclaimResponse { Header = node.Header(answer) }
+            ? new ProclaimResponse { Header = replica.Header(answer) }
             : throw new GrpcException(GrpcStatusCode.Unknown, "election: not leader");
     }
 
     public override async Task<ResignResponse> Resign(ResignRequest request, ServerCallContext context)
     {
         var delete = new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = KeyOf(request.Leader) } };
-        return new ResignResponse { Header = node.Header(await IfLeadsAsync(request.Leader, delete, context)) };
+        return new ResignResponse { Header = replica.Header(await IfLeadsAsync(request.Leader, delete, context)) };
     }
 
     public override async Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context)
@@ -65,12 +65,12 @@ internal sealed class ElectionService(ClusterNode node, Contenders contenders, L
         leader?.Key ?? throw new GrpcException(GrpcStatusCode.Unknown, "\"leader\" field must be provided");
 
     private LeaderResponse Response(Core.Kv.KeyValue leader, long revision) =>
-        new() { Header = node.Header(revision), Kv = KvTranslation.ToWire(leader) };
+        new() { Header = replica.Header(revision), Kv = KvTranslation.ToWire(leader) };
 
     private async Task<Answer> IfLeadsAsync(LeaderKey leader, RequestOp operation, ServerCallContext context)
     {
         var leads = new Compare { Key = leader.Key, Target = Compare.Types.CompareTarget.Create, CreateRevision = leader.Rev };
         var txn = new TxnRequest { Compare = { leads }, Success = { operation } };
-        return (await node.SubmitAsync(CommandBytes.Txn(txn.ToByteArray()), context.CancellationToken)).EnsureSuccess();
+        return (await replica.ExecuteAsync(CommandBytes.Txn(txn.ToByteArray()), context.CancellationToken)).EnsureSuccess();
     }
 }

@@ -15,29 +15,29 @@ namespace ActorCluster.Grpc;
 /// <summary>etcd's services KV and Cluster. The others are <see cref="GrpcServices"/>.</summary>
 internal sealed class KvService
 {
-    private readonly ClusterNode node;
-    private KvService(ClusterNode node)
+    private readonly Replica replica;
+    private KvService(Replica replica)
     {
-        this.node = node;
+        this.replica = replica;
     }
 
     /// <summary>The methods by their path.</summary>
-    public static IReadOnlyDictionary<string, GrpcMethod> Of(ClusterNode node)
+    public static IReadOnlyDictionary<string, GrpcMethod> Of(Replica replica)
     {
-        var services = new KvService(node);
-        return new Dictionary<string, GrpcMethod>(new ClusterService(node).Methods, StringComparer.Ordinal)
+        var services = new KvService(replica);
+        return new Dictionary<string, GrpcMethod>(new ClusterService(replica).Methods, StringComparer.Ordinal)
         {
             ["/etcdserverpb.KV/Put"] = services.PutAsync,
             ["/etcdserverpb.KV/DeleteRange"] = services.DeleteRangeAsync,
             ["/etcdserverpb.KV/Compact"] = services.CompactAsync,
-            [TopicMethods.Publish] = (block, cancellation) => TopicsService.PublishAsync(node, block, cancellation),
+            [TopicMethods.Publish] = (block, cancellation) => TopicsService.PublishAsync(replica, block, cancellation),
         };
     }
 
     /// <summary>The methods that can be reads, by their path.</summary>
-    public static IReadOnlyDictionary<string, GrpcRead> ReadsOf(ClusterNode node)
+    public static IReadOnlyDictionary<string, GrpcRead> ReadsOf(Replica replica)
     {
-        var services = new KvService(node);
+        var services = new KvService(replica);
         return new Dictionary<string, GrpcRead>(StringComparer.Ordinal)
         {
             ["/etcdserverpb.KV/Range"] = services.RangeAsync,
@@ -54,7 +54,7 @@ internal sealed class KvService
         var header = Header(answer.Revision, answer.Term.Value);
         if (range is not null)
         {
-            await LargeRange.SendAsync(range, header, new AnswerLimit(node.Settings.Memory.JsonBytes), context);
+            await LargeRange.SendAsync(range, header, new AnswerLimit(replica.Settings.Memory.JsonBytes), context);
             return null;
         }
 
@@ -85,7 +85,7 @@ internal sealed class KvService
     private async ValueTask<IMessage?> TxnAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = TxnRequest.Parser.ParseFrom(bytes);
-        var most = node.Settings.Requests.MaxOperations;
+        var most = replica.Settings.Requests.MaxOperations;
         Require(KvRequests.Validate(request, most));
         if (KvTranslation.ToCore(request) is { IsReadOnly: true } reading)
         {
@@ -104,10 +104,10 @@ internal sealed class KvService
     {
         var request = CompactionRequest.Parser.ParseFrom(bytes);
         var answer = await ExecuteAsync(CommandBytes.Compact(request.Revision), cancellation);
-        if (request.Physical || node.View.KeySpace.Exceeds(node.KeyRoom))
+        if (request.Physical || replica.View.KeySpace.Exceeds(replica.Log.Admission.Capacity.KeyRoom))
         {
-            await node.CatchUpAsync(Consistency.Local, cancellation);
-            await node.View.KeySpace.WhenCompacted.WaitAsync(cancellation);
+            await replica.CatchUpAsync(Consistency.Local, cancellation);
+            await replica.View.KeySpace.WhenCompacted.WaitAsync(cancellation);
         }
 
         return new CompactionResponse { Header = Header(answer.Revision, answer.Term) };
@@ -174,7 +174,7 @@ internal sealed class KvService
 
     private async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
-        var answer = await node.SubmitAsync(command, cancellation);
+        var answer = await replica.ExecuteAsync(command, cancellation);
         Require(answer.Failure);
         return answer;
     }
@@ -182,7 +182,7 @@ internal sealed class KvService
     /// <summary>Etcd's serializable is local; the metadata of <see cref="ReadHeaders"/> may ask for something else.</summary>
     private async Task<ReadAnswer> ReadAsync(Query query, bool isSerializable, HttpContext context)
     {
-        var answer = await node.ReadAsync(query, Level(context, isSerializable), context.RequestAborted);
+        var answer = await replica.ReadAsync(query, Level(context, isSerializable), context.RequestAborted);
         if (answer.Rejection is { } rejection)
         {
             throw GrpcErrors.Of(Failures.Of(rejection));
@@ -204,7 +204,7 @@ internal sealed class KvService
         }
     }
 
-    private ResponseHeader Header(long revision, long term) => node.Header(revision, term);
+    private ResponseHeader Header(long revision, long term) => replica.Header(revision, term);
 
     private static void Require(Failure? failure)
     {

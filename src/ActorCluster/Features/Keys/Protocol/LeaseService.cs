@@ -1,24 +1,25 @@
 using System.Threading.Channels;
 using ActorCluster.Core.Kv;
 using ActorCluster.Grpc.Wire;
+using ActorCluster.Kv;
 using Google.Protobuf;
 using Grpc.Core;
 
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Lease service.</summary>
-internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.LeaseBase
+internal sealed class LeaseService(Replica replica, LongCalls calls) : Lease.LeaseBase
 {
     private const int MaxUnansweredRenewals = 8192;
 
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
     {
-        var (lease, answer) = await node.Leases.GrantAsync(request.ID, request.TTL, context.CancellationToken);
-        return new LeaseGrantResponse { Header = node.Header(answer), ID = lease.Id, TTL = lease.TtlSeconds };
+        var (lease, answer) = await replica.Leases.GrantAsync(request.ID, request.TTL, context.CancellationToken);
+        return new LeaseGrantResponse { Header = replica.Header(answer), ID = lease.Id, TTL = lease.TtlSeconds };
     }
 
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context) =>
-        new() { Header = node.Header(await node.Leases.RevokeAsync(request.ID, context.CancellationToken)) };
+        new() { Header = replica.Header(await replica.Leases.RevokeAsync(request.ID, context.CancellationToken)) };
 
     /// <summary>Reads on while renewals are under way, so that those of one stream share entries of the log. Answers in order.</summary>
     public override async Task LeaseKeepAlive(
@@ -34,8 +35,8 @@ internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.Le
         {
             await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
             {
-                await node.Gate.CheckRenewalAsync(context, request.ID);
-                await renewals.Writer.WriteAsync((request.ID, node.Leases.RenewAsync(request.ID)), cancellationToken);
+                await replica.Gate.CheckRenewalAsync(context, request.ID);
+                await renewals.Writer.WriteAsync((request.ID, replica.Leases.RenewAsync(request.ID)), cancellationToken);
             }
 
             renewals.Writer.Complete();
@@ -45,7 +46,8 @@ internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.Le
         {
             await foreach (var (id, ttl) in renewals.Reader.ReadAllAsync(cancellationToken))
             {
-                var response = new LeaseKeepAliveResponse { ID = id, TTL = await ttl.WaitAsync(cancellationToken), Header = node.Header() };
+                var response =
+                    new LeaseKeepAliveResponse { ID = id, TTL = await ttl.WaitAsync(cancellationToken), Header = replica.Header() };
                 await writer.WriteAsync(response, cancellationToken);
                 if (!renewals.Reader.TryPeek(out var next) || !next.Ttl.IsCompleted)
                 {
@@ -57,13 +59,13 @@ internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.Le
 
     public override async Task<LeaseTimeToLiveResponse> LeaseTimeToLive(LeaseTimeToLiveRequest request, ServerCallContext context)
     {
-        var answer = await node.ReadAsync(new LeaseQuery(request.ID, request.Keys), Consistency.Linearizable, context.CancellationToken);
+        var answer = await replica.ReadAsync(new LeaseQuery(request.ID, request.Keys), Consistency.Linearizable, context.CancellationToken);
         var (lease, keys) = answer.Result as LeaseQueryResult ?? throw GrpcErrors.Of(Failures.Of(answer.Rejection!));
         return new LeaseTimeToLiveResponse
         {
-            Header = node.Header(answer),
+            Header = replica.Header(answer),
             ID = request.ID,
-            TTL = lease is null ? -1 : (long)node.Leases.Remaining(request.ID).TotalSeconds,
+            TTL = lease is null ? -1 : (long)replica.Leases.Remaining(request.ID).TotalSeconds,
             GrantedTTL = lease?.TtlSeconds ?? 0,
             Keys = { keys.Select(UnsafeByteOperations.UnsafeWrap) },
         };
@@ -72,8 +74,8 @@ internal sealed class LeaseService(ClusterNode node, LongCalls calls) : Lease.Le
     /// <summary>The lease that runs out first comes first, as in etcd.</summary>
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
-        var answer = await node.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
-        var leases = node.Leases.Ids().Select(id => new LeaseStatus { ID = id });
-        return new LeaseLeasesResponse { Header = node.Header(answer), Leases = { leases } };
+        var answer = await replica.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
+        var leases = replica.Leases.Ids().Select(id => new LeaseStatus { ID = id });
+        return new LeaseLeasesResponse { Header = replica.Header(answer), Leases = { leases } };
     }
 }

@@ -7,7 +7,7 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Lock service. The create revision of the holder's key is its fencing token.</summary>
-internal sealed class LockService(ClusterNode node, Contenders contenders) : Wire.Lock.LockBase
+internal sealed class LockService(Replica replica, Contenders contenders) : Wire.Lock.LockBase
 {
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
     {
@@ -18,6 +18,7 @@ internal sealed class LockService(ClusterNode node, Contenders contenders) : Wir
     public override async Task<UnlockResponse> Unlock(UnlockRequest request, ServerCallContext context)
     {
         var delete = CommandBytes.DeleteRange(new DeleteRangeRequest { Key = request.Key }.ToByteArray());
-        return new UnlockResponse { Header = node.Header((await node.SubmitAsync(delete, context.CancellationToken)).EnsureSuccess()) };
+        var answer = await replica.ExecuteAsync(delete, context.CancellationToken);
+        return new UnlockResponse { Header = replica.Header(answer.EnsureSuccess()) };
     }
 }

@@ -4,12 +4,12 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Watch service. Each node serves watches from its own state.</summary>
-internal sealed class WatchService(ClusterNode node, LongCalls calls) : Watch.WatchBase
+internal sealed class WatchService(Replica replica, LongCalls calls) : Watch.WatchBase
 {
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
-        using var stream = new WatchStream(node, await BatchedWriter.OpenAsync(context));
+        using var stream = new WatchStream(replica, await BatchedWriter.OpenAsync(context));
         await calls.RunAsync(
             context, ReceiveAsync, stream.SendChangesAsync, stream.SendProgressByTimeAsync, stream.SendProgressAfterCompactionsAsync);
 
@@ -18,7 +18,7 @@ internal sealed class WatchService(ClusterNode node, LongCalls calls) : Watch.Wa
         {
             await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
             {
-                await stream.AnswerAsync(request, await node.Gate.DenialAsync(context, request), cancellationToken);
+                await stream.AnswerAsync(request, await replica.Gate.DenialAsync(context, request), cancellationToken);
             }
         }
     }

@@ -11,17 +11,17 @@ namespace ActorCluster.Grpc;
 /// The watches of one gRPC stream. Requests, changes and progress take turns at writing. Each open watch is either idle in the feed or
 /// waits once among the woken, so a client that does not read costs no more than its watches and one response.
 /// </summary>
-internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDisposable
+internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisposable
 {
     /// <summary>The ID of a response that is about no watch, or about all.</summary>
     private const long NoWatch = -1;
 
-    private readonly KeyFeed _feed = node.View.KeyFeed;
+    private readonly KeyFeed _feed = replica.View.KeyFeed;
     private readonly Dictionary<long, ClientWatch> _watches = [];
     private readonly Channel<KeyWatch> _woken = Channel.CreateUnbounded<KeyWatch>(new UnboundedChannelOptions { SingleReader = true });
     private readonly SemaphoreSlim _turn = new(1);
     private readonly TaskCompletionSource _wantsProgress = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Task _nextCompaction = node.View.KeyFeed.NextCompaction;
+    private Task _nextCompaction = replica.View.KeyFeed.NextCompaction;
     private long _nextId;
     private (ClientWatch Watch, List<KeyChange> Changes, List<ReadOnlyMemory<byte>>[] Encoded)? _last;
 
@@ -63,7 +63,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
 
     public async Task SendProgressByTimeAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(node.Settings.Keys.WatchProgressInterval);
+        using var timer = new PeriodicTimer(replica.Settings.Keys.WatchProgressInterval);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             await InTurnAsync(TellIdleAsync, cancellationToken);
@@ -188,17 +188,17 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     {
         // Clients send a watch "from now" and then write without waiting for its confirmation: it must not wait for a leader.
         // A node that has just started may be far behind, though.
-        if (request.ProgressRequest is null && node.WhenServing.IsCompleted)
+        if (request.ProgressRequest is null && replica.WhenServing.IsCompleted)
         {
-            await node.CatchUpAsync(Consistency.Local, cancellationToken);
+            await replica.CatchUpAsync(Consistency.Local, cancellationToken);
             return;
         }
 
         try
         {
-            await node.CatchUpAsync(cancellationToken);
+            await replica.CatchUpAsync(cancellationToken);
         }
-        catch (ReadUnavailableException) when (node.WhenServing.IsCompletedSuccessfully)
+        catch (ReadUnavailableException) when (replica.WhenServing.IsCompletedSuccessfully)
         {
             // Without a majority the progress is this node's own, and the stream's watches go on.
         }
@@ -262,7 +262,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
             changes = watch.ReadStored(keys, through);
             return keys;
         });
-        using (var keys = (FrozenKeys)(await node.ReadAsync(query, Consistency.Local, cancellationToken)).Result!)
+        using (var keys = (FrozenKeys)(await replica.ReadAsync(query, Consistency.Local, cancellationToken)).Result!)
         {
             if (changes is not (null or List<KeyChange>))
             {
@@ -277,7 +277,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     {
         if (watch.Request.Fragment)
         {
-            await WriteAsync(watch, watch.Encode(changes, node.Settings.Requests.MaxBytes), cancellationToken);
+            await WriteAsync(watch, watch.Encode(changes, replica.Settings.Requests.MaxBytes), cancellationToken);
             return true;
         }
 
@@ -324,7 +324,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
     private WatchResponse BeginEvents(ClientWatch watch)
     {
         (watch.HadEvents, watch.Told) = (true, watch.Next.Value - 1);
-        return new WatchResponse { Header = node.Header(watch.Told), WatchId = watch.Id };
+        return new WatchResponse { Header = replica.Header(watch.Told), WatchId = watch.Id };
     }
 
     /// <summary>Watches of the same keys are woken one after the other, and share one encoding.</summary>
@@ -333,7 +333,7 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         if (watch.Request.Fragment)
         {
             // A revision may be far larger than a response: only one fragment at a time is in memory.
-            return watch.Encode(changes, node.Settings.Requests.MaxBytes);
+            return watch.Encode(changes, replica.Settings.Requests.MaxBytes);
         }
 
         if (_last is not { } last || !last.Watch.HasFormOf(watch) || !last.Changes.SequenceEqual(changes))
@@ -344,5 +344,5 @@ internal sealed class WatchStream(ClusterNode node, BatchedWriter writer) : IDis
         return _last.Value.Encoded;
     }
 
-    private WatchResponse Response(long id, ChangeView view) => new() { Header = node.Header(view.Revision.Value), WatchId = id };
+    private WatchResponse Response(long id, ChangeView view) => new() { Header = replica.Header(view.Revision.Value), WatchId = id };
 }

@@ -7,11 +7,11 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/query</c>: read-only SQL on the read models.</summary>
-internal sealed class QueryApi(ClusterNode node)
+internal sealed class QueryApi(Replica replica)
 {
     private const string ParameterPrefix = "param.";
 
-    private int MaxRows => node.Settings.Queries.MaxRows;
+    private int MaxRows => replica.Settings.Queries.MaxRows;
 
     /// <summary><c>GET /v1/query?sql=&amp;param.NAME=&amp;maxRows=&amp;format=</c>.</summary>
     public Task GetAsync(HttpContext context)
@@ -89,8 +89,8 @@ internal sealed class QueryApi(ClusterNode node)
     {
         try
         {
-            var (isCsv, rights) = (WantsCsv(context), new QueryRights(node.Gate.GrantsOf(context)));
-            var table = await node.QueryService.RunAsync(
+            var (isCsv, rights) = (WantsCsv(context), new QueryRights(replica.Gate.GrantsOf(context)));
+            var table = await replica.QueryService.RunAsync(
                 sql, parameters, maxRows, HttpReads.LevelOf(context), rights, context.RequestAborted);
             ReadHeaders.Prove(context.Response.Headers, table.Proof!);
             var (stale, skipped) = (table.Stale.Count == 0 ? null : table.Stale, table.Skipped.Count == 0 ? null : table.Skipped);

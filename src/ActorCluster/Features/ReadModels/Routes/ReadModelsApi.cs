@@ -10,13 +10,13 @@ using static ActorCluster.Http.Routing.RouteChecks;
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/read-models</c>: the read models of all members.</summary>
-internal sealed class ReadModelsApi(ClusterNode node)
+internal sealed class ReadModelsApi(Replica replica)
 {
     private static readonly QueryParameter Format = QueryParameter.OneOf("format", "json", "csv");
 
     public void Map(IEndpointRouteBuilder web)
     {
-        var queries = new QueryApi(node);
+        var queries = new QueryApi(replica);
         web.Route("GET", "/v1/query", queries.GetAsync, Request(CheckQuery),
             new("query", "Runs one SELECT", typeof(QueryReply))
             {
@@ -68,9 +68,9 @@ internal sealed class ReadModelsApi(ClusterNode node)
         {
             // The server leaves an escaped slash as it came.
             var name = (context.Request.RouteValues["name"] as string)?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
-            var all = await node.QueryService.Controls.AskAsync(move, name, context.RequestAborted);
+            var all = await replica.QueryService.Controls.AskAsync(move, name, context.RequestAborted);
             await HttpReplies.WriteAsync(
-                context, node.Gate.HidesDetails(context) ? all with { ReadModels = [.. all.ReadModels.Select(WithoutDetails)] } : all);
+                context, replica.Gate.HidesDetails(context) ? all with { ReadModels = [.. all.ReadModels.Select(WithoutDetails)] } : all);
         }
         catch (ActorClusterException refusal)
         {

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Hosting;
 namespace ActorCluster.Http;
 
 /// <summary>Sagas over HTTP.</summary>
-internal sealed class SagasApi(ClusterNode node)
+internal sealed class SagasApi(Replica replica)
 {
     /// <summary>The most sagas that one answer lists.</summary>
     public const int LargestLimit = 10_000;
@@ -24,7 +24,7 @@ internal sealed class SagasApi(ClusterNode node)
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan s_waitAtStop = TimeSpan.FromMilliseconds(500);
 
-    private DateTimeOffset Now => node.System.Scheduler.Now;
+    private DateTimeOffset Now => replica.System.Scheduler.Now;
 
     /// <summary>
     /// <c>POST /v1/sagas?wait=</c>: {"id"?, "definition": a name or a definition, "input"?}, or {"id"?, "like": an earlier saga, "input"?}.
@@ -65,19 +65,19 @@ internal sealed class SagasApi(ClusterNode node)
 
     private Task<Answer> StartLikeAsync(HttpContext context, JsonElement body, string id, string? input) =>
         JsonBodies.Optional(body, "definition") is null
-            ? node.SagaService.StartLikeAsync(
+            ? replica.SagaService.StartLikeAsync(
                 id, JsonBodies.Text(body, "like"), input, SagaRequests.StartOptions(body, Now), context.RequestAborted)
             : throw new BadRequestException("the body has \"like\" and \"definition\": a saga like an earlier one has its definition");
 
     private Task<Answer> StartAsync(HttpContext context, JsonElement body, string id, string input)
     {
         // A text is always a name, whatever it holds: a definition of the caller's own needs other permissions.
-        var (registry, options) = (node.SagaService.Registry, SagaRequests.StartOptions(body, Now));
+        var (registry, options) = (replica.SagaService.Registry, SagaRequests.StartOptions(body, Now));
         return JsonBodies.Optional(body, "definition") switch
         {
             { ValueKind: JsonValueKind.String } name =>
-                node.SagaService.StartNamedAsync(id, JsonBodies.TextOf(name, "definition"), input, options, context.RequestAborted),
-            { ValueKind: JsonValueKind.Object } json => node.SagaService.StartAsync(
+                replica.SagaService.StartNamedAsync(id, JsonBodies.TextOf(name, "definition"), input, options, context.RequestAborted),
+            { ValueKind: JsonValueKind.Object } json => replica.SagaService.StartAsync(
                 id, registry.ForNew(id, Encoding.UTF8.GetBytes(json.GetRawText())), input, options, context.RequestAborted),
             _ => throw new BadRequestException("the body needs \"definition\": the name of one, or one itself"),
         };
@@ -116,7 +116,7 @@ internal sealed class SagasApi(ClusterNode node)
             IsNewestFirst = true,
             After = after.Length == 0 ? null : after,
         };
-        var answer = await node.ReadAsync(context, SagaRequests.Filtered(query, context, Now));
+        var answer = await replica.ReadAsync(context, SagaRequests.Filtered(query, context, Now));
         if (answer.Result is not SagasQueryResult page)
         {
             await HttpReplies.FailAsync(context, answer.Rejection!);
@@ -140,8 +140,8 @@ internal sealed class SagasApi(ClusterNode node)
     {
         var undone = context.Request.Query["undone"];
         var answer = undone.Count == 0
-            ? await node.SagaService.RetryAsync(IdOf(context), context.RequestAborted)
-            : await node.SagaService.MarkUndoneAsync(IdOf(context), undone.ToString(), context.RequestAborted);
+            ? await replica.SagaService.RetryAsync(IdOf(context), context.RequestAborted)
+            : await replica.SagaService.MarkUndoneAsync(IdOf(context), undone.ToString(), context.RequestAborted);
         await MovedAsync(context, answer, IgnoredNames.InQuery(context, "undone"));
     }
 
@@ -157,7 +157,7 @@ internal sealed class SagasApi(ClusterNode node)
         }
 
         var output = (await JsonBodies.TextAsync(context)).Trim();
-        await MovedAsync(context, await node.SagaService.SkipAsync(IdOf(context), step, output, isOfAction, context.RequestAborted));
+        await MovedAsync(context, await replica.SagaService.SkipAsync(IdOf(context), step, output, isOfAction, context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/cancel?reason=</c>: a running saga is undone.</summary>
@@ -165,7 +165,7 @@ internal sealed class SagasApi(ClusterNode node)
     {
         QueryParameters.AllowOnly(context, "reason");
         await MovedAsync(
-            context, await node.SagaService.CancelAsync(IdOf(context), context.Request.Query["reason"], context.RequestAborted));
+            context, await replica.SagaService.CancelAsync(IdOf(context), context.Request.Query["reason"], context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/signal?name=</c>: the body is the signal's data, JSON or nothing.</summary>
@@ -179,7 +179,7 @@ internal sealed class SagasApi(ClusterNode node)
         }
 
         var data = await JsonBodies.TextAsync(context);
-        await MovedAsync(context, await node.SagaService.SignalAsync(IdOf(context), name, data, context.RequestAborted));
+        await MovedAsync(context, await replica.SagaService.SignalAsync(IdOf(context), name, data, context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/mend</c>: {"step" and "url", or "input", or all three}.</summary>
@@ -193,14 +193,14 @@ internal sealed class SagasApi(ClusterNode node)
             Url = SagaRequests.OptionalText(body, "url"),
             Input = JsonBodies.Optional(body, "input")?.GetRawText(),
         };
-        await MovedAsync(context, await node.SagaService.MendAsync(IdOf(context), mend, context.RequestAborted));
+        await MovedAsync(context, await replica.SagaService.MendAsync(IdOf(context), mend, context.RequestAborted));
     }
 
     /// <summary><c>DELETE /v1/sagas/{id}</c>: a completed or compensated saga is forgotten.</summary>
     public async Task DeleteAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context);
-        await MovedAsync(context, await node.SagaService.DeleteAsync(IdOf(context), context.RequestAborted));
+        await MovedAsync(context, await replica.SagaService.DeleteAsync(IdOf(context), context.RequestAborted));
     }
 
     /// <summary><c>GET /v1/sagas/{id}?wait=</c>: with a duration, once it has ended or that time is over.</summary>
@@ -208,7 +208,7 @@ internal sealed class SagasApi(ClusterNode node)
     {
         var id = IdOf(context);
         var answer = QueryParameters.Duration(context, "wait", s_longestWait) is { } wait ? await WaitAsync(context, id, wait) : null;
-        answer ??= await node.ReadAsync(context, new SagaQuery(id));
+        answer ??= await replica.ReadAsync(context, new SagaQuery(id));
         if (answer.Result is SagaQueryResult { Saga: { } saga })
         {
             await HttpReads.WriteAsync(context, answer, SagaJson.Of(saga).WithWarnings(IgnoredNames.InQuery(context, "wait")));
@@ -254,14 +254,15 @@ internal sealed class SagasApi(ClusterNode node)
         {
             try
             {
-                await (isHere ? node.SagaService.WhenEndedHereAsync(id, over.Token) : node.SagaService.WhenEndedAsync(id, over.Token));
+                var sagas = replica.SagaService;
+                await (isHere ? sagas.WhenEndedHereAsync(id, over.Token) : sagas.WhenEndedAsync(id, over.Token));
             }
             catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)
             {
                 // It goes on; the answer says where it is.
             }
 
-            return await node.ReadAsync(context, new SagaQuery(id));
+            return await replica.ReadAsync(context, new SagaQuery(id));
         }
         catch (ReadUnavailableException)
         {

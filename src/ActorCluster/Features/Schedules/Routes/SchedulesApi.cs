@@ -12,7 +12,7 @@ using static ActorCluster.Http.Schedules.ScheduleTranslation;
 namespace ActorCluster.Http.Schedules;
 
 /// <summary>The routes under <c>/v1/schedules</c>.</summary>
-internal sealed class SchedulesApi(ClusterNode node)
+internal sealed class SchedulesApi(Replica replica)
 {
     private const string One = "/v1/schedules/{name}";
     private const string Permission = "+schedules/{name}";
@@ -60,7 +60,7 @@ internal sealed class SchedulesApi(ClusterNode node)
     private async Task ListAsync(HttpContext context)
     {
         var (query, limit) = (context.Request.Query, Choices.Count(context, "limit", 100, 1, LargestPage));
-        var answer = await node.ReadAsync(context, new SchedulesQuery(query["prefix"].ToString(), query["after"].ToString(), limit + 1));
+        var answer = await replica.ReadAsync(context, new SchedulesQuery(query["prefix"].ToString(), query["after"].ToString(), limit + 1));
         var found = ((FoundSchedules)answer.Result!).Schedules;
         var shown = found.Take(limit).Select(schedule => ToReply(schedule, next: 1, recent: 1));
         await HttpReads.WriteAsync(context, answer, new SchedulePage([.. shown], found.Count > limit ? found[limit - 1].Name : null));
@@ -69,13 +69,13 @@ internal sealed class SchedulesApi(ClusterNode node)
     private async Task PutAsync(HttpContext context)
     {
         var put = new PutSchedule(context.NameInPath("name"), ToCore(await context.BodyAsync<ScheduleBody>()), UserOf(context));
-        await HttpReplies.WriteAsync(context, ToReply(await node.Schedules.PutAsync(put, context.RequestAborted), NextShown));
+        await HttpReplies.WriteAsync(context, ToReply(await replica.Schedules.PutAsync(put, context.RequestAborted), NextShown));
     }
 
     private async Task ShowAsync(HttpContext context)
     {
         var next = Choices.Count(context, "next", NextShown, 0, 1000);
-        var answer = await node.ReadAsync(context, new ScheduleQuery(context.NameInPath("name")));
+        var answer = await replica.ReadAsync(context, new ScheduleQuery(context.NameInPath("name")));
         await (answer.Result is FoundSchedules { Schedules: [var found] }
             ? HttpReads.WriteAsync(context, answer, ToReply(found, next))
             : HttpReplies.FailAsync(context, answer.Rejection!));
@@ -84,20 +84,21 @@ internal sealed class SchedulesApi(ClusterNode node)
     private async Task DeleteAsync(HttpContext context)
     {
         var name = context.NameInPath("name");
-        await node.Schedules.ChangeAsync(new DeleteSchedule(name), context.RequestAborted);
+        await replica.Schedules.ChangeAsync(new DeleteSchedule(name), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ScheduleDeleted(name));
     }
 
     private async Task PauseAsync(HttpContext context, bool isPaused)
     {
-        var changed = await node.Schedules.ChangeAsync(new PauseSchedule(context.NameInPath("name"), isPaused), context.RequestAborted);
+        var changed = await replica.Schedules.ChangeAsync(new PauseSchedule(context.NameInPath("name"), isPaused), context.RequestAborted);
         await HttpReplies.WriteAsync(context, ToReply(changed!, NextShown));
     }
 
     /// <summary>The run has the caller's permissions. They are checked here, against the very action that is performed.</summary>
     private async Task TriggerAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(new ScheduleQuery(context.NameInPath("name")), Consistency.Linearizable, context.RequestAborted);
+        var answer =
+            await replica.ReadAsync(new ScheduleQuery(context.NameInPath("name")), Consistency.Linearizable, context.RequestAborted);
         if (answer.Result is not FoundSchedules { Schedules: [var found] })
         {
             await HttpReplies.FailAsync(context, answer.Rejection!);
@@ -105,14 +106,14 @@ internal sealed class SchedulesApi(ClusterNode node)
         }
 
         var (user, needed) = (UserOf(context), ScheduleActions.PermissionOf(found.Spec.Action));
-        if (OwnerRights.Problem(node.View.Auth.Current.State, user, Write, needed) is { } denied)
+        if (OwnerRights.Problem(replica.View.Auth.Current.State, user, Write, needed) is { } denied)
         {
             var code = Client.ErrorCodes.PermissionDenied;
             await HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, code, $"permission denied: {denied}");
             return;
         }
 
-        var id = await node.Schedules.TriggerAsync(found, user, context.RequestAborted);
+        var id = await replica.Schedules.TriggerAsync(found, user, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ScheduleTriggered(id));
     }
 }

@@ -7,6 +7,7 @@ using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
+using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
 
@@ -17,7 +18,7 @@ namespace ActorCluster.Grpc.DurableTask;
 internal delegate (TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches) CommitReader(string json);
 
 /// <summary>Does for an <see cref="WorkflowNames.Commit"/> what admission does for a command: syntax, permissions and capacity.</summary>
-internal sealed class CommitActions(ClusterNode node, CommitReader read)
+internal sealed class CommitActions(Replica replica, CommitReader read)
 {
     /// <summary>Gives the action its commit, or the failure that the workflow will get.</summary>
     /// <param name="action">The scheduled activity.</param>
@@ -29,8 +30,8 @@ internal sealed class CommitActions(ClusterNode node, CommitReader read)
             var (keys, streams, batches) = read(action.Data ?? "");
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
-            await node.Gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
-            if (streams.Count > 0 && !await node.WorkflowService.CanReviseAsync(call.RequestAborted))
+            await replica.Gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
+            if (streams.Count > 0 && !await replica.WorkflowService.CanReviseAsync(call.RequestAborted))
             {
                 return action with { Failure = new("unavailable", "a condition on a stream needs release 0.7: upgrade the nodes") };
             }
@@ -69,15 +70,15 @@ internal sealed class CommitActions(ClusterNode node, CommitReader read)
 
     private string? ProblemOfRoom(WireOperation[] operations, int streamConditions)
     {
-        var (keys, most) = (operations[0].Txn, node.Settings.Requests.MaxOperations);
+        var (keys, most) = (operations[0].Txn, replica.Settings.Requests.MaxOperations);
         if (keys.Compare.Count + streamConditions > most || keys.Success.Count > most)
         {
             throw new FormatException(
                 $"a commit has at most {most} each of conditions and key writes: see actorcluster.requests.max-operations");
         }
 
-        return node.Log.Admission.TryParse(CommandBytes.Of(operations), out var command, out var refusal)
-            ? node.Log.Admission.Capacity.ProblemOf(command)
+        return replica.Log.Admission.TryParse(CommandBytes.Of(operations), out var command, out var refusal)
+            ? replica.Log.Admission.Capacity.ProblemOf(command)
             : throw new FormatException(refusal.Failure.Message);
     }
 }

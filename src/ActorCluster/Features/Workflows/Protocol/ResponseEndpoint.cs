@@ -22,19 +22,19 @@ internal sealed class ResponseEndpoint
 
     private static readonly P.CompleteTaskResponse Done = new();
 
-    private readonly ClusterNode _node;
+    private readonly Replica _replica;
     private readonly WorkResponses _responses;
     private readonly CommitActions _commits;
     private readonly Dictionary<string, GrpcRead> _methods;
     private readonly GrpcEndpoint _endpoint;
     private readonly int _maxBytes;
 
-    public ResponseEndpoint(ClusterNode node, AnswerLimit answers, CommitReader readCommit)
+    public ResponseEndpoint(Replica replica, AnswerLimit answers, CommitReader readCommit)
     {
-        _node = node;
-        _responses = new(node.WorkflowService);
-        _commits = new(node, readCommit);
-        _maxBytes = (int)Math.Max(MinMessageBytes, 2 * node.Settings.Workflows.Limits.MaxHistoryBytes);
+        _replica = replica;
+        _responses = new(replica.WorkflowService);
+        _commits = new(replica, readCommit);
+        _maxBytes = (int)Math.Max(MinMessageBytes, 2 * replica.Settings.Workflows.Limits.MaxHistoryBytes);
         _methods = new()
         {
             [$"{Service}CompleteOrchestratorTask"] = Method(() => P.OrchestratorResponse.Parser, CompleteTurnAsync),
@@ -42,7 +42,8 @@ internal sealed class ResponseEndpoint
             [$"{Service}CompleteEntityTask"] = Method(() => P.EntityBatchResult.Parser, CompleteEntityAsync),
         };
         _endpoint = new(
-            new Dictionary<string, GrpcMethod>(), _methods, _maxBytes, node.Uploads, answers, node.System.Log, node.Metrics.Grpc);
+            new Dictionary<string, GrpcMethod>(), _methods, _maxBytes, replica.Node.Uploads, answers, replica.System.Log,
+                replica.Metrics.Grpc);
     }
 
     /// <exception cref="GrpcException">No node has issued this token.</exception>
@@ -124,7 +125,7 @@ internal sealed class ResponseEndpoint
     private Task DropTurnAsync(string token, WorkflowFailure mismatch)
     {
         var end = new WorkflowEvent(WorkflowEventKind.Ended) { Status = WorkflowStatus.Failed, Failure = mismatch };
-        return _node.Log.Admission.AgreedFormat >= WorkflowStore.RevisedFormat
+        return _replica.Log.Admission.AgreedFormat >= WorkflowStore.RevisedFormat
             ? _responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]))
             : AbandonAsync(token, WorkKind.Turn, ProtocolValues.ToWire(mismatch)!);
     }

@@ -13,11 +13,11 @@ namespace ActorCluster.Grpc.DurableTask;
 /// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> serves the completions. The base class answers the other methods
 /// that are not here with UNIMPLEMENTED.
 /// </summary>
-internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
+internal sealed class TaskHubService(Replica replica, LongCalls longCalls) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
 {
     private const string Abandoned = "a worker has refused its version, was stopping, or could not run it";
 
-    private readonly WorkflowService _service = node.WorkflowService;
+    private readonly WorkflowService _service = replica.WorkflowService;
 
     public override Task<Empty> Hello(Empty request, ServerCallContext context) => Task.FromResult(new Empty());
 
@@ -85,11 +85,11 @@ internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.
 
     public override Task GetWorkItems(
         P.GetWorkItemsRequest request, IServerStreamWriter<P.WorkItem> responseStream, ServerCallContext context) =>
-        RunLongAsync(context, cancellation => new WorkerStream(node, context).SendWorkAsync(request, cancellation));
+        RunLongAsync(context, cancellation => new WorkerStream(replica, context).SendWorkAsync(request, cancellation));
 
     public override Task StreamInstanceHistory(
         P.StreamInstanceHistoryRequest request, IServerStreamWriter<P.HistoryChunk> responseStream, ServerCallContext context) =>
-        RunLongAsync(context, cancellation => new WorkerStream(node, context).SendHistoryAsync(request, responseStream, cancellation));
+        RunLongAsync(context, cancellation => new WorkerStream(replica, context).SendHistoryAsync(request, responseStream, cancellation));
 
     public override Task<P.AbandonActivityTaskResponse> AbandonTaskActivityWorkItem(
         P.AbandonActivityTaskRequest request, ServerCallContext context) =>
@@ -166,7 +166,7 @@ internal sealed class TaskHubService(ClusterNode node, LongCalls longCalls) : P.
             return new();
         }
 
-        await node.Gate.CheckAsync(context.GetHttpContext(), caller =>
+        await replica.Gate.CheckAsync(context.GetHttpContext(), caller =>
         {
             caller.Require(KeyAccess.Read, WorkflowPermissions.Of(found.Name));
             return default;

@@ -11,11 +11,11 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Grpc.DurableTask;
 
 /// <summary>The two streams that a worker reads: its work items, and long histories.</summary>
-internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
+internal sealed class WorkerStream(Replica replica, ServerCallContext call)
 {
     private static readonly TimeSpan ReadPause = TimeSpan.FromMilliseconds(250);
 
-    private readonly WorkflowService _service = node.WorkflowService;
+    private readonly WorkflowService _service = replica.WorkflowService;
 
     /// <summary>The task hub that a call names, in lower case; empty for none.</summary>
     /// <exception cref="GrpcException">The name is invalid.</exception>
@@ -37,7 +37,7 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
 
         async ValueTask SendAsync(IReadOnlyList<LeasedItem> items, CancellationToken sending)
         {
-            if (items.Count == 0 && node.View.WithoutLeader > _service.Settings.WorkerTimeout)
+            if (items.Count == 0 && replica.View.WithoutLeader > _service.Settings.WorkerTimeout)
             {
                 throw new GrpcException(GrpcStatusCode.Unavailable, "this node has no leader: connect to another node");
             }
@@ -95,7 +95,7 @@ internal sealed class WorkerStream(ClusterNode node, ServerCallContext call)
                 return await _service.AskAsync<WorkflowHistory>(query, Consistency.Linearizable, cancellation);
             }
             catch (ReadUnavailableException cause) when (request.ForWorkItemProcessing && !cause.IsOfDisk
-                && node.View.Member.Leader is null && node.View.WithoutLeader < _service.Settings.WorkerTimeout)
+                && replica.View.Member.Leader is null && replica.View.WithoutLeader < _service.Settings.WorkerTimeout)
             {
                 await Task.Delay(ReadPause, cancellation);
             }

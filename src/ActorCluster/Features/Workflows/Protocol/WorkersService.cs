@@ -1,6 +1,7 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Workflows;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -8,7 +9,7 @@ namespace ActorCluster.Grpc.DurableTask;
 
 /// <summary>The service of workers.proto: heartbeats, cancellation and graceful stops.</summary>
 [BindServiceMethod(typeof(WorkersService), nameof(Bind))]
-internal class WorkersService(ClusterNode node)
+internal class WorkersService(Replica replica)
 {
     public const string ReportPath = $"/{WorkerProtocol.Service}/{WorkerProtocol.ReportWork}";
 
@@ -46,7 +47,7 @@ internal class WorkersService(ClusterNode node)
     /// <summary>A report on activities whose stream is open and that send no heartbeats costs no log entry.</summary>
     private async Task<WorkReportResponse> ReportAsync(WorkReport report, CancellationToken cancellation)
     {
-        var service = node.WorkflowService;
+        var service = replica.WorkflowService;
         List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
         if (OperationsOf(report, running) is [_, ..] operations && await service.CanReviseAsync(cancellation))
         {

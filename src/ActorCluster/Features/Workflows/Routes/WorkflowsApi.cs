@@ -5,6 +5,7 @@ using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Grpc.DurableTask;
 using ActorCluster.Telemetry;
+using ActorCluster.Workflows;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Http.Workflows.WorkflowRequest;
@@ -12,11 +13,11 @@ using static ActorCluster.Http.Workflows.WorkflowRequest;
 namespace ActorCluster.Http.Workflows;
 
 /// <summary>Answers the <see cref="WorkflowRoutes"/>.</summary>
-internal sealed class WorkflowsApi(ClusterNode node)
+internal sealed class WorkflowsApi(Replica replica)
 {
     private static readonly Rejection Replaced = new(RejectionReason.Conflict, "the history was replaced meanwhile: read it again");
 
-    public WorkflowChanges Changes => new(node.WorkflowService);
+    public WorkflowChanges Changes => new(replica.WorkflowService);
 
     /// <summary>A start over HTTP never replaces an instance, so that a repeated request cannot run the workflow again.</summary>
     public static StartWorkflow StartOf(StartWorkflowBody body, string fallbackId) =>
@@ -99,8 +100,8 @@ internal sealed class WorkflowsApi(ClusterNode node)
 
     public async Task WorkersAsync(HttpContext context)
     {
-        var counts = (WorkflowCounts)(await node.ReadAsync(context, new WorkflowCountsQuery())).Result!;
-        var ages = (WorkAges)(await node.ReadAsync(context, new WorkAgesQuery())).Result!;
+        var counts = (WorkflowCounts)(await replica.ReadAsync(context, new WorkflowCountsQuery())).Result!;
+        var ages = (WorkAges)(await replica.ReadAsync(context, new WorkAgesQuery())).Result!;
         await ReadAsync<WorkerList>(context, new WorkersQuery(), list => new WorkersReply(
             [.. list.Workers.Where(each => !each.Worker.IsClosed).Select(WorkerReply.Of)],
             counts.Queued,
@@ -128,7 +129,7 @@ internal sealed class WorkflowsApi(ClusterNode node)
 
     private async Task ChangeAsync(HttpContext context, string id, WorkflowOperation change, int status = StatusCodes.Status200OK)
     {
-        var outcome = await node.WorkflowService.ExecuteAsync(change, context.RequestAborted);
+        var outcome = await replica.WorkflowService.ExecuteAsync(change, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new WorkflowChangeReply(id, outcome.Changed), status);
     }
 
@@ -138,7 +139,7 @@ internal sealed class WorkflowsApi(ClusterNode node)
     private async Task ReadAsync<T>(HttpContext context, Query query, Func<T, object?> replyOf)
         where T : QueryResult
     {
-        var answer = await node.ReadAsync(context, query);
+        var answer = await replica.ReadAsync(context, query);
         await (answer.Result is T result && replyOf(result) is { } reply
             ? HttpReads.WriteAsync(context, answer, reply)
             : HttpReplies.FailAsync(context, NotFound(IdOf(context))));

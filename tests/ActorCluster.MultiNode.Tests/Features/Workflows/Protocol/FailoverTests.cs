@@ -1,4 +1,5 @@
 using ActorCluster.Core.Workflows;
+using ActorCluster.Workflows;
 using Google.Protobuf.WellKnownTypes;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Workflows.Protocol.RawWorker;
@@ -18,7 +19,7 @@ public sealed class FailoverTests : IAsyncLifetime
         _nodes = [.. names.Select(name => new ServedNode(name, settings))];
         await Task.WhenAll(_nodes.Select(node => node.StartAsync()));
         await Task.WhenAll(_nodes.Select(node => node.Node.WhenServing)).WaitAsync(ServedNode.Patience);
-        _nodes = [.. _nodes.OrderBy(node => node.Node.View.Member.Leader != node.Node.Name)];
+        _nodes = [.. _nodes.OrderBy(node => node.Node.Replica.View.Member.Leader != node.Node.Name)];
     }
 
     public async Task DisposeAsync() => await Task.WhenAll(_nodes.Select(node => node.DisposeAsync().AsTask()));
@@ -53,7 +54,8 @@ public sealed class FailoverTests : IAsyncLifetime
 
         await _nodes[1].Node.System.Terminate();
         await other.TurnAsync(End());
-        var workers = await _nodes[2].Node.WorkflowService.AskAsync<WorkerList>(new WorkersQuery(), Consistency.Linearizable, default);
+        var workers =
+            await _nodes[2].Node.Replica.WorkflowService.AskAsync<WorkerList>(new WorkersQuery(), Consistency.Linearizable, default);
         Assert.Equal(_nodes[2].Node.Name.Name, Assert.Single(workers.Workers).Worker.Node);
     }
 
@@ -65,7 +67,7 @@ public sealed class FailoverTests : IAsyncLifetime
         await worker.StartAsync();
         var token = WorkToken.Parse((await worker.NextAsync()).CompletionToken)!.Value;
 
-        await _nodes[1].Node.WorkflowService.ExecuteAsync(new ExpireWorker(token.Worker, Renewals: 0), default);
+        await _nodes[1].Node.Replica.WorkflowService.ExecuteAsync(new ExpireWorker(token.Worker, Renewals: 0), default);
         await worker.TurnAsync(End());
         Assert.Equal(P.OrchestrationStatus.Completed, (await worker.EndAsync()).OrchestrationStatus);
     }

@@ -105,7 +105,7 @@ public sealed class TaskHubTests(TaskHubTests.Hub hub) : IClassFixture<TaskHubTe
             [null, "permission_denied", "permission_denied", "conflict", "invalid", "invalid"],
             results.Select(each => each.TaskFailed?.FailureDetails.ErrorType));
         Assert.Equal("""{"revision":2,"batches":[{"topic":"own","firstOffset":1,"lastOffset":1}]}""", results[0].TaskCompleted.Result);
-        Assert.Equal(2, hub.Served.Node.View.Machine.Revision);
+        Assert.Equal(2, hub.Served.Node.Replica.View.Machine.Revision);
     }
 
     [Fact]

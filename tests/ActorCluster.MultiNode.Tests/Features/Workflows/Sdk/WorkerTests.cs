@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Workflows;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Microsoft.DurableTask;
@@ -115,7 +116,7 @@ public sealed class WorkerTests(SdkNode node)
     [Long]
     public async Task An_item_that_keeps_killing_its_worker_is_parked_until_an_operator_retries_it()
     {
-        var (service, crashes) = (node.Served.Node.WorkflowService, 0);
+        var (service, crashes) = (node.Served.Node.Replica.WorkflowService, 0);
         SdkWorker? victim = null;
         await using var worker = victim = await node.StartWorkerAsync(tasks => tasks
             .AddOrchestratorFunc("poisoned", context => context.CallActivityAsync<string>("poison"))

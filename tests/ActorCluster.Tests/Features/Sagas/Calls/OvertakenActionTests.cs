@@ -54,7 +54,7 @@ public sealed class OvertakenActionTests(SagaHost host)
     {
         var (own, time) = (new RunningActions(), TimeProvider.System);
         var late = new LateActions(own, () => Task.FromResult<MemberActions[]>([]), term: 1, time);
-        late.EndTerm(new OvertakenActions(new HealingLink(host.Node.ForSagas, afterRead), own, null, time, default));
+        late.EndTerm(new OvertakenActions(new HealingLink(host.Node.Replica.Log, afterRead), own, null, time, default));
         return late.SettledAsync(saga with { Step = 1 }, Task.FromResult("")).WaitAsync(SagaHost.Patience);
     }
 

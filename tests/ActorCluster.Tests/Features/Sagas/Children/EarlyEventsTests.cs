@@ -69,7 +69,8 @@ public sealed class EarlyEventsTests
     {
         await _node.Topics.ConfigureAsync(_name, new Core.Events.TopicOptions { MaxEvents = 1 });
         await _node.RunAsync(Asking(() => _node.PublishAsync(_name, "paid", "8", "1", "2")).Child("c", Waiter), "7");
-        Assert.Contains(_node.Status().Warnings, warning => warning.Contains($"topic '{_name}' has removed", StringComparison.Ordinal));
+        Assert.Contains(
+            _node.Replica.Status().Warnings, warning => warning.Contains($"topic '{_name}' has removed", StringComparison.Ordinal));
     }
 
     private SagaDefinition Asking(Func<Task> ask) => SagaDefinition.Named(_name).Step("ask", async (_, _) =>

@@ -42,7 +42,7 @@ public sealed class InitialStateTests(SagaHost host)
                 "node" => Node.Sagas.StartAsync(_name, _name, Input),
                 "child" => Node.Sagas.StartAsync(_name, $"{_name}-parent", Input),
                 "command" => Node.ExecuteAsync(command, default),
-                _ => Node.ForSagas.ExecuteAsync(command, default),
+                _ => Node.Replica.Log.ExecuteAsync(command, default),
             });
             answer.EnsureSuccess();
             await Node.EndAsync(_name);
@@ -106,7 +106,7 @@ public sealed class InitialStateTests(SagaHost host)
     [Fact]
     public async Task A_start_beside_members_of_an_earlier_release_needs_no_new_format()
     {
-        var (definition, mixed) = (Failing.With(saga => saga.PublishingTo(_name)).Build(), new MixedCluster(Node.ForSagas));
+        var (definition, mixed) = (Failing.With(saga => saga.PublishingTo(_name)).Build(), new MixedCluster(Node.Replica.Log));
         Node.Sagas.Registry.Register(definition);
         await new SagaStarter(mixed, Node.Sagas.Registry, TimeProvider.System).StartAsync(_name, definition, Input, null, default);
         await Node.EndAsync(_name);

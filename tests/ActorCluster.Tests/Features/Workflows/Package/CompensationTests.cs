@@ -41,7 +41,7 @@ public sealed class CompensationTests(WorkflowHost host)
         Assert.Matches($"'revert {step}2' failed 3 times: .*undo {step}2 is broken", Assert.Single(await host.ParkedAsync(id)).Reason);
 
         host.Broken[$"undo {step}2"] = skips;
-        await host.Node.WorkflowService.ExecuteAsync(new RetryParkedWork(id) { Skips = skips }, default);
+        await host.Node.Replica.WorkflowService.ExecuteAsync(new RetryParkedWork(id) { Skips = skips }, default);
         await host.Clock.SettleAsync();
 
         Assert.Equal($"{before}, {rest}", host.StepsOf(id));

@@ -28,7 +28,7 @@ public abstract class Deployments : IAsyncLifetime
 
     protected DurableTaskClient Client => _node.Services.GetRequiredService<DurableTaskClient>();
 
-    private WorkflowService Service => _node.Services.GetRequiredService<ClusterNode>().WorkflowService;
+    private WorkflowService Service => _node.Services.GetRequiredService<ClusterNode>().Replica.WorkflowService;
 
     public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(services => services.AddWorkflowClient());
 

@@ -66,5 +66,5 @@ public sealed class WorkflowHost : IAsyncLifetime
     public string StepsOf(string id) => string.Join(", ", _calls.Where(call => call.Id == id).Select(call => call.Step));
 
     internal async Task<IReadOnlyList<ParkedItem>> ParkedAsync(string id) =>
-        (await Node.WorkflowService.AskAsync<ParkedWork>(new ParkedWorkQuery(id, 10), Consistency.Local, default)).Items;
+        (await Node.Replica.WorkflowService.AskAsync<ParkedWork>(new ParkedWorkQuery(id, 10), Consistency.Local, default)).Items;
 }

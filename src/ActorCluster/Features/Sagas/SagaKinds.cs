@@ -11,7 +11,7 @@ using Proto = ActorCluster.Sagas.Wire;
 namespace ActorCluster.Modules;
 
 /// <summary>Sagas.</summary>
-internal sealed class SagaModule : IFeatureModule
+internal sealed class SagaKinds : IOperationSet
 {
     public IEnumerable<OperationKind> Kinds =>
     [

@@ -10,7 +10,7 @@ using Proto = ActorCluster.Kv.Wire;
 namespace ActorCluster.Modules;
 
 /// <summary>Keys, their leases and alarms.</summary>
-internal sealed class KeyModule : IFeatureModule
+internal sealed class KeyKinds : IOperationSet
 {
     public IEnumerable<OperationKind> Kinds =>
     [

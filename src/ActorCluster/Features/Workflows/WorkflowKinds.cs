@@ -7,7 +7,7 @@ using ActorCluster.Workflows;
 namespace ActorCluster.Modules;
 
 /// <summary>Workflows. A full node refuses new instances and messages, but lets the running ones finish.</summary>
-internal sealed class WorkflowModule : IFeatureModule
+internal sealed class WorkflowKinds : IOperationSet
 {
     public IEnumerable<OperationKind> Kinds =>
     [

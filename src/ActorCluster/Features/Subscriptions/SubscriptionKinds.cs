@@ -6,7 +6,7 @@ using ActorCluster.Modules.Declaring;
 namespace ActorCluster.Modules;
 
 /// <summary>Topics that start or signal workflows. One kind carries all their operations.</summary>
-internal sealed class SubscriptionModule : IFeatureModule
+internal sealed class SubscriptionKinds : IOperationSet
 {
     private const int SubscriptionKind = 1551;
 

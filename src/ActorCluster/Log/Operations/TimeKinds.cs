@@ -9,7 +9,7 @@ using WireOperation = ActorCluster.Machine.Wire.Operation;
 namespace ActorCluster.Modules;
 
 /// <summary>The clocks of the log and of the leases. Each operation is a list of varints.</summary>
-internal sealed class TimeModule : IFeatureModule
+internal sealed class TimeKinds : IOperationSet
 {
     private const int AdvanceLeaseClockKind = 1530;
     private const int ResetTimeKind = 1531;

@@ -6,7 +6,7 @@ using ActorCluster.Modules.Declaring;
 namespace ActorCluster.Modules;
 
 /// <summary>Kafka's partitions, producers and groups. Every member applies them, whether or not it serves Kafka clients.</summary>
-internal sealed class KafkaModule : IFeatureModule
+internal sealed class KafkaKinds : IOperationSet
 {
     public const int ProduceKind = 1570;
     public const int ChangeKind = 1571;

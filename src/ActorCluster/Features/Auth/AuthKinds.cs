@@ -8,7 +8,7 @@ using Proto = ActorCluster.Auth.Wire;
 namespace ActorCluster.Modules;
 
 /// <summary>Users and roles.</summary>
-internal sealed class AuthModule : IFeatureModule
+internal sealed class AuthKinds : IOperationSet
 {
     public IEnumerable<OperationKind> Kinds =>
     [

@@ -6,7 +6,7 @@ using ActorCluster.Modules.Declaring;
 namespace ActorCluster.Modules;
 
 /// <summary>The plan of the spaces, and the rules that forward events between them.</summary>
-internal sealed class SpaceModule : IFeatureModule
+internal sealed class SpaceKinds : IOperationSet
 {
     private const int PlanKind = 1580;
     private const int ForwardKind = 1581;

@@ -10,7 +10,7 @@ using Proto = ActorCluster.Events.Wire;
 namespace ActorCluster.Modules;
 
 /// <summary>Topics and consumer groups.</summary>
-internal sealed class EventModule : IFeatureModule
+internal sealed class TopicKinds : IOperationSet
 {
     public const int StreamConditionKind = 1730;
 

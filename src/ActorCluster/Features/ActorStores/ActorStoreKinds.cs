@@ -9,7 +9,7 @@ using Proto = ActorCluster.ActorStores.Wire;
 namespace ActorCluster.Modules;
 
 /// <summary>The events and snapshots of persistent actors.</summary>
-internal sealed class ActorStoreModule : IFeatureModule
+internal sealed class ActorStoreKinds : IOperationSet
 {
     public IEnumerable<OperationKind> Kinds =>
     [

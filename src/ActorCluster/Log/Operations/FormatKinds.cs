@@ -7,7 +7,7 @@ using Proto = ActorCluster.Events.Wire;
 namespace ActorCluster.Modules;
 
 /// <summary>The members' agreement on a log format.</summary>
-internal sealed class FormatModule : IFeatureModule
+internal sealed class FormatKinds : IOperationSet
 {
     public IEnumerable<OperationKind> Kinds =>
     [

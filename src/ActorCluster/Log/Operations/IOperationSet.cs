@@ -3,7 +3,7 @@ using ActorCluster.Core;
 namespace ActorCluster.Modules.Declaring;
 
 /// <summary>A feature's operations in the log, and their results.</summary>
-internal interface IFeatureModule
+internal interface IOperationSet
 {
     IEnumerable<OperationKind> Kinds { get; }
 

@@ -6,7 +6,7 @@ using ActorCluster.Modules.Declaring;
 namespace ActorCluster.Modules;
 
 /// <summary>Schedules. One kind carries all their operations.</summary>
-internal sealed class ScheduleModule : IFeatureModule
+internal sealed class ScheduleKinds : IOperationSet
 {
     private const int ScheduleKind = 1550;
 

@@ -1,0 +1,42 @@
+using ActorCluster.Core.Raft;
+using ActorCluster.Rejoin;
+using ActorCluster.Settings;
+using ActorCluster.Spaces;
+
+namespace ActorCluster;
+
+/// <summary>Adds, removes and replaces members.</summary>
+internal sealed class MembersFeature : Feature
+{
+    public override void Start(Replica replica)
+    {
+        if (replica is { IsDefault: true, IsSimulated: false })
+        {
+            replica.Scope.ActorOf(RejoinActor.Props(() => replica), RejoinActor.Name);
+        }
+    }
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+}
+
+internal static class MemberChanges
+{
+    /// <summary>Changes the members of a replica's log. A removal first copies what the member holds outside the log.</summary>
+    /// <exception cref="ArgumentException">An address is not "host:port", or a name is invalid.</exception>
+    public static Task<MembershipAnswer> ChangeMembersAsync(
+        this Replica replica, ConfigurationChange change, CancellationToken cancellation)
+    {
+        MemberAddress.Check(change);
+        var removal = change as ConfigurationChange.Remove;
+        var objection = MemberAddress.TakenAlias(change, replica.Members)
+            ?? (removal is null ? null : replica.Spaces?.ObjectionToRemoval(removal.Name));
+        if (objection is not null)
+        {
+            return Task.FromResult(new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.InUse, objection, replica.Members));
+        }
+
+        return removal is null
+            ? replica.Log.ChangeAsync(change, cancellation)
+            : new MemberRemoval(replica).RemoveAsync(removal, cancellation);
+    }
+}

@@ -1,0 +1,29 @@
+namespace ActorCluster.Spaces;
+
+/// <summary>Further logs, their placement on the nodes, and the forwarding of events between them.</summary>
+internal sealed class SpacesFeature : Feature
+{
+    public override void Start(Replica replica)
+    {
+        replica.Services.Add(new Forwarders(replica));
+        if (replica is { IsDefault: true, IsSimulated: false })
+        {
+            var spaces = replica.Services.Add(new NodeSpaces(replica));
+            replica.HoldFolder(() => spaces.WhenEnded);
+        }
+    }
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
+        replica.Forwarders.Warnings(withCauses).Concat(replica.Spaces?.Warnings(withCauses) ?? []);
+}
+
+internal static class SpaceServices
+{
+    extension(Replica replica)
+    {
+        /// <summary>Null in a named space, and in a simulation.</summary>
+        public NodeSpaces? Spaces => replica.Services.Find<NodeSpaces>();
+
+        public Forwarders Forwarders => replica.Services.Get<Forwarders>();
+    }
+}

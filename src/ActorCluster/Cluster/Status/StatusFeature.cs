@@ -1,0 +1,25 @@
+namespace ActorCluster;
+
+/// <summary>Health checks, metrics, and the reports that members give each other.</summary>
+internal sealed class StatusFeature : Feature
+{
+    public override void Start(Replica replica)
+    {
+        replica.Scope.OnStop(replica.Services.Add(new NodeMetrics(replica)).Dispose);
+        if (!replica.IsSimulated)
+        {
+            replica.Scope.ActorOf(ReportActor.Props(() => replica), ReportActor.Name);
+            replica.Scope.ActorOf(ControlActor.Props(() => replica), ControlActor.Name);
+        }
+    }
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+}
+
+internal static class StatusServices
+{
+    extension(Replica replica)
+    {
+        public NodeMetrics Metrics => replica.Services.Get<NodeMetrics>();
+    }
+}

@@ -1,0 +1,9 @@
+namespace ActorCluster.Auth;
+
+/// <summary>Users, roles and logins.</summary>
+internal sealed class AuthFeature : Feature
+{
+    public override void Start(Replica replica) => replica.Services.Add(new AccessGate(replica));
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+}

@@ -1,0 +1,41 @@
+using ActorCluster.Breakers;
+using ActorCluster.Machine;
+using Akka.Event;
+
+namespace ActorCluster.Events;
+
+/// <summary>Topics, entity streams, consumer groups and webhooks.</summary>
+/// <param name="http">Calls the webhooks.</param>
+internal sealed class EventsFeature(HttpClient http) : Feature
+{
+    public override void Start(Replica replica)
+    {
+        var scope = replica.Scope;
+        var settings = replica.Settings;
+        var time = new SchedulerTime(replica.System.Scheduler);
+        var signals = new Signals();
+        var pollingTime = (TimeSetup.Find(replica.System) as Client.SkippingTime)?.ForPolling ?? time;
+        var topics = replica.Services.Add(new TopicService(replica, signals, settings.Events, pollingTime, settings.Memory.TransferBytes));
+        topics.Calls.RevisedReceives = new MemberConsent(
+            () => replica.Log.Admission.Upgrades.HasConsentAsync(LogFormat.RevisedReceives), time);
+        topics.Calls.IsFormatAgreed = () => replica.View.Counts?.AgreedFormat >= LogFormat.CheckedOutcomes;
+        topics.Calls.KeyPrefix = scope.KeyPrefix;
+        topics.Calls.Warn = warning => replica.System.Log.Warning("{0}", warning);
+        scope.OnStop(signals.Close);
+        scope.Events.Subscribe(scope.ActorOf(EventsActor.Props(signals), EventsActor.Name), typeof(TopicAdvanced));
+        var duties = scope.ActorOf(TopicDutiesActor.Props(topics, http, replica.Breakers), TopicDutiesActor.Name);
+        scope.Events.Subscribe(duties, typeof(LeadershipChanged));
+    }
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    public override IEnumerable<string> Check(Replica replica) => replica.TopicService.Calls.WebhookTroubles.Warnings();
+}
+
+internal static class EventServices
+{
+    extension(Replica replica)
+    {
+        public TopicService TopicService => replica.Services.Get<TopicService>();
+    }
+}

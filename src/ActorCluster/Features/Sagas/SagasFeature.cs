@@ -1,0 +1,94 @@
+using ActorCluster.Breakers;
+using ActorCluster.Client;
+using ActorCluster.Machine;
+using ActorCluster.Settings;
+using Akka.Event;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>Sagas. All replicas of a node have the same definitions, and share the memory and connections for their calls.</summary>
+internal sealed class SagasFeature : Feature
+{
+    private readonly HttpClient _http;
+    private readonly SagaRegistry _registry;
+
+    /// <exception cref="SettingsException">A saga file is not a valid definition.</exception>
+    /// <exception cref="ArgumentException">Two definitions have the same name, or a definition has no steps.</exception>
+    public SagasFeature(
+        SagaSettings settings, IEnumerable<SagaDefinition> definitions, HttpClient http, CircuitBreakers breakers, ValueSerializer values)
+    {
+        _http = http;
+        _registry = new SagaRegistry(new HttpSteps(http, breakers) { Secrets = new SagaSecrets(settings.Secrets) }) { Values = values };
+        foreach (var definition in definitions)
+        {
+            _registry.Register(definition);
+        }
+
+        _registry.AddFiles(settings);
+    }
+
+    public override void Start(Replica replica)
+    {
+        var scope = replica.Scope;
+        var time = new SchedulerTime(replica.System.Scheduler);
+        var log = Logging.GetLogger(replica.System, typeof(CodeCalls));
+        var signals = new Signals();
+        var warnings = new SagaWarnings(time, log);
+        var shared = replica.IsDefault ? null : replica.Node.Default.SagaService;
+        var sagas = replica.Services.Add(new SagaService(replica.Log, _registry, signals, time)
+        {
+            Auth = () => replica.View.Auth.Current.State,
+            Calls = CallsOf(replica, warnings, time, log),
+            Warnings = warnings,
+            Memory = shared?.Memory ?? new MemoryBudget(replica.Settings.Memory.TransferBytes, time),
+            Connections = shared?.Connections ?? new MemoryBudget(OpenFiles.ForCalls, time),
+            CapacityProblem = () => replica.Log.Admission.Capacity.SagasProblem,
+        });
+        replica.Intercept((command, cancellation) => command.Has(Machine.Wire.Operation.StartSagaFieldNumber)
+            ? sagas.StartsInCommands.TryExecute(command.Bytes, cancellation)
+            : null);
+        scope.OnStop(signals.Close);
+        var actor = scope.ActorOf(
+            SagasActor.Props(replica.Log, _registry, replica.Settings.Sagas, signals, sagas, replica.Breakers), SagasActor.Name);
+        scope.Events.Subscribe(actor, typeof(LeadershipChanged));
+        scope.Events.Subscribe(actor, typeof(SagaTouched));
+        if (replica.IsDefault)
+        {
+            scope.OnStop(_http.Dispose);
+            foreach (var name in _registry.All.Where(each => each.TrustsInput).Select(each => each.Name).Distinct())
+            {
+                log.Warning("Saga definition {0} builds keys from its input, so any starter can write them. Set its runAs.", name);
+            }
+        }
+    }
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
+        replica.SagaService.Stranded.Warnings(withCauses).Concat(replica.SagaService.Warnings?.Current(withCauses) ?? []);
+
+    public override IEnumerable<string> Check(Replica replica) => replica.SagaService.Connections is { IsAwaited: true }
+        ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
+        : [];
+
+    private static CodeCalls CallsOf(Replica replica, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
+    {
+        var setup = replica.System.Settings.Setup;
+        var calls = new CodeCalls(log)
+        {
+            KeyPrefix = replica.Scope.KeyPrefix,
+            AskMembers = () => ReportActor.AskForActionsAsync(replica),
+            Fatal = replica.IsSimulated ? null : new FatalCalls(DataDirectory.SagaCallsFile(replica.Settings), warnings, time, log),
+            Start = setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
+            End = setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
+        };
+        replica.Scope.OnStop(() => calls.Fatal?.Close());
+        return calls;
+    }
+}
+
+internal static class SagaFeatureServices
+{
+    extension(Replica replica)
+    {
+        public SagaService SagaService => replica.Services.Get<SagaService>();
+    }
+}

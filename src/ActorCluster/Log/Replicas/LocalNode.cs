@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using ActorCluster.Client;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
+using Akka.Actor;
+
+namespace ActorCluster;
+
+/// <summary>The node in this process: the replicas that it hosts, and the parts that they share.</summary>
+internal sealed class LocalNode
+{
+    private readonly ConcurrentDictionary<Replica, bool> _running = [];
+
+    /// <param name="settings">The node's settings, which are also those of the default space's replica.</param>
+    /// <param name="system">An actor system created with <see cref="AkkaConfiguration"/>.</param>
+    /// <param name="peers">Connects this node to the others.</param>
+    /// <param name="features">The features, in the order in which they start.</param>
+    public LocalNode(NodeSettings settings, ActorSystem system, PeerAccess peers, IReadOnlyList<Feature> features)
+    {
+        Settings = settings;
+        System = system;
+        Peers = peers;
+        Features = features;
+        Checkup = new NodeCheckup(settings, system.Log) { OtherWarnings = () => Default.Check() };
+        Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
+        Subscribers = new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
+    }
+
+    public NodeSettings Settings { get; }
+
+    public ActorSystem System { get; }
+
+    public PeerAccess Peers { get; }
+
+    public IReadOnlyList<Feature> Features { get; }
+
+    /// <summary>The services that a node has once, whatever spaces it holds.</summary>
+    public ServiceSet Services { get; } = new();
+
+    /// <summary>Converts the application's values.</summary>
+    public ValueSerializer Values { get; init; } = ValueSerializer.Default;
+
+    /// <summary>Monitors the node's folder, disk and certificates.</summary>
+    public NodeCheckup Checkup { get; }
+
+    /// <summary>The memory budget for large requests while they arrive.</summary>
+    public Uploads Uploads { get; }
+
+    /// <summary>The memory budget for events on their way to subscribers.</summary>
+    public MemoryBudget Subscribers { get; }
+
+    /// <summary>The replica of the default space, whose log also holds the members, the users and the plan of the other spaces.</summary>
+    public Replica Default { get => field ?? throw new InvalidOperationException("the node is not started yet"); private set; }
+
+    /// <summary>The replicas that run now. A sleeping space has none.</summary>
+    public IEnumerable<Replica> Replicas => _running.Keys;
+
+    /// <summary>Starts a replica with all features. The default space's must be the first.</summary>
+    public Replica Start(ReplicaSetup setup)
+    {
+        var replica = new Replica(this, setup);
+        if (replica.IsDefault)
+        {
+            Default = replica;
+        }
+
+        replica.Start();
+        _running[replica] = true;
+        replica.Scope.OnStop(() => _running.TryRemove(replica, out _));
+        return replica;
+    }
+
+    /// <summary>Transfers the leadership of every log that this node leads.</summary>
+    public Task StepAsideAsync() => Task.WhenAll(Replicas.Select(replica => replica.StepAsideAsync()));
+}

@@ -1,0 +1,195 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+using ActorCluster.Machine;
+using ActorCluster.Machine.Wire;
+using ActorCluster.Replication;
+using ActorCluster.Settings;
+using ActorCluster.StateMachine;
+using Akka.Actor;
+
+namespace ActorCluster;
+
+/// <summary>One space's log, store and features on one node. The default space is a replica like any other. Thread-safe.</summary>
+internal sealed class Replica : IReplica, IFormatAgreement
+{
+    private const int StaysAsideMs = 60_000;
+
+    private readonly ulong _clusterIdFromNames;
+    private readonly ApplyStall _stall;
+    private readonly List<Func<ParsedCommand, CancellationToken, Task<Answer>?>> _interceptors = [];
+    private readonly List<Func<Task>> _folderUsers = [];
+    private long _asideUntilMs;
+
+    /// <summary>Only <see cref="LocalNode.Start"/> calls this.</summary>
+    public Replica(LocalNode node, ReplicaSetup setup)
+    {
+        Node = node;
+        Setup = setup;
+        _clusterIdFromNames = StableId.Of([Settings.ClusterName, .. Settings.Members.Select(member => member.Name.Name)]);
+        Fault = new NodeFault(Scope);
+        var formats = new MemberFormats(this);
+        Log = new ReplicatedLog(new LogHost(Settings, System, Fault, setup.Peers, setup.Random, setup.Snapshots)
+        {
+            Scope = Scope,
+            Auth = IsDefault ? new() : new(node.Default.View.Auth, Scope.Space!),
+            QuotaProblem = setup.QuotaProblem,
+            Lookup = setup.Lookup,
+            HasOwnFolder = !IsSimulated,
+            Time = IsSimulated ? new SchedulerTime(System.Scheduler) : TimeProvider.System,
+            Wake = setup.Wake,
+            HeapProblem = () => node.Checkup.Heap?.Problem,
+            FormatOf = formats.LogFormatOfAsync,
+            ClusterFormat = IsDefault ? null : () => node.Default.Log.Admission.AgreedFormat,
+            WithAgreement = formats.ProjectionsOfMembers,
+        });
+        _stall = new ApplyStall(View, () => _ = IsDefault ? node.StepAsideAsync() : StepAsideAsync());
+    }
+
+    public LocalNode Node { get; }
+
+    public ReplicaSetup Setup { get; }
+
+    public ReplicatedLog Log { get; }
+
+    /// <summary>The services of this replica's features. Each feature names its own with extension properties.</summary>
+    public ServiceSet Services { get; } = new();
+
+    /// <summary>Stops this replica. For the default space, that stops the node.</summary>
+    public NodeFault Fault { get; }
+
+    public NodeId Name => Settings.Name;
+
+    public NodeSettings Settings => Setup.Settings;
+
+    public LogScope Scope => Setup.Scope;
+
+    public ActorSystem System => Node.System;
+
+    public bool IsDefault => Scope.Space is null;
+
+    /// <summary>A simulated node has no folder, remoting or gossip.</summary>
+    public bool IsSimulated => Setup.Claim is null;
+
+    /// <summary>The state that the log's actors publish.</summary>
+    public NodeView View => Log.View;
+
+    /// <summary>The addresses of the other members.</summary>
+    public PeerDirectory Peers => Log.Peers;
+
+    /// <summary>The members in the latest configuration of the log; empty until the log is read.</summary>
+    public Configuration Members => View.Member.Configuration;
+
+    /// <summary>The ID from the journal. Until there is one, a stable hash of the cluster's name and its members' names.</summary>
+    public ulong ClusterId => View.ClusterId is not 0 and var recorded ? recorded : _clusterIdFromNames;
+
+    /// <summary>Completes once a linearizable read is confirmed. Faults if the replica stops first.</summary>
+    public Task WhenServing { get; private set; } = new TaskCompletionSource().Task;
+
+    /// <summary>Completes when the actors have stopped, and another process may take the folder.</summary>
+    public Task WhenTerminated { get; private set; } = new TaskCompletionSource().Task;
+
+    /// <summary>Whether this replica has just stepped aside. It is then about to stop, or cannot keep up, and should not lead.</summary>
+    public bool IsAside => Environment.TickCount64 < Volatile.Read(ref _asideUntilMs);
+
+    /// <summary>False while the log of a node that has just started may hold changes of users that it has not applied.</summary>
+    public bool KnowsUsers =>
+        Node.Default.WhenServing.IsCompletedSuccessfully || View.Auth.WhenRecovered is { IsCompletedSuccessfully: true, Result: true };
+
+    /// <summary>Whether causes of failures are shown without a login.</summary>
+    public bool ShowsCauses => !View.Auth.Current.State.IsEnabled && KnowsUsers;
+
+    /// <summary>A member's ID in etcd's API. If the configuration lacks the member, the ID of an initial member of that name.</summary>
+    public ulong MemberId(NodeId member) => Members.Find(member)?.Id ?? MemberInfo.FounderId(member);
+
+    /// <summary>Only <see cref="LocalNode.Start"/> calls this.</summary>
+    public void Start()
+    {
+        foreach (var feature in Node.Features)
+        {
+            feature.Start(this);
+        }
+
+        Log.Start();
+        WhenTerminated = Setup.Claim is { } claim ? ReleaseAsync(claim) : Scope.WhenStopped;
+        WhenServing = Log.WaitUntilServingAsync();
+    }
+
+    /// <summary>Lets a starting feature take over clients' commands that it must complete. It returns null for any other command.</summary>
+    public void Intercept(Func<ParsedCommand, CancellationToken, Task<Answer>?> execute) => _interceptors.Add(execute);
+
+    /// <summary>Lets a starting feature keep the folder locked after the actors have stopped, until it has closed its files.</summary>
+    public void HoldFolder(Func<Task> whenClosed) => _folderUsers.Add(whenClosed);
+
+    /// <summary>Executes a client's command. A feature sends its own commands to <see cref="Log"/>.</summary>
+    public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
+    {
+        if (!Log.Admission.TryParse(command, out var parsed, out var refusal))
+        {
+            return Task.FromResult(refusal);
+        }
+
+        foreach (var execute in _interceptors)
+        {
+            if (execute(parsed, cancellationToken) is { } taken)
+            {
+                return taken;
+            }
+        }
+
+        return Log.Admission.ExecuteAsync(parsed, cancellationToken);
+    }
+
+    public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
+        Log.ReadAsync(query, level, cancellationToken);
+
+    /// <summary>Completes when <see cref="View"/> shows everything that a read at this level would see.</summary>
+    public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
+        Log.CatchUpAsync(level, cancellationToken);
+
+    /// <summary>Catches up with the leader. A replica that has lost its leader catches up only with its local state.</summary>
+    public Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(
+        View.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
+
+    public ValueTask<bool> AgreeOnFormatAsync(int format, CancellationToken cancellationToken) =>
+        Log.AgreeOnFormatAsync(format, cancellationToken);
+
+    /// <summary>Transfers leadership if this replica is the leader and there is another voter.</summary>
+    public async Task StepAsideAsync()
+    {
+        Volatile.Write(ref _asideUntilMs, Environment.TickCount64 + StaysAsideMs);
+        if (View.Member.Leader == Name && Members.Voters.Count > 1)
+        {
+            await Log.TransferLeadershipAsync(null);
+        }
+    }
+
+    /// <summary>The current status, without waiting for an actor or another member.</summary>
+    public NodeStatus Status()
+    {
+        var status = View.Status(System.Scheduler.HighResMonotonicClock);
+        var withCauses = ShowsCauses;
+        var ofNode = withCauses ? Node.Checkup.Last.Warnings : Node.Checkup.Last.PublicWarnings;
+        var ofFeatures = Node.Features.SelectMany(feature => feature.Warnings(this, withCauses));
+        return status with { Warnings = [.. status.Warnings, .. ofNode, .. Log.Admission.Capacity.Warnings(), .. ofFeatures] };
+    }
+
+    /// <summary>Finds the problems of this replica that raise no error. For one thread at a time.</summary>
+    public IEnumerable<string> Check() =>
+    [
+        .. ClusterClock.Of(System.Scheduler).Warnings(View.Machine.UnixMs),
+        .. Node.Features.SelectMany(feature => feature.Check(this)),
+        .. _stall.Check(),
+        .. View.Damage.Problem is { } problem ? [$"{problem}, and is not repaired yet"] : Array.Empty<string>(),
+    ];
+
+    /// <summary>This is not a termination callback, because Akka.NET does not wait for those.</summary>
+    private async Task ReleaseAsync(IDisposable claim)
+    {
+        using (claim)
+        using (Setup.Snapshots.Stores)
+        {
+            await Log.Mark!.RunAsync(Scope.WhenStopped);
+            await Task.WhenAll(_folderUsers.Select(whenClosed => whenClosed()));
+        }
+    }
+}
