@@ -57,7 +57,7 @@ internal sealed class BreakersApi(Replica replica)
             null => HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{member} does not answer"),
             [] when move == BreakerMove.Reset => HttpReplies.FailAsync(
                 context, StatusCodes.Status404NotFound, "not_found", $"{member} has no breaker '{name}': no call was made"),
-            var breakers => HttpReplies.WriteAsync(context, new { replica = member.Name, breakers = JsonOf(context, breakers) }),
+            var breakers => HttpReplies.WriteAsync(context, new { node = member.Name, breakers = JsonOf(context, breakers) }),
         });
     }
 
