@@ -14,7 +14,7 @@ public sealed class CompensationScope
     private const string Skip = "skip";
     private const int MaxReasonLength = 500;
 
-    private static readonly TimeSpan LongestPause = TimeSpan.FromHours(1);
+    private static readonly Backoff Pauses = new(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
 
     private readonly Stack<(string Name, Func<Task> Undo)> _compensations = [];
     private readonly TaskOrchestrationContext _context;
@@ -153,8 +153,7 @@ public sealed class CompensationScope
                 }
             }
 
-            var pauseSeconds = Math.Min(Math.Pow(2, attempt - 1), LongestPause.TotalSeconds);
-            await _context.CreateTimer(TimeSpan.FromSeconds(pauseSeconds), CancellationToken.None);
+            await _context.CreateTimer(Pauses.After(attempt), CancellationToken.None);
         }
     }
 }

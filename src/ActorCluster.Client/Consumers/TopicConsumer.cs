@@ -8,7 +8,7 @@ namespace ActorCluster.Client;
 /// </summary>
 internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient topics, IServiceProvider services, ConsumerLog log)
 {
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Pauses = new(BatchRules.RetryPause, TimeSpan.FromSeconds(5));
     private static readonly TimeSpan RepeatErrorAfter = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stopping = new();
@@ -17,7 +17,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         new(definition, services, log, (topics as TopicsClient)?.Calls.Time ?? TimeProvider.System);
 
     private Task _running = Task.CompletedTask;
-    private TimeSpan _pause = BatchRules.RetryPause;
+    private int _failures;
     private volatile string? _problem;
     private long _loggedAt;
     private volatile bool _hasJoined;
@@ -95,8 +95,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
 
             // Joining again takes back the events of running handlers, so these get the chance to finish first.
             await Slots.WhenEmptyAsync().WaitAsync(definition.Options.StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.Delay(_pause, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _pause = 2 * _pause < LongestPause ? 2 * _pause : LongestPause;
+            await Task.Delay(Pauses.After(++_failures), _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await Slots.WhenEmptyAsync().ConfigureAwait(false);
@@ -221,7 +220,8 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
             return;
         }
 
-        (_hasJoined, _pause) = (true, BatchRules.RetryPause);
+        _hasJoined = true;
+        _failures = 0;
         if (_problem is not null)
         {
             _problem = null;

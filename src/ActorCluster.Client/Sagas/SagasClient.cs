@@ -8,8 +8,7 @@ namespace ActorCluster.Client;
 public sealed class SagasClient : ISagasClient
 {
     private const string Route = "/v1/sagas";
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(50, 1000);
 
     private readonly ClusterCalls _calls;
 
@@ -98,10 +97,10 @@ public sealed class SagasClient : ISagasClient
     /// <inheritdoc />
     public async Task<Saga> WaitForEndAsync(string id, CancellationToken cancellationToken = default)
     {
-        for (var pause = FirstPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var attempt = 1; ; attempt++)
         {
             // A node of an earlier release answers at once.
-            var next = Task.Delay(pause, cancellationToken);
+            var next = Task.Delay(Pauses.After(attempt), cancellationToken);
             var request = new ApiRequest(HttpMethod.Get, $"{PathOf(id)}?wait=1s");
             var saga = SagaOf(await new Attempts(_calls, Repetition.Read) { Waits = true }
                 .RunAsync(node => node.SendAsync(request, cancellationToken), cancellationToken).ConfigureAwait(false));

@@ -29,14 +29,10 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     private long? _firstFailure;
     private int _turn;
     private bool _isChosen;
-    private TimeSpan? _pause;
+    private int _pauses;
     private int _spared;
 
-    /// <summary>The first pause.</summary>
-    public TimeSpan ShortestPause { get; init; } = TimeSpan.FromMilliseconds(50);
-
-    /// <summary>Pauses double up to this.</summary>
-    public TimeSpan LongestPause { get; init; } = TimeSpan.FromSeconds(1);
+    public Backoff Pauses { get; init; } = Backoff.OfMilliseconds(50, 1000);
 
     /// <summary>Whether the call asks the node to wait, so that a long silence is no fault.</summary>
     public bool Waits { get; init; }
@@ -161,19 +157,14 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
     private void Reset()
     {
-        (_firstFailure, _pause, MayBeDone, _spared) = (null, null, false, 0);
+        (_firstFailure, _pauses, MayBeDone, _spared) = (null, 0, false, 0);
         _unreachable.Clear();
         _timedOut.Clear();
         _round.Clear();
     }
 
     /// <summary>Pauses grow. Chance keeps many clients from coming back at the same moment.</summary>
-    private TimeSpan NextPause()
-    {
-        var pause = _pause ?? ShortestPause;
-        _pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
-        return pause * (0.5 + (Random.Shared.NextDouble() / 2));
-    }
+    private TimeSpan NextPause() => Pauses.After(++_pauses) * (0.5 + (Random.Shared.NextDouble() / 2));
 
     private ActorClusterException Explain(CallFailedException failure)
     {

@@ -15,8 +15,7 @@ internal sealed class DeadlineCall(ClusterCalls calls, Repetition repetition, Ti
     /// <summary>A silent node is left after this time, or after a quarter of the call's time.</summary>
     public static readonly TimeSpan FirstAttemptTimeout = TimeSpan.FromSeconds(3);
 
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(500);
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(10, 500);
 
     private readonly long _began = Stopwatch.GetTimestamp();
     private readonly HashSet<string> _reasons = [];
@@ -33,7 +32,7 @@ internal sealed class DeadlineCall(ClusterCalls calls, Repetition repetition, Ti
         using var over = CancellationTokenSource.CreateLinkedTokenSource(closed);
         try
         {
-            return await new Attempts(calls, repetition) { ShortestPause = ShortestPause, LongestPause = LongestPause }
+            return await new Attempts(calls, repetition) { Pauses = Pauses }
                 .RunAsync(node => AttemptAsync(attempt, node, over), over.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
@@ -70,7 +69,7 @@ internal sealed class DeadlineCall(ClusterCalls calls, Repetition repetition, Ti
             _attemptTimeout *= limit.IsCancellationRequested ? 1.25 : 1;
 
             // The deadline cuts the next pause short. It comes a moment late, so that a silent endpoint still loses its turn.
-            over.CancelAfter(Left < LongestPause ? Left + ShortestPause : Timeout.InfiniteTimeSpan);
+            over.CancelAfter(Left < Pauses.Longest ? Left + Pauses.First : Timeout.InfiniteTimeSpan);
             throw failure.IsWorthRepeating ? failure : CallFailedException.Lost(failure.Message);
         }
     }

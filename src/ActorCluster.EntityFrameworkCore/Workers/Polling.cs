@@ -3,14 +3,13 @@ namespace ActorCluster.EntityFrameworkCore.Workers;
 /// <summary>Waits for progress that another process may make. Databases have no portable notification.</summary>
 internal static class Polling
 {
-    private const int FirstDelayMs = 2;
-    private const int MaxDelayMs = 100;
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(2, 100);
 
     public static async Task UntilAsync(Func<Task<bool>> isDone, CancellationToken cancellation)
     {
-        for (var delayMs = FirstDelayMs; !await isDone().ConfigureAwait(false); delayMs = Math.Min(2 * delayMs, MaxDelayMs))
+        for (var attempt = 1; !await isDone().ConfigureAwait(false); attempt++)
         {
-            await Task.Delay(delayMs, cancellation).ConfigureAwait(false);
+            await Task.Delay(Pauses.After(attempt), cancellation).ConfigureAwait(false);
         }
     }
 }

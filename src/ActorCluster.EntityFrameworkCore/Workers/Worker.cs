@@ -19,14 +19,13 @@ internal abstract class Worker(string name, Database database, TimeProvider time
     /// <summary>How long work may stand still before it is reported. A projection's takeover needs about half of this.</summary>
     protected static readonly TimeSpan StallTimeout = TimeSpan.FromSeconds(20);
 
-    private static readonly TimeSpan FirstBackoff = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(100, 5000);
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMinutes(1);
 
     private volatile Failure? _failure;
     private volatile Call? _call;
     private Failure? _logged;
-    private TimeSpan _backoff = FirstBackoff;
+    private int _failuresInRow;
 
     public string Name => name;
 
@@ -69,8 +68,7 @@ internal abstract class Worker(string name, Database database, TimeProvider time
             catch (Exception cause)
             {
                 Report(cause);
-                await Task.Delay(_backoff, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                _backoff = _backoff * 2 < MaxBackoff ? _backoff * 2 : MaxBackoff;
+                await Task.Delay(Pauses.After(++_failuresInRow), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -85,7 +83,7 @@ internal abstract class Worker(string name, Database database, TimeProvider time
     {
         _failure = null;
         _call = null;
-        _backoff = FirstBackoff;
+        _failuresInRow = 0;
     }
 
     private void Report(Exception cause)

@@ -7,8 +7,7 @@ namespace ActorCluster.Server.Nodes;
 public sealed class ClusterProcesses : IAsyncDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan FirstRestart = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan SlowestRestart = TimeSpan.FromMilliseconds(900);
+    private static readonly Backoff Restarts = Backoff.OfMilliseconds(100, 900);
     private static readonly TimeSpan Settled = TimeSpan.FromSeconds(5);
 
     private readonly ClusterLayout layout;
@@ -141,7 +140,7 @@ public sealed class ClusterProcesses : IAsyncDisposable
 
     private async Task GuardAsync(RunningNode node)
     {
-        var delay = FirstRestart;
+        var failures = 0;
         while (true)
         {
             NodeChild child;
@@ -164,11 +163,10 @@ public sealed class ClusterProcesses : IAsyncDisposable
                 return;
             }
 
-            delay = child.Age > Settled ? FirstRestart : delay;
+            failures = child.Age > Settled ? 0 : failures;
             do
             {
-                await Task.Delay(delay, stopping.Token).ContinueWith(_ => { }, TaskScheduler.Default);
-                delay = TimeSpan.FromTicks(Math.Min(delay.Ticks * 2, SlowestRestart.Ticks));
+                await Task.Delay(Restarts.After(++failures), stopping.Token).ContinueWith(_ => { }, TaskScheduler.Default);
                 if (stopping.IsCancellationRequested)
                 {
                     return;

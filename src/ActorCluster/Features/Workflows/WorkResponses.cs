@@ -15,8 +15,7 @@ internal sealed class WorkResponses(WorkflowService service)
     /// <summary>Room in a command for all that is not an event.</summary>
     private const int FramingBytes = 256;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(50, 1000);
 
     private int MaxPartBytes => service.MaxCommandBytes - FramingBytes;
 
@@ -57,7 +56,7 @@ internal sealed class WorkResponses(WorkflowService service)
     private async Task SubmitAsync(ReadOnlyMemory<byte> operation)
     {
         var (began, mayBeApplied) = (Stopwatch.GetTimestamp(), false);
-        for (var pause = FirstPause; ; pause = pause * 2 < MaxPause ? pause * 2 : MaxPause)
+        for (var attempt = 1; ; attempt++)
         {
             var failure = (await service.SubmitAsync([(WorkflowCommands.Kind, operation)], CancellationToken.None)).Failure;
             if (failure is null || (failure.Code == Code.NotFound && mayBeApplied))
@@ -73,7 +72,7 @@ internal sealed class WorkResponses(WorkflowService service)
                 throw new CommandFailedException(failure);
             }
 
-            await Task.Delay(pause, service.Time);
+            await Task.Delay(Pauses.After(attempt), service.Time);
         }
     }
 

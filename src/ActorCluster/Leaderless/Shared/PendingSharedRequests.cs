@@ -14,8 +14,7 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
 {
     /// <summary>Changes that no other node was asked to confirm go to the others together, after so long.</summary>
     private static readonly TimeSpan SpreadDelay = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(4);
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(1000, 4000);
 
     private readonly Dictionary<long, SharedRequest> _waiting = [];
     private long _lastRequest;
@@ -100,7 +99,7 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
                 IsHere(again.Request);
                 break;
             case AskAgain due:
-                Ask(due.Request, due.NextPause);
+                Ask(due.Request, due.Attempt);
                 break;
             case TimeIsOver over:
                 End(over.Request);
@@ -147,17 +146,17 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
         }
         else
         {
-            Ask(request, FirstPause);
+            Ask(request, attempt: 1);
         }
     }
 
     /// <summary>A message is lost if its member is away, so those that have not answered are asked again.</summary>
-    private void Ask(SharedRequest request, TimeSpan pause)
+    private void Ask(SharedRequest request, int attempt)
     {
         peers.TellAll(
             request.Change is null ? new SharedPull(request.Id, request.Key) : new SharedPush(request.Id, request.Key, request.State!),
             except: request.Nodes);
-        timers.StartSingleTimer(request, new AskAgain(request, pause < LongestPause ? pause * 2 : pause), pause);
+        timers.StartSingleTimer(request, new AskAgain(request, attempt + 1), Pauses.After(attempt));
     }
 
     private void CountSelf(SharedRequest request)
@@ -225,7 +224,7 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
 
     private sealed record LookAgain(SharedRequest Request) : Timer;
 
-    private sealed record AskAgain(SharedRequest Request, TimeSpan NextPause) : Timer;
+    private sealed record AskAgain(SharedRequest Request, int Attempt) : Timer;
 
     private sealed record Spread : Timer;
 }

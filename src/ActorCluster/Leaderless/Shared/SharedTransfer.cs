@@ -12,8 +12,7 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
     /// <summary>A member that answers neither question in time counts as away. The first can be lost while a connection opens.</summary>
     private static readonly TimeSpan[] FoundWithin = [TimeSpan.FromSeconds(0.5), TimeSpan.FromSeconds(1.5)];
     private static readonly TimeSpan PageWithin = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(3);
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(50, 3000);
 
     private NodeId Self => parts.Settings.Name;
 
@@ -21,7 +20,7 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
     public async Task FillAsync(CancellationToken cancellation)
     {
         Dictionary<NodeId, SharedCopy> sources = [];
-        for (var pause = ShortestPause; ; pause = pause * 2 < LongestPause ? pause * 2 : LongestPause)
+        for (var attempt = 1; ; attempt++)
         {
             if (parts is { KnowsMembers: true, IsOutside: false })
             {
@@ -51,7 +50,7 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
                 parts.IsStalled = true;
             }
 
-            await Task.Delay(pause, cancellation);
+            await Task.Delay(Pauses.After(attempt), cancellation);
         }
     }
 

@@ -322,8 +322,9 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
         }
 
         // A class that throws mostly needs another version; a database mostly comes back soon.
-        var seconds = cause is ProjectionFailedException || lane == Lane.Next ? Math.Min(60, Math.Pow(2, _failure.Times)) : 1;
-        _failure = (_failure.Times + 1, _time.GetTimestamp(), (Second * seconds) - SharedInterval);
+        var longest = cause is ProjectionFailedException || lane == Lane.Next ? TimeSpan.FromMinutes(1) : Second;
+        var pause = new Backoff(Second, longest).After(_failure.Times + 1);
+        _failure = (_failure.Times + 1, _time.GetTimestamp(), pause - SharedInterval);
         Dispose();
         var ids = change is null ? null : string.Join(' ', suspects.Select(each => each.Id));
         State.Problem = new ProjectionProblem(text, ids, State.Record, _control) { IsLasting = cause is ProjectionFailedException };

@@ -18,8 +18,8 @@ namespace ActorCluster.Sagas;
 internal sealed class FatalCalls(string file, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
 {
     private const int EndsToPause = 2;
-    private const double FirstPauseSeconds = 30;
-    private const double LongestPauseSeconds = 600;
+
+    private static readonly Backoff Pauses = new(TimeSpan.FromSeconds(30), TimeSpan.FromMinutes(10), Factor: 4);
 
     private readonly ConcurrentDictionary<ulong, DateTimeOffset> _pausedUntil = [];
     private object? _opening;
@@ -54,8 +54,7 @@ internal sealed class FatalCalls(string file, SagaWarnings warnings, TimeProvide
 
     private DateTimeOffset Pause(SagaState saga, long ends)
     {
-        var longest = Math.Min(FirstPauseSeconds * Math.Pow(4, ends - EndsToPause), LongestPauseSeconds);
-        var pause = TimeSpan.FromSeconds(longest * (1 - (Random.Shared.NextDouble() / 2)));
+        var pause = Pauses.After(ends - EndsToPause + 1) * (1 - (Random.Shared.NextDouble() / 2));
         log.Warning(
             "Saga {0}: this process has ended {1} times while it repeated step '{2}', so the step waits {3} s. "
                 + "If it is the cause, deploy a mended one, or cancel the saga or skip the step",

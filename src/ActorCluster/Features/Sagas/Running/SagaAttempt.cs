@@ -241,8 +241,7 @@ internal sealed class SagaAttempt(
     {
         var (min, max) = step.Retries?.Backoff ?? definition.Backoff ?? (settings.BackoffMin, settings.BackoffMax);
         min = min == TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : min; // Twice nothing would stay nothing.
-        var factor = Math.Pow(2, Math.Min(attempt - 1, 1000));
-        var wait = factor < max / min ? min * factor : max;
+        var wait = new Backoff(min, max).After(attempt);
 
         // A hash spreads sagas as well as chance does, and a seeded run stays the same.
         var chance = StableId.Of(Encoding.UTF8.GetBytes($"{saga.Attempt}/{saga.Id}/{saga.Step}")) % 1009 / 1009.0;

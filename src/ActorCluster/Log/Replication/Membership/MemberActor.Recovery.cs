@@ -15,8 +15,7 @@ namespace ActorCluster.Replication;
 /// </content>
 internal sealed partial class MemberActor
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(100, 2000);
 
     /// <summary>The pause before a retry is reset once the journal has worked for this long.</summary>
     private static readonly TimeSpan HealthyAfter = TimeSpan.FromSeconds(10);
@@ -27,7 +26,7 @@ internal sealed partial class MemberActor
     private bool _hasLookedForBackup;
     private bool _hasKeptSnapshots;
     private int _journals = 1;
-    private TimeSpan _pause = FirstPause;
+    private int _failuresInRow;
     private TimeSpan _journalFailedAt;
 
     /// <summary>
@@ -166,15 +165,16 @@ internal sealed partial class MemberActor
     {
         // A nearly full disk accepts the small write after recovery and then fails again, so one success does not reset the pause.
         var now = _clock.HighResMonotonicClock;
-        (_pause, _journalFailedAt) = (now - _journalFailedAt < HealthyAfter ? _pause : FirstPause, now);
+        _failuresInRow = now - _journalFailedAt < HealthyAfter ? _failuresInRow + 1 : 1;
+        _journalFailedAt = now;
+        var pause = Pauses.After(_failuresInRow);
         _log.Warning(
             "{0}: {1}. It is read again in {2} ms; until it can be written this member takes no part",
             failed.What,
             failed.Cause.Message,
-            _pause.TotalMilliseconds);
+            pause.TotalMilliseconds);
         _parts.View.Warn("the journal cannot be written, so this member takes no part: check its disk; the node's log says more", now);
-        Timers.StartSingleTimer("journal", MemberMessage.ReadJournal.Instance, _pause);
-        _pause = _pause * 2 < LongestPause ? _pause * 2 : LongestPause;
+        Timers.StartSingleTimer("journal", MemberMessage.ReadJournal.Instance, pause);
     }
 
     private void ReadJournal() => _journal = Context.ActorOf(_parts.Journal(true), $"journal-{++_journals}");

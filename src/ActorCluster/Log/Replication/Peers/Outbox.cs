@@ -19,11 +19,10 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     /// <summary>Remoting drops an envelope that exceeds its frame. Only a single message may make an envelope larger than this.</summary>
     public const long MaxEnvelopeBytes = 4 << 20;
 
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly Backoff Pauses = Backoff.OfMilliseconds(50, 1000);
 
     private readonly Dictionary<NodeId, Unsent> _parcels = [];
-    private readonly Dictionary<NodeId, (TimeSpan Pause, TimeSpan NextAt)> _lost = [];
+    private readonly Dictionary<NodeId, (int Attempts, TimeSpan NextAt)> _lost = [];
     private Envelope? _lastReply;
     private bool _isFlushDue;
 
@@ -43,7 +42,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     /// The connection to a member is lost. Until it is heard again it is sent entries only now and then, so that a member that is down
     /// costs nothing.
     /// </summary>
-    public void Lost(NodeId peer) => _lost[peer] = (FirstPause, TimeSpan.Zero);
+    public void Lost(NodeId peer) => _lost[peer] = (0, TimeSpan.Zero);
 
     public void Heard(NodeId peer)
     {
@@ -193,8 +192,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
             return false;
         }
 
-        var longer = lost.Pause * 2 < LongestPause ? lost.Pause * 2 : LongestPause;
-        _lost[peer] = (longer, now + lost.Pause);
+        _lost[peer] = (lost.Attempts + 1, now + Pauses.After(lost.Attempts + 1));
         return true;
     }
 
