@@ -1,0 +1,167 @@
+using ActorCluster.Core.Raft;
+using ActorCluster.Machine;
+using Akka.Actor;
+
+namespace ActorCluster.Background;
+
+/// <summary>
+/// Runs all background work of a replica. It starts and cancels the tasks as the replica's role changes, and passes on the log's
+/// notifications. Its timers are those of the actor system's scheduler: a seeded run drives them, and a test's clock does not. Thread-safe.
+/// </summary>
+internal sealed class BackgroundRunner
+{
+    /// <summary>A thousand webhooks can fail for one reason.</summary>
+    private const int MaxWarnings = 10;
+
+    private readonly LogScope _scope;
+    private readonly IActorRef _listener;
+    private readonly Lock _gate = new();
+    private readonly List<RunningTask> _tasks = [];
+    private readonly List<RunningTask> _members = [];
+    private readonly Dictionary<TaskRole, CancellationTokenSource> _roles = [];
+    private volatile Action<object>? _handlers;
+    private Term? _ledTerm;
+
+    public BackgroundRunner(LogScope scope)
+    {
+        _scope = scope;
+        _listener = scope.ActorOf(Props.Create<Listener>(this), "background");
+        On<TaskRole>(Enter);
+        On<LeadershipChanged>(Follow);
+    }
+
+    private RunningTask[] All
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return [.. _tasks, .. _members];
+            }
+        }
+    }
+
+    /// <summary>Lets the tasks begin. Called once, when all features have started.</summary>
+    public void Start(Task whenServing)
+    {
+        _listener.Tell(TaskRole.Replica, ActorRefs.NoSender);
+        whenServing.PipeTo(_listener, useConfigureAwait: true, success: () => TaskRole.ServingReplica);
+    }
+
+    /// <summary>Declares a task for the rest of the replica's life.</summary>
+    public RunningTask Add(BackgroundTask task)
+    {
+        var running = new RunningTask(task, _scope);
+        lock (_gate)
+        {
+            _tasks.Add(running);
+            if (_roles.TryGetValue(task.Role, out var role))
+            {
+                running.Begin(role.Token);
+            }
+        }
+
+        return running;
+    }
+
+    /// <summary>Calls a handler for each notification of a type. All handlers of a replica share one actor, so none may block.</summary>
+    public void On<T>(Action<T> handle)
+        where T : notnull
+    {
+        lock (_gate)
+        {
+            _handlers += message =>
+            {
+                if (message is T notification)
+                {
+                    handle(notification);
+                }
+            };
+        }
+
+        _scope.Events.Subscribe(_listener, typeof(T));
+    }
+
+    /// <summary>Names the tasks that keep failing.</summary>
+    public IEnumerable<string> Warnings(bool withCauses) =>
+        All.Select(task => task.Warning(withCauses)).OfType<string>().Distinct().Take(MaxWarnings);
+
+    /// <summary>For a test's clock: runs each task that follows it, and returns when their next work is due.</summary>
+    public async Task<(string Name, long DueUnixMs)[]> RunForTestClockAsync()
+    {
+        List<(string, long)> due = [];
+        foreach (var task in All.Where(each => each.Declaration.FollowsTestClock))
+        {
+            due.Add((task.Declaration.Name, (await task.RunNowAsync()).DueUnixMs));
+        }
+
+        return [.. due];
+    }
+
+    /// <summary>Lists a member of a <see cref="TaskGroup{TKey}"/>, which begins and cancels it.</summary>
+    public RunningTask AddMember(BackgroundTask task)
+    {
+        var member = new RunningTask(task, _scope);
+        lock (_gate)
+        {
+            _members.Add(member);
+        }
+
+        return member;
+    }
+
+    public void RemoveMember(RunningTask member)
+    {
+        lock (_gate)
+        {
+            _members.Remove(member);
+        }
+    }
+
+    private void Follow(LeadershipChanged changed)
+    {
+        Term? term = changed.IsSelf ? changed.Term : null;
+        if (term != _ledTerm)
+        {
+            _ledTerm = term;
+            Leave(TaskRole.Leader);
+            if (changed.IsSelf)
+            {
+                Enter(TaskRole.Leader);
+            }
+        }
+    }
+
+    private void Enter(TaskRole role)
+    {
+        lock (_gate)
+        {
+            var lifetime = _roles[role] = new CancellationTokenSource();
+            _tasks.FindAll(each => each.Declaration.Role == role).ForEach(each => each.Begin(lifetime.Token));
+        }
+    }
+
+    private void Leave(TaskRole role)
+    {
+        CancellationTokenSource? lifetime;
+        lock (_gate)
+        {
+            _roles.Remove(role, out lifetime);
+        }
+
+        // Cancellation runs the tasks' callbacks, so it happens outside the lock.
+        lifetime?.Cancel();
+    }
+
+    private sealed class Listener(BackgroundRunner runner) : UntypedActor
+    {
+        protected override void OnReceive(object message) => runner._handlers?.Invoke(message);
+
+        protected override void PreRestart(Exception reason, object message)
+        {
+            // A handler has thrown, which the supervisor logs. The base class would call PostStop, and so end all tasks.
+        }
+
+        protected override void PostStop() => Array.ForEach(Enum.GetValues<TaskRole>(), runner.Leave);
+    }
+}
