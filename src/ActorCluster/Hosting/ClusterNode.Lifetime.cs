@@ -83,7 +83,7 @@ public sealed partial class ClusterNode
 
             var system = AkkaConfiguration.Create(settings, config, setups);
             settings = settings with { RemotingProtocol = ((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol };
-            var node = new LocalNode(settings, system, PeerAccess.ByRemoting(system), features) { Values = values };
+            var node = new LocalNode(settings, system, PeerAccess.ByRemoting(system), features);
             var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = DataDirectory.Stores(settings, system.Log) };
             var replica = node.Start(new(settings, LogScope.Of(system), node.Peers, Random.Shared, snapshots)
             {

@@ -1,8 +1,10 @@
+using ActorCluster.ActorStores;
 using ActorCluster.Auth;
 using ActorCluster.Breakers;
 using ActorCluster.Client;
 using ActorCluster.Events;
 using ActorCluster.Kv;
+using ActorCluster.Modules;
 using ActorCluster.ReadModels;
 using ActorCluster.Registers;
 using ActorCluster.Sagas;
@@ -19,32 +21,41 @@ namespace ActorCluster.Hosting;
 /// <summary>The only list of a node's features.</summary>
 internal static class FeatureList
 {
-    /// <summary>Validates the definitions, and returns the features in the order in which they start.</summary>
+    /// <summary>In the order in which they start.</summary>
+    public static IReadOnlyList<Feature> All { get; } =
+    [
+        new AuthFeature(),
+        new BreakersFeature(),
+        new KeysFeature(),
+        new EventsFeature(),
+        new SagasFeature(),
+        new WorkflowsFeature(),
+        new SchedulesFeature(),
+        new SubscriptionsFeature(),
+        new ReadModelsFeature(),
+        new ActorStoresFeature(),
+        new RegistersFeature(),
+        new SharedFeature(),
+        new SpacesFeature(),
+        new BackupsFeature(),
+        new UpkeepFeature(),
+        new MembersFeature(),
+        new StatusFeature(),
+    ];
+
+    public static OperationCatalog Operations { get; } = new(All);
+
+    /// <summary>Validates the application's definitions, and starts nothing.</summary>
     /// <exception cref="SettingsException">A saga file is not a valid definition.</exception>
     /// <exception cref="ArgumentException">Two definitions or two read models have the same name, or a definition has no steps.</exception>
-    public static IReadOnlyList<Feature> Of(
+    public static NodeDefinition Of(
         NodeSettings settings, IEnumerable<SagaDefinition> sagas, IEnumerable<ProjectionClass> projections, ValueSerializer values)
     {
-        var http = ServiceClient.Create();
-        var breakers = new CircuitBreakers();
-        return
-        [
-            new AuthFeature(),
-            new BreakersFeature(breakers),
-            new KeysFeature(),
-            new EventsFeature(http),
-            new SagasFeature(settings.Sagas, sagas, http, breakers, values),
-            new WorkflowsFeature(),
-            new SchedulesFeature(),
-            new SubscriptionsFeature(),
-            new ReadModelsFeature(settings, projections),
-            new RegistersFeature(),
-            new SharedFeature(),
-            new SpacesFeature(),
-            new BackupsFeature(),
-            new UpkeepFeature(),
-            new MembersFeature(),
-            new StatusFeature(),
-        ];
+        var services = new ServiceSet();
+        var http = services.Add(ServiceClient.Create());
+        var breakers = services.Add(new CircuitBreakers());
+        services.Add(SagasFeature.RegistryOf(settings.Sagas, sagas, http, breakers, values));
+        services.Add(ReadModelsFeature.ModelsOf(settings, projections));
+        return new(All, Operations, services, values);
     }
 }

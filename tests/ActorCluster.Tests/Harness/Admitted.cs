@@ -5,9 +5,11 @@ namespace ActorCluster.Tests;
 
 internal static class Admitted
 {
+    public static Modules.OperationCatalog Operations => ActorCluster.Hosting.FeatureList.Operations;
+
     public static ParsedCommand Of(ReadOnlyMemory<byte> bytes)
     {
-        Assert.True(ParsedCommand.TryParse(bytes, out var command, out var refusal), refusal?.Failure.Message);
+        Assert.True(ParsedCommand.TryParse(Operations, bytes, out var command, out var refusal), refusal?.Failure.Message);
         return command;
     }
 }

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using ActorCluster.Backups;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Hosting;
 using ActorCluster.Settings;
 using ActorCluster.Spaces;
 using ActorCluster.Storage;
@@ -28,7 +29,7 @@ internal sealed class SalvagedSpaces(IReadOnlyList<string> folders, StoreFolder?
                 : throw new FormatException("salvage each replica by itself, or add a --from with a node's own folder");
         }
 
-        var state = SalvagedState.Read(_nodes[0], stores, onLoss);
+        var state = SalvagedState.Read(FeatureList.Operations, _nodes[0], stores, onLoss);
         var spaces = SpaceTable.Plan(state.Context.Store).Spaces.Where(space => space.Layout.HasData).ToList();
         var used = spaces.Select(NamedFolderOf);
         return _replicas.FirstOrDefault(replica => !used.Contains(replica)) is { } unused
@@ -73,11 +74,11 @@ internal sealed class SalvagedSpaces(IReadOnlyList<string> folders, StoreFolder?
 
         if (replica.HasJournal)
         {
-            return SalvagedState.Read(replica.Path, stores, onLoss);
+            return SalvagedState.Read(FeatureList.Operations, replica.Path, stores, onLoss);
         }
 
         return OfflineDataDirectory.IsInUse(replica.NodeFolder) is true
             ? throw new FormatException($"{replica.NodeFolder} is in use: stop its node first")
-            : SalvagedState.Read(replica.Path, stores, onLoss, new(replica.PersistenceId, replica.NodeFolder));
+            : SalvagedState.Read(FeatureList.Operations, replica.Path, stores, onLoss, new(replica.PersistenceId, replica.NodeFolder));
     }
 }

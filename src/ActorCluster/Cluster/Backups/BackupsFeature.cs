@@ -3,6 +3,8 @@ namespace ActorCluster;
 /// <summary>Backups of the whole cluster, on request and on a schedule.</summary>
 internal sealed class BackupsFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [];
+
     public override void Start(Replica replica)
     {
         if (replica.Settings.Backups is { } settings)

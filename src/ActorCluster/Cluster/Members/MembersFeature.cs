@@ -8,6 +8,8 @@ namespace ActorCluster;
 /// <summary>Adds, removes and replaces members.</summary>
 internal sealed class MembersFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [];
+
     public override void Start(Replica replica)
     {
         if (replica is { IsDefault: true, IsSimulated: false })

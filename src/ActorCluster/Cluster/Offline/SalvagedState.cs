@@ -2,7 +2,7 @@ using System.Runtime.Serialization;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Journal;
-using ActorCluster.Machine;
+using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
@@ -17,6 +17,7 @@ namespace ActorCluster;
 /// </summary>
 internal static class SalvagedState
 {
+    /// <param name="operations">Decodes the log.</param>
     /// <param name="nodeFolder">The stopped node's folder. Its data are not changed.</param>
     /// <param name="stores">Holds the state's store; null for memory.</param>
     /// <param name="onLoss">
@@ -25,7 +26,7 @@ internal static class SalvagedState
     /// <param name="replica">If the folder is that of a space's replica: where its log is.</param>
     /// <exception cref="FormatException">The folder is in use, or does not hold a complete state.</exception>
     public static ReplicatedState Read(
-        string nodeFolder, Storage.StoreFolder? stores, Action<string> onLoss, ReplicaSettings? replica = null)
+        OperationCatalog operations, string nodeFolder, Storage.StoreFolder? stores, Action<string> onLoss, ReplicaSettings? replica = null)
     {
         if (OfflineDataDirectory.IsInUse(nodeFolder) is true)
         {
@@ -43,7 +44,10 @@ internal static class SalvagedState
         var rest = journal?.Log is { } log && log.Holds(state.Applied) ? log.Slice(state.Applied.Index.Next, log.Last.Index) : [];
         foreach (var entry in rest)
         {
-            Apply(entry, state);
+            if (operations.Replay(entry, state) is { } unknown)
+            {
+                throw new FormatException($"entry {entry.Id} needs a later release of this program ({unknown})");
+            }
         }
 
         if ((problem ?? Shortfall(journal!, state, nodeFolder)) is { } loss)
@@ -122,24 +126,6 @@ internal static class SalvagedState
             }
 
             return null;
-        }
-    }
-
-    private static void Apply(Entry entry, ReplicatedState state)
-    {
-        switch (entry.Kind)
-        {
-            case EntryKind.Command when CommandCodec.TryDecode(entry.Payload, out var command, out _):
-                state.Apply(entry.Id, command, maxAnswerBytes: 0, out _);
-                break;
-            case EntryKind.Command when CommandCodec.WhyNotSkipped(entry.Payload) is { } unknown:
-                throw new FormatException($"entry {entry.Id} needs a later release of this program ({unknown})");
-            case EntryKind.Configuration:
-                state.ApplyConfiguration(entry.Id, Configuration.Decode(entry.Payload.Span));
-                break;
-            default:
-                state.ApplyNothing(entry.Id);
-                break;
         }
     }
 }

@@ -1,8 +1,12 @@
+using ActorCluster.Modules;
+
 namespace ActorCluster.Spaces;
 
 /// <summary>Further logs, their placement on the nodes, and the forwarding of events between them.</summary>
 internal sealed class SpacesFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [new SpaceKinds()];
+
     public override void Start(Replica replica)
     {
         replica.Services.Add(new Forwarders(replica));

@@ -3,6 +3,8 @@ namespace ActorCluster;
 /// <summary>Health checks, metrics, and the reports that members give each other.</summary>
 internal sealed class StatusFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [];
+
     public override void Start(Replica replica)
     {
         replica.Scope.OnStop(replica.Services.Add(new NodeMetrics(replica)).Dispose);

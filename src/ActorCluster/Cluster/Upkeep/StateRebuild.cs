@@ -1,6 +1,5 @@
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
 using ActorCluster.Replication;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
@@ -42,21 +41,11 @@ internal sealed class StateRebuild(Replica replica, CancellationToken stopping)
     private static void Close(ReplicatedState? state) => (state?.Context.Store as IDisposable)?.Dispose();
 
     /// <summary>False at an entry of a later release.</summary>
-    private static bool Apply(ReplicatedState state, Entry entry)
+    private bool Apply(ReplicatedState state, Entry entry)
     {
-        switch (entry.Kind)
+        if (replica.Node.Operations.Replay(entry, state) is not null)
         {
-            case EntryKind.Command when CommandCodec.TryDecode(entry.Payload, out var command, out _):
-                state.Apply(entry.Id, command, maxAnswerBytes: 0, out _);
-                break;
-            case EntryKind.Command when CommandCodec.WhyNotSkipped(entry.Payload) is not null:
-                return false;
-            case EntryKind.Configuration:
-                state.ApplyConfiguration(entry.Id, Configuration.Decode(entry.Payload.Span));
-                break;
-            default:
-                state.ApplyNothing(entry.Id);
-                break;
+            return false;
         }
 
         state.Commit();

@@ -1,8 +1,12 @@
+using ActorCluster.Modules;
+
 namespace ActorCluster.Auth;
 
 /// <summary>Users, roles and logins.</summary>
 internal sealed class AuthFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [new AuthKinds()];
+
     public override void Start(Replica replica) => replica.Services.Add(new AccessGate(replica));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];

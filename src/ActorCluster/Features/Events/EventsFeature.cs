@@ -1,13 +1,15 @@
 using ActorCluster.Breakers;
 using ActorCluster.Machine;
+using ActorCluster.Modules;
 using Akka.Event;
 
 namespace ActorCluster.Events;
 
 /// <summary>Topics, entity streams, consumer groups and webhooks.</summary>
-/// <param name="http">Calls the webhooks.</param>
-internal sealed class EventsFeature(HttpClient http) : Feature
+internal sealed class EventsFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [new TopicKinds(), new KafkaKinds()];
+
     public override void Start(Replica replica)
     {
         var scope = replica.Scope;
@@ -23,6 +25,7 @@ internal sealed class EventsFeature(HttpClient http) : Feature
         topics.Calls.Warn = warning => replica.System.Log.Warning("{0}", warning);
         scope.OnStop(signals.Close);
         scope.Events.Subscribe(scope.ActorOf(EventsActor.Props(signals), EventsActor.Name), typeof(TopicAdvanced));
+        var http = replica.Node.Services.Get<HttpClient>();
         var duties = scope.ActorOf(TopicDutiesActor.Props(topics, http, replica.Breakers), TopicDutiesActor.Name);
         scope.Events.Subscribe(duties, typeof(LeadershipChanged));
     }

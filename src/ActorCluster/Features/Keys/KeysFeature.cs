@@ -1,4 +1,5 @@
 using ActorCluster.Machine;
+using ActorCluster.Modules;
 using Akka.Actor;
 
 namespace ActorCluster.Kv;
@@ -6,6 +7,8 @@ namespace ActorCluster.Kv;
 /// <summary>Keys, leases, watches, locks and elections, as in etcd.</summary>
 internal sealed class KeysFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [new KeyKinds()];
+
     public override void Start(Replica replica)
     {
         replica.Services.Add(new KeyLeases(replica, replica.View.LeaseDeadlines, new SchedulerTime(replica.System.Scheduler)));

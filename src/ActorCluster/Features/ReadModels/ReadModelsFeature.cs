@@ -9,37 +9,35 @@ namespace ActorCluster.ReadModels;
 /// <summary>SQL tables that follow topics, keys and sagas. Each replica builds its own from the node's definitions.</summary>
 internal sealed class ReadModelsFeature : Feature
 {
-    private readonly IReadOnlyList<IReadModel> _models;
+    public override IEnumerable<IOperationSet> Operations => [];
 
     /// <exception cref="ArgumentException">Two read models have the same name.</exception>
-    public ReadModelsFeature(NodeSettings settings, IEnumerable<ProjectionClass> projections)
+    public static IReadOnlyList<IReadModel> ModelsOf(NodeSettings settings, IEnumerable<ProjectionClass> projections)
     {
-        _models = [.. settings.ReadModels, .. ProjectionClass.Newest(projections)];
-        if (_models.GroupBy(model => model.Name).FirstOrDefault(same => same.Count() > 1) is { } duplicate)
-        {
-            throw new ArgumentException($"there are two read models named '{duplicate.Key}'");
-        }
+        IReadOnlyList<IReadModel> models = [.. settings.ReadModels, .. ProjectionClass.Newest(projections)];
+        return models.GroupBy(model => model.Name).FirstOrDefault(same => same.Count() > 1) is { } duplicate
+            ? throw new ArgumentException($"there are two read models named '{duplicate.Key}'")
+            : models;
     }
-
-    private IEnumerable<string> ClassWarnings => _models.OfType<ProjectionClass>().Select(model => model.Warning).OfType<string>();
 
     public override void Start(Replica replica)
     {
         var settings = replica.Settings;
+        var models = replica.DeclaredModels;
         var file = DataDirectory.ReadModelsFile(settings);
         if (settings.ReadModelStore is null)
         {
-            TablesFile.Prepare(file, isAnyDeclared: _models.Count > 0, replica.System.Log);
-            TablesFile.KeepUndeclared(file, [.. _models.Select(model => model.Name)], replica.System.Log);
+            TablesFile.Prepare(file, isAnyDeclared: models.Count > 0, replica.System.Log);
+            TablesFile.KeepUndeclared(file, [.. models.Select(model => model.Name)], replica.System.Log);
         }
 
-        foreach (var warning in replica.IsDefault ? ClassWarnings : [])
+        foreach (var warning in replica.IsDefault ? ClassWarnings(replica) : [])
         {
             replica.System.Log.Warning("{0}", warning);
         }
 
-        var progress = new ProjectionProgress(_models, settings.Requests.Timeout, new SchedulerTime(replica.System.Scheduler));
-        var parts = new ReadModelParts(replica, IModelStore.Of(settings, _models), progress)
+        var progress = new ProjectionProgress(models, settings.Requests.Timeout, new SchedulerTime(replica.System.Scheduler));
+        var parts = new ReadModelParts(replica, IModelStore.Of(settings, models), progress)
         {
             WatchKeys = replica.View.KeyFeed.WakeOnce,
             JsonOfSaga = SagaJson.Of,
@@ -49,7 +47,7 @@ internal sealed class ReadModelsFeature : Feature
                 .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),
         };
         replica.Services.Add(progress);
-        replica.Services.Add(new BlockedProjections(_models));
+        replica.Services.Add(new BlockedProjections(models));
         replica.Services.Add(new PositionReporter(parts));
         replica.Services.Add(new QueryService(file, settings.Queries.Timeout ?? settings.Requests.Timeout, parts, replica.Scope)
         {
@@ -61,7 +59,7 @@ internal sealed class ReadModelsFeature : Feature
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.QueryService.Status()
         .Where(model => model.Problem is not null)
         .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
-        .Concat(ClassWarnings);
+        .Concat(ClassWarnings(replica));
 
     public override IEnumerable<string> Check(Replica replica) => replica.Services.Get<BlockedProjections>().Check();
 
@@ -71,16 +69,21 @@ internal sealed class ReadModelsFeature : Feature
         // Asking a dead member takes time, so ask only if there may be tables. If this node joined later, its settings may lack read models
         // that the other members have.
         var hasJoined = replica.IsDefault && replica.Members.Find(replica.Name)?.Id != MemberInfo.FounderId(replica.Name);
-        return (_models.Count > 0 || hasJoined) && !replica.IsSimulated
+        return (replica.DeclaredModels.Count > 0 || hasJoined) && !replica.IsSimulated
             ? await replica.QueryService.Controls.ObjectionToRemovalAsync(leaving, replica.Settings.Requests.Timeout / 2)
             : null;
     }
+
+    private static IEnumerable<string> ClassWarnings(Replica replica) =>
+        replica.DeclaredModels.OfType<ProjectionClass>().Select(model => model.Warning).OfType<string>();
 }
 
 internal static class ReadModelServices
 {
     extension(Replica replica)
     {
+        public IReadOnlyList<IReadModel> DeclaredModels => replica.Node.Services.Get<IReadOnlyList<IReadModel>>();
+
         public QueryService QueryService => replica.Services.Get<QueryService>();
 
         public PositionReporter Positions => replica.Services.Get<PositionReporter>();

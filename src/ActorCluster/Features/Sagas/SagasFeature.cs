@@ -1,6 +1,7 @@
 using ActorCluster.Breakers;
 using ActorCluster.Client;
 using ActorCluster.Machine;
+using ActorCluster.Modules;
 using ActorCluster.Settings;
 using Akka.Event;
 
@@ -9,22 +10,21 @@ namespace ActorCluster.Sagas;
 /// <summary>Sagas. All replicas of a node have the same definitions, and share the memory and connections for their calls.</summary>
 internal sealed class SagasFeature : Feature
 {
-    private readonly HttpClient _http;
-    private readonly SagaRegistry _registry;
+    public override IEnumerable<IOperationSet> Operations => [new SagaKinds()];
 
     /// <exception cref="SettingsException">A saga file is not a valid definition.</exception>
     /// <exception cref="ArgumentException">Two definitions have the same name, or a definition has no steps.</exception>
-    public SagasFeature(
+    public static SagaRegistry RegistryOf(
         SagaSettings settings, IEnumerable<SagaDefinition> definitions, HttpClient http, CircuitBreakers breakers, ValueSerializer values)
     {
-        _http = http;
-        _registry = new SagaRegistry(new HttpSteps(http, breakers) { Secrets = new SagaSecrets(settings.Secrets) }) { Values = values };
+        var registry = new SagaRegistry(new HttpSteps(http, breakers) { Secrets = new SagaSecrets(settings.Secrets) }) { Values = values };
         foreach (var definition in definitions)
         {
-            _registry.Register(definition);
+            registry.Register(definition);
         }
 
-        _registry.AddFiles(settings);
+        registry.AddFiles(settings);
+        return registry;
     }
 
     public override void Start(Replica replica)
@@ -32,10 +32,11 @@ internal sealed class SagasFeature : Feature
         var scope = replica.Scope;
         var time = new SchedulerTime(replica.System.Scheduler);
         var log = Logging.GetLogger(replica.System, typeof(CodeCalls));
+        var registry = replica.Node.Services.Get<SagaRegistry>();
         var signals = new Signals();
         var warnings = new SagaWarnings(time, log);
         var shared = replica.IsDefault ? null : replica.Node.Default.SagaService;
-        var sagas = replica.Services.Add(new SagaService(replica.Log, _registry, signals, time)
+        var sagas = replica.Services.Add(new SagaService(replica.Log, registry, signals, time)
         {
             Auth = () => replica.View.Auth.Current.State,
             Calls = CallsOf(replica, warnings, time, log),
@@ -49,13 +50,13 @@ internal sealed class SagasFeature : Feature
             : null);
         scope.OnStop(signals.Close);
         var actor = scope.ActorOf(
-            SagasActor.Props(replica.Log, _registry, replica.Settings.Sagas, signals, sagas, replica.Breakers), SagasActor.Name);
+            SagasActor.Props(replica.Log, registry, replica.Settings.Sagas, signals, sagas, replica.Breakers), SagasActor.Name);
         scope.Events.Subscribe(actor, typeof(LeadershipChanged));
         scope.Events.Subscribe(actor, typeof(SagaTouched));
         if (replica.IsDefault)
         {
-            scope.OnStop(_http.Dispose);
-            foreach (var name in _registry.All.Where(each => each.TrustsInput).Select(each => each.Name).Distinct())
+            scope.OnStop(replica.Node.Services.Get<HttpClient>().Dispose);
+            foreach (var name in registry.All.Where(each => each.TrustsInput).Select(each => each.Name).Distinct())
             {
                 log.Warning("Saga definition {0} builds keys from its input, so any starter can write them. Set its runAs.", name);
             }

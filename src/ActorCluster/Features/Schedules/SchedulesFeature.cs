@@ -1,5 +1,6 @@
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
+using ActorCluster.Modules;
 using ActorCluster.Sagas;
 using ActorCluster.Workflows;
 using Akka.Event;
@@ -9,6 +10,8 @@ namespace ActorCluster.Schedules;
 /// <summary>Schedules, which publish events and start sagas and workflows at given times.</summary>
 internal sealed class SchedulesFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [new ScheduleKinds()];
+
     public override void Start(Replica replica)
     {
         var scope = replica.Scope;

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Events;
 using ActorCluster.Machine;
+using ActorCluster.Modules;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Subscriptions;
@@ -8,6 +9,8 @@ namespace ActorCluster.Subscriptions;
 /// <summary>Topics that start or signal workflows.</summary>
 internal sealed class SubscriptionsFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [new SubscriptionKinds()];
+
     public override void Start(Replica replica)
     {
         var scope = replica.Scope;

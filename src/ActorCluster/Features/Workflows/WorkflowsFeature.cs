@@ -1,10 +1,13 @@
 using ActorCluster.Breakers;
+using ActorCluster.Modules;
 
 namespace ActorCluster.Workflows;
 
 /// <summary>Durable Task workflows and entities.</summary>
 internal sealed class WorkflowsFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [new WorkflowKinds()];
+
     public override void Start(Replica replica)
     {
         var scope = replica.Scope;

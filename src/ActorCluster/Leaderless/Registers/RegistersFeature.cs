@@ -8,6 +8,8 @@ namespace ActorCluster.Registers;
 /// </summary>
 internal sealed class RegistersFeature : Feature
 {
+    public override IEnumerable<IOperationSet> Operations => [];
+
     public override void Start(Replica replica)
     {
         if (!replica.IsDefault)

@@ -8,7 +8,7 @@ using ActorCluster.Core.Kv.Rows;
 namespace ActorCluster.Auth;
 
 /// <summary>A user who sends a request. Each check throws <see cref="AccessRefusedException"/> if the user's roles fall short.</summary>
-internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, CancellationToken cancellation)
+internal sealed class Caller(Login login, AppliedAuth auth, Replica replica, CancellationToken cancellation)
 {
     private const int ShownKeyBytes = 256;
 
@@ -49,6 +49,9 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Ca
             throw Lacks(access, $"all keys of lease {lease:x}");
         }
     }
+
+    /// <summary>Requires the permission that the operation's kind declares.</summary>
+    public ValueTask AuthorizeAsync(Machine.Wire.Operation operation) => replica.Node.Operations.AuthorizeAsync(this, operation);
 
     /// <summary>Reads this node's state, for a check that depends on it.</summary>
     public async Task<Core.QueryResult?> AskAsync(Core.Query query) =>

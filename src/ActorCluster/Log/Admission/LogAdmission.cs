@@ -56,7 +56,7 @@ internal sealed class LogAdmission
             return false;
         }
 
-        return ParsedCommand.TryParse(bytes, out command, out refusal);
+        return ParsedCommand.TryParse(_host.Operations, bytes, out command, out refusal);
     }
 
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) =>

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
+using ActorCluster.Modules.Declaring;
 
-namespace ActorCluster.Modules.Declaring;
+namespace ActorCluster;
 
 /// <summary>A feature's operations in the log, and their results.</summary>
 internal interface IOperationSet

@@ -5,23 +5,25 @@ using Google.Protobuf;
 
 namespace ActorCluster.Modules;
 
-/// <summary>Finds the declarations of all modules.</summary>
-internal static class OperationCatalog
+/// <summary>Every kind of operation: the log's own, and those that the features declare.</summary>
+internal sealed class OperationCatalog
 {
-    private static readonly IOperationSet[] All =
-    [
-        new KeyKinds(), new TopicKinds(), new SagaKinds(), new ActorStoreKinds(), new AuthKinds(), new FormatKinds(),
-        new TimeKinds(), new WorkflowKinds(), new ScheduleKinds(), new SubscriptionKinds(), new KafkaKinds(), new SpaceKinds(),
-    ];
+    private readonly IOperationSet[] _sets;
+    private readonly Dictionary<int, OperationKind> _byNumber;
 
-    private static readonly Dictionary<int, OperationKind> ByNumber = All.SelectMany(each => each.Kinds).ToDictionary(kind => kind.Number);
+    /// <exception cref="ArgumentException">Two kinds have the same number.</exception>
+    public OperationCatalog(IEnumerable<Feature> features)
+    {
+        _sets = [.. features.SelectMany(feature => feature.Operations), new FormatKinds(), new TimeKinds()];
+        _byNumber = _sets.SelectMany(set => set.Kinds).ToDictionary(kind => kind.Number);
+    }
 
-    public static IEnumerable<OperationKind> Kinds => ByNumber.Values;
+    public IEnumerable<OperationKind> Kinds => _byNumber.Values;
 
-    public static OperationKind? Find(int number) => ByNumber.TryGetValue(number, out var kind) ? kind : null;
+    public OperationKind? Find(int number) => _byNumber.TryGetValue(number, out var kind) ? kind : null;
 
     /// <inheritdoc cref="OperationKind.AuthorizeAsync"/>
-    public static ValueTask AuthorizeAsync(Caller caller, Operation operation)
+    public ValueTask AuthorizeAsync(Caller caller, Operation operation)
     {
         if (Find((int)operation.KindCase) is { } kind)
         {
@@ -32,16 +34,16 @@ internal static class OperationCatalog
         return default;
     }
 
-    public static OperationResult Encode(Core.OperationResult result)
+    public OperationResult Encode(Core.OperationResult result)
     {
         if (result is Core.Storage.LocalResult local)
         {
             return new() { Local = local };
         }
 
-        foreach (var module in All)
+        foreach (var set in _sets)
         {
-            if (module.Encode(result) is { } encoded)
+            if (set.Encode(result) is { } encoded)
             {
                 return encoded;
             }

@@ -3,11 +3,14 @@ using ActorCluster.Core;
 namespace ActorCluster;
 
 /// <summary>
-/// Declares a feature. A node has one instance of each, and starts it in every replica that it hosts. The constructor validates the
-/// feature's definitions and starts nothing.
+/// Declares a feature. A node starts it in every replica that it hosts. The declaration has no state: that is in the services of a
+/// replica or a node.
 /// </summary>
 internal abstract class Feature
 {
+    /// <summary>The kinds of operation that the feature writes to the log. Tools that read a log without a node use them too.</summary>
+    public abstract IEnumerable<IOperationSet> Operations { get; }
+
     /// <summary>
     /// Adds the feature's services to a replica, and starts its actors. The features that are listed before this one have started. The
     /// log has not, so no notification is missed.

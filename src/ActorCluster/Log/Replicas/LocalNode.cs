@@ -1,26 +1,32 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
 
 namespace ActorCluster;
 
+/// <summary>A node's features, and the services that hold the application's definitions for them.</summary>
+internal sealed record NodeDefinition(
+    IReadOnlyList<Feature> Features, OperationCatalog Operations, ServiceSet Services, ValueSerializer Values);
+
 /// <summary>The node in this process: the replicas that it hosts, and the parts that they share.</summary>
 internal sealed class LocalNode
 {
     private readonly ConcurrentDictionary<Replica, bool> _running = [];
+    private readonly NodeDefinition _definition;
 
     /// <param name="settings">The node's settings, which are also those of the default space's replica.</param>
     /// <param name="system">An actor system created with <see cref="AkkaConfiguration"/>.</param>
     /// <param name="peers">Connects this node to the others.</param>
-    /// <param name="features">The features, in the order in which they start.</param>
-    public LocalNode(NodeSettings settings, ActorSystem system, PeerAccess peers, IReadOnlyList<Feature> features)
+    /// <param name="definition">The features, and what the application has defined for them.</param>
+    public LocalNode(NodeSettings settings, ActorSystem system, PeerAccess peers, NodeDefinition definition)
     {
         Settings = settings;
         System = system;
         Peers = peers;
-        Features = features;
+        _definition = definition;
         Checkup = new NodeCheckup(settings, system.Log) { OtherWarnings = () => Default.Check() };
         Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
         Subscribers = new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
@@ -32,13 +38,15 @@ internal sealed class LocalNode
 
     public PeerAccess Peers { get; }
 
-    public IReadOnlyList<Feature> Features { get; }
+    public IReadOnlyList<Feature> Features => _definition.Features;
+
+    public OperationCatalog Operations => _definition.Operations;
 
     /// <summary>The services that a node has once, whatever spaces it holds.</summary>
-    public ServiceSet Services { get; } = new();
+    public ServiceSet Services => _definition.Services;
 
     /// <summary>Converts the application's values.</summary>
-    public ValueSerializer Values { get; init; } = ValueSerializer.Default;
+    public ValueSerializer Values => _definition.Values;
 
     /// <summary>Monitors the node's folder, disk and certificates.</summary>
     public NodeCheckup Checkup { get; }

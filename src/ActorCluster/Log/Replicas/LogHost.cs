@@ -12,6 +12,8 @@ internal sealed record LogHost(
 {
     public LogScope Scope { get; init; } = LogScope.Of(System);
 
+    public required Modules.OperationCatalog Operations { get; init; }
+
     public AuthView Auth { get; init; } = new();
 
     /// <inheritdoc cref="NodeCapacity.QuotaProblem"/>

@@ -31,6 +31,7 @@ internal sealed class Replica : IReplica, IFormatAgreement
         Log = new ReplicatedLog(new LogHost(Settings, System, Fault, setup.Peers, setup.Random, setup.Snapshots)
         {
             Scope = Scope,
+            Operations = node.Operations,
             Auth = IsDefault ? new() : new(node.Default.View.Auth, Scope.Space!),
             QuotaProblem = setup.QuotaProblem,
             Lookup = setup.Lookup,

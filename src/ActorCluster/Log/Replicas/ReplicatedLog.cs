@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
@@ -62,7 +63,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
                 fault,
                 isReread,
                 View.Writes),
-            files => StateMachine(View, Requests, fault, settings.Snapshot, files),
+            files => StateMachine(host.Operations, View, Requests, fault, settings.Snapshot, files),
             snapshots,
             peers.Resolve,
             peers.Watcher)
@@ -83,8 +84,9 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
             DurationHistogram writes) =>
             Props.Create(() => new JournalActor(bootstrapProps, start, settings, fault, isReread, writes));
 
-        static Props StateMachine(NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) =>
-            Props.Create(() => new StateMachineActor(view, requests, fault, settings, files));
+        static Props StateMachine(
+            OperationCatalog kinds, NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) =>
+            Props.Create(() => new StateMachineActor(kinds, view, requests, fault, settings, files));
     }
 
     public NodeId Name => _host.Settings.Name;

@@ -14,9 +14,10 @@ internal readonly record struct ParsedOperation(OperationKind Kind, ReadOnlyMemo
 }
 
 /// <summary>Decodes a command's operations in order. The properties are complete after the last operation.</summary>
+/// <param name="operations">The known kinds.</param>
 /// <param name="bytes">Wire bytes of machine.proto's Command.</param>
 /// <param name="isStrict">Whether to look for <see cref="Unknown"/>.</param>
-internal struct CommandReader(ReadOnlyMemory<byte> bytes, bool isStrict)
+internal struct CommandReader(OperationCatalog operations, ReadOnlyMemory<byte> bytes, bool isStrict)
 {
     private WireReader _fields = new(bytes);
 
@@ -65,7 +66,7 @@ internal struct CommandReader(ReadOnlyMemory<byte> bytes, bool isStrict)
         for (var reader = new WireReader(operation); reader.Next();)
         {
             var content = reader.Bytes();
-            var kind = OperationCatalog.Find(reader.Field) ?? throw new FormatException($"an operation has no kind {reader.Field}");
+            var kind = operations.Find(reader.Field) ?? throw new FormatException($"an operation has no kind {reader.Field}");
             var value = kind.Decode(content, isStrict, out var unknown);
             Unknown ??= isStrict && last is not null ? "an operation has two kinds" : unknown;
             last = new(kind, content, value);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Modules;
 using Google.Protobuf;
 
 namespace ActorCluster.StateMachine;
@@ -12,12 +13,14 @@ namespace ActorCluster.StateMachine;
 /// </summary>
 internal sealed class ParsedCommand
 {
+    private readonly OperationCatalog _catalog;
     private readonly long _atUnixMs;
     private readonly string? _unknown;
 
-    private ParsedCommand(ReadOnlyMemory<byte> bytes)
+    private ParsedCommand(OperationCatalog catalog, ReadOnlyMemory<byte> bytes)
     {
-        var reader = new CommandReader(bytes, isStrict: true);
+        _catalog = catalog;
+        var reader = new CommandReader(catalog, bytes, isStrict: true);
         var first = reader.First();
         List<ParsedOperation>? all = null;
         Format = first.Kind.Format;
@@ -41,11 +44,14 @@ internal sealed class ParsedCommand
 
     /// <summary>Drops unknown fields, as protobuf clients expect. Refuses unknown kinds and enum values, and malformed bytes.</summary>
     public static bool TryParse(
-        ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Answer? refusal)
+        OperationCatalog catalog,
+        ReadOnlyMemory<byte> bytes,
+        [NotNullWhen(true)] out ParsedCommand? command,
+        [NotNullWhen(false)] out Answer? refusal)
     {
         try
         {
-            var parsed = new ParsedCommand(bytes);
+            var parsed = new ParsedCommand(catalog, bytes);
             parsed = parsed._unknown is null ? parsed : parsed.Rewrite(each => (each.Kind.Number, KnownFieldsOf(each)));
             if (parsed._unknown is { } unknown)
             {
@@ -58,7 +64,7 @@ internal sealed class ParsedCommand
         }
         catch (Exception cause) when (CommandReader.IsMalformed(cause))
         {
-            (command, refusal) = (null, Failures.Invalid(CommandCodec.NotACommand));
+            (command, refusal) = (null, Failures.Invalid(EntryCodec.NotACommand));
             return false;
         }
     }
@@ -84,7 +90,7 @@ internal sealed class ParsedCommand
         : operation.Content;
 
     private ParsedCommand Rewrite(Func<ParsedOperation, (int, ReadOnlyMemory<byte>)> encode) =>
-        new(CommandBytes.Join(_atUnixMs, Operations.Select(encode)));
+        new(_catalog, CommandBytes.Join(_atUnixMs, Operations.Select(encode)));
 
     /// <summary>Clients of etcd recognize errors, such as an invalid sort option, by their text.</summary>
     private Answer? RefusalByKeyRules() =>

@@ -5,6 +5,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
+using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
@@ -17,13 +18,15 @@ namespace ActorCluster.StateMachine;
 /// was leader, and answers reads once their index is applied. It writes snapshots between batches. While a snapshot is being loaded to
 /// replace the state, entries wait.
 /// </summary>
+/// <param name="operations">Decodes the entries.</param>
 /// <param name="view">Receives the state machine's status.</param>
 /// <param name="requests">The pending requests of this node's clients.</param>
 /// <param name="fault">Stops the node.</param>
 /// <param name="settings">When a snapshot is due.</param>
 /// <param name="files">Writes and reads snapshots.</param>
 internal sealed class StateMachineActor(
-    NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) : UntypedActor
+    OperationCatalog operations, NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files)
+    : UntypedActor
 {
     private readonly SnapshotPump _pump = new(settings, Context.System.Scheduler, Context.Self, files);
     private readonly WaitingReads _reads = new(view, requests.MaxAnswerBytes, ReaderThreads.Of(Context));
@@ -270,7 +273,7 @@ internal sealed class StateMachineActor(
 
         switch (entry.Kind)
         {
-            case EntryKind.Command when CommandCodec.TryDecode(entry.Payload, out var command, out _):
+            case EntryKind.Command when operations.TryDecode(entry.Payload, out var command, out _):
                 var maxAnswerBytes = requests.Awaits(command.Request) ? requests.MaxAnswerBytes : 0;
                 var result = _state.Apply(entry.Id, command, maxAnswerBytes, out var isWhole);
                 view.Auth.Show(_state.Auth);
@@ -280,12 +283,12 @@ internal sealed class StateMachineActor(
                 if (requests.Applied(command.Request) is { } pending)
                 {
                     pending.TryComplete(isWhole
-                        ? AnswerTranslation.ToWire(entry.Id, _state.Revision, result)
+                        ? operations.AnswerOf(entry.Id, _state.Revision, result)
                         : Failures.AnswerTooLarge(entry.Id, _state.Revision, maxAnswerBytes));
                 }
 
                 break;
-            case EntryKind.Command when CommandCodec.WhyNotSkipped(entry.Payload) is { } unknown:
+            case EntryKind.Command when operations.WhyNotSkipped(entry.Payload) is { } unknown:
                 // The other members have applied this entry. This node applies and answers nothing more until it has stopped.
                 _hasState = false;
                 fault.Report($"entry {entry.Id} needs a later release: upgrade this node ({unknown})", null, NodeFailureKind.NotAdmitted);
@@ -295,7 +298,7 @@ internal sealed class StateMachineActor(
                 _state.ApplyNothing(entry.Id);
                 if (requests.Applied(CommandBytes.NameOf(entry.Payload.Span)) is { } mistaken)
                 {
-                    mistaken.TryComplete(Failures.Invalid(CommandCodec.NotACommand));
+                    mistaken.TryComplete(Failures.Invalid(EntryCodec.NotACommand));
                 }
 
                 break;

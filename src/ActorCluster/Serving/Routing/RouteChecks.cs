@@ -89,7 +89,7 @@ internal static class RouteChecks
     {
         foreach (var operation in CommandsApi.Parse(await PeekAsync(context, JsonBodies.TextAsync)).Operations)
         {
-            await OperationCatalog.AuthorizeAsync(caller, operation);
+            await caller.AuthorizeAsync(operation);
         }
     }
 

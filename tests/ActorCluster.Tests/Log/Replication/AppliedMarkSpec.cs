@@ -155,7 +155,7 @@ public sealed class AppliedMarkSpec
             Assert.Equal(NodeFailureKind.Refused, ahead.Failed!.Kind);
         }
 
-        Assert.Equal(3, SalvagedState.Read(Path.Combine(_folder, "n1"), null, Assert.Fail).Revision.Value);
+        Assert.Equal(3, SalvagedState.Read(Admitted.Operations, Path.Combine(_folder, "n1"), null, Assert.Fail).Revision.Value);
         File.Delete(Path.Combine(_folder, "n1", "refused.txt"));
         await cluster.StartNodesAsync(Names[..1]);
         Assert.Equal(2, await RevisionAsync(cluster.Nodes[0], Consistency.Linearizable));

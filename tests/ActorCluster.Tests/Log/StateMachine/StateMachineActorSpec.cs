@@ -32,7 +32,9 @@ public sealed class StateMachineActorSpec : TestKit
         var (view, fault, files) = (_view, new NodeFault(Sys), _files = CreateTestProbe());
         var requests = _requests = new InFlightRequests(Given.Settings(N1), _view, Sys.Scheduler);
         _machine = ActorOfAsTestActorRef<StateMachineActor>(
-            Props.Create(() => new StateMachineActor(view, requests, fault, new SnapshotSettings(5, 1 << 20), files)), TestActor, "machine");
+            Props.Create(() => new StateMachineActor(Admitted.Operations, view, requests, fault, new SnapshotSettings(5, 1 << 20), files)),
+            TestActor,
+            "machine");
         _machine.Tell(new MachineMessage.Begin(null, new ReplicatedState()));
     }
 

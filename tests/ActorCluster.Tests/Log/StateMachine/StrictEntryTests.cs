@@ -1,10 +1,10 @@
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules;
 using ActorCluster.StateMachine;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using Xunit;
+using static ActorCluster.Tests.Admitted;
 
 namespace ActorCluster.Tests.StateMachine;
 
@@ -13,7 +13,7 @@ public sealed class StrictEntryTests
     private const int Unknown = 99;
 
     public static TheoryData<int> Kinds =>
-        [.. OperationCatalog.Kinds.Where(kind => kind.Parser is not null).Select(kind => kind.Number)];
+        [.. Operations.Kinds.Where(kind => kind.Parser is not null).Select(kind => kind.Number)];
 
     [Fact]
     public void Every_published_operation_is_declared_with_its_schema() =>
@@ -30,9 +30,9 @@ public sealed class StrictEntryTests
             byte[] whole = [.. content, .. Minimal(schema)];
             var isQualified = kind == LogFormat.QualifiedChangeKind;
             var command = CommandBytes.Join(7, [(kind, isQualified ? Nested(1, whole) : whole)]);
-            Assert.Contains($"has no {(isEnum ? "value" : "field")} {Unknown}", CommandCodec.WhyNotSkipped(Entry(command, isStrict: true)));
+            Assert.Contains($"has no {(isEnum ? "value" : "field")} {Unknown}", Operations.WhyNotSkipped(Entry(command, isStrict: true)));
             Assert.Equal(!isQualified, CommandCodec.TryDecode(Entry(command, isStrict: false), out _, out _));
-            if (ParsedCommand.TryParse(command, out var admitted, out _))
+            if (ParsedCommand.TryParse(Operations, command, out var admitted, out _))
             {
                 Assert.True(CommandCodec.TryDecode(Entry(admitted.Bytes, isStrict: true), out var decoded, out var error), error);
                 Assert.Equal(7, decoded.AtUnixMs);
@@ -57,9 +57,9 @@ public sealed class StrictEntryTests
     public void An_unknown_case_is_refused_before_the_log_and_stops_a_node_only_in_a_strict_entry(int kind, string hex)
     {
         var command = CommandBytes.Join(7, [(kind, Convert.FromHexString(hex))]);
-        Assert.False(ParsedCommand.TryParse(command, out _, out _));
-        Assert.NotNull(CommandCodec.WhyNotSkipped(Entry(command, isStrict: true)));
-        Assert.Null(CommandCodec.WhyNotSkipped(Entry(command, isStrict: false)));
+        Assert.False(ParsedCommand.TryParse(Operations, command, out _, out _));
+        Assert.NotNull(Operations.WhyNotSkipped(Entry(command, isStrict: true)));
+        Assert.Null(Operations.WhyNotSkipped(Entry(command, isStrict: false)));
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class StrictEntryTests
 
     private static MessageDescriptor SchemaOf(int kind) => kind == LogFormat.QualifiedChangeKind
         ? ActorCluster.Events.Wire.TopicChange.Descriptor
-        : OperationCatalog.Find(kind)!.Parser!.ParseFrom(ByteString.Empty).Descriptor;
+        : Operations.Find(kind)!.Parser!.ParseFrom(ByteString.Empty).Descriptor;
 
     /// <summary>One encoding for each message and enum below a message, with an unknown field or value there.</summary>
     private static IEnumerable<(byte[] Content, bool IsEnum)> Mutations(MessageDescriptor message, FieldDescriptor[] path)

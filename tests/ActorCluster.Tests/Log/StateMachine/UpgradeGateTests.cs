@@ -61,11 +61,11 @@ public sealed class UpgradeGateTests
     [Fact]
     public void A_command_that_would_stop_every_node_never_enters_the_log()
     {
-        Assert.False(ParsedCommand.TryParse(OfLaterRelease, out _, out var refusal));
+        Assert.False(ParsedCommand.TryParse(Admitted.Operations, OfLaterRelease, out _, out var refusal));
         Assert.Equal(Failure.Types.Code.Invalid, refusal.Failure.Code);
 
         // The name that the log appends would complete this last field.
         byte[] cutOff = [.. OfLaterRelease, 0x2A, 0x09];
-        Assert.False(ParsedCommand.TryParse(cutOff, out _, out _));
+        Assert.False(ParsedCommand.TryParse(Admitted.Operations, cutOff, out _, out _));
     }
 }

@@ -64,7 +64,7 @@ internal sealed class CommitActions(Replica replica, CommitReader read)
 
         foreach (var operation in operations)
         {
-            await OperationCatalog.AuthorizeAsync(caller, operation);
+            await caller.AuthorizeAsync(operation);
         }
     }
 

@@ -1,0 +1,129 @@
+using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Core;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Raft;
+using ActorCluster.Machine;
+using ActorCluster.Modules;
+using Answer = ActorCluster.Machine.Wire.Answer;
+
+namespace ActorCluster.StateMachine;
+
+/// <summary>
+/// Decodes an entry's command, once on each node, and encodes its result. Keys and values of puts are not copied out of the entry's
+/// payload.
+/// </summary>
+internal static class EntryCodec
+{
+    /// <summary>The error message for a client that proposed bytes that are not a command.</summary>
+    public const string NotACommand = "the bytes are not a command of a version that this node knows; nothing was applied";
+
+    private const int LastReservedKind = 1999;
+
+    /// <summary>Returns false if the bytes are not a command of this version. The result is the same on every node.</summary>
+    public static bool TryDecode(
+        this OperationCatalog operations,
+        ReadOnlyMemory<byte> bytes,
+        [NotNullWhen(true)] out Command? command,
+        [NotNullWhen(false)] out string? error)
+    {
+        try
+        {
+            (command, error) = (Decode(operations, bytes), null);
+            return true;
+        }
+        catch (Exception cause) when (CommandReader.IsMalformed(cause))
+        {
+            (command, error) = (null, cause.Message);
+            return false;
+        }
+    }
+
+    /// <summary>
+    /// Why a node must stop at an entry that it cannot decode: other members have applied it. Null for a client's mistake that an earlier
+    /// release let into the log, which every member skips.
+    /// </summary>
+    public static string? WhyNotSkipped(this OperationCatalog operations, ReadOnlyMemory<byte> entry) =>
+        (CommandBytes.IsStrict(entry.Span) || HasLaterKind(operations, entry)) && !operations.TryDecode(entry, out _, out var error) ? error : null;
+
+    /// <summary>Applies an entry whose result no client awaits.</summary>
+    /// <returns>Null, or the unknown part of an entry that needs a later release. Such an entry is not applied.</returns>
+    public static string? Replay(this OperationCatalog operations, Entry entry, ReplicatedState state)
+    {
+        switch (entry.Kind)
+        {
+            case EntryKind.Command when operations.TryDecode(entry.Payload, out var command, out _):
+                state.Apply(entry.Id, command, maxAnswerBytes: 0, out _);
+                break;
+            case EntryKind.Command when operations.WhyNotSkipped(entry.Payload) is { } unknown:
+                return unknown;
+            case EntryKind.Configuration:
+                state.ApplyConfiguration(entry.Id, Configuration.Decode(entry.Payload.Span));
+                break;
+            default:
+                state.ApplyNothing(entry.Id);
+                break;
+        }
+
+        return null;
+    }
+
+    public static Answer AnswerOf(this OperationCatalog operations, EntryId id, Revision revision, ApplyResult result)
+    {
+        var answer = new Answer { Term = id.Term.Value, Index = id.Index.Value, Revision = revision.Value };
+        if (result.Rejection is { } rejection)
+        {
+            answer.Failure = Failures.Of(rejection);
+            return answer;
+        }
+
+        for (var i = 0; i < result.Results.Count; i++)
+        {
+            answer.Results.Add(operations.Encode(result.Results[i]));
+        }
+
+        return answer;
+    }
+
+    private static Command Decode(OperationCatalog operations, ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CommandReader(operations, bytes, CommandBytes.IsStrict(bytes.Span));
+        var first = reader.First().Value;
+        List<Operation>? all = null;
+        while (reader.Next(out var next))
+        {
+            (all ??= [first]).Add(next.Value);
+        }
+
+        return reader.Unknown is { } unknown
+            ? throw new FormatException(unknown)
+            : new Command(reader.AtUnixMs, all ?? (IReadOnlyList<Operation>)[first], reader.Request);
+    }
+
+    private static bool HasLaterKind(OperationCatalog operations, ReadOnlyMemory<byte> entry)
+    {
+        try
+        {
+            var found = false;
+            for (var fields = new WireReader(entry); fields.Next();)
+            {
+                if (fields.Field != Machine.Wire.Command.OperationsFieldNumber)
+                {
+                    fields.Skip();
+                    continue;
+                }
+
+                for (var kinds = new WireReader(fields.Bytes()); kinds.Next(); kinds.Skip())
+                {
+                    found |= kinds.Field is >= LogFormat.LongTxnKind and <= LastReservedKind && operations.Find(kinds.Field) is null;
+                }
+            }
+
+            return found;
+        }
+        catch (FormatException)
+        {
+            return false; // No release applies bytes that are not protobuf.
+        }
+    }
+}
