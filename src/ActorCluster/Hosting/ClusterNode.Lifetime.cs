@@ -6,6 +6,7 @@ using ActorCluster.Replication;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
+using ActorCluster.Spaces;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -91,7 +92,7 @@ public sealed partial class ClusterNode
                 Claim = claim,
                 Wake = InFlightRequests.WakeAfterQueuedWork,
             });
-            new BackgroundWork(replica).Start();
+            replica.Spaces?.Start();
             return new ClusterNode(replica);
         }
         catch

@@ -4,7 +4,6 @@ using ActorCluster.Replication;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Snapshots;
-using ActorCluster.Upkeep;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -154,11 +153,6 @@ internal sealed class SeededNode
             var features = ActorCluster.Hosting.FeatureList.Of(_settings, Sagas, [], ActorCluster.Client.ValueSerializer.Default);
             var replica = new LocalNode(_settings, system, peers, features).Start(
                 new(_settings, LogScope.Of(system), peers, process.Random, Snapshots) { Lookup = (_, _) => Task.FromResult(Lookup()) });
-            if (Repairs)
-            {
-                _ = new UpkeepTasks(replica).RepairAsync(CancellationToken.None);
-            }
-
             return new ClusterNode(replica);
         });
         Started?.Invoke();

@@ -7,14 +7,13 @@ internal sealed class BackupsFeature : Feature
 
     public override void Start(Replica replica)
     {
-        if (replica.Settings.Backups is { } settings)
+        if (replica is { IsDefault: true, IsSimulated: false, Settings.Backups: { } settings })
         {
-            replica.Services.Add(new ScheduledBackups(replica, settings));
+            replica.Background.Add(replica.Services.Add(new ScheduledBackups(replica, settings)).Declaration);
         }
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica.ScheduledBackups?.Problem is { } problem ? [withCauses ? problem : "the scheduled backup failed"] : [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }
 
 internal static class BackupServices

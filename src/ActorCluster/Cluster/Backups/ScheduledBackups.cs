@@ -1,7 +1,7 @@
+using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Backups.Incremental;
 using ActorCluster.Settings;
-using Akka.Event;
 
 namespace ActorCluster;
 
@@ -16,31 +16,12 @@ internal sealed class ScheduledBackups(Replica replica, BackupSettings settings)
     /// <summary>The time since the last complete backup began; since 1970 if there is none, so that an alert fires.</summary>
     public TimeSpan Age => DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(Volatile.Read(ref _lastGoodUnixMs));
 
-    /// <summary>Why the last attempt failed; null if it did not.</summary>
-    public string? Problem { get; private set; }
-
-    public async Task RunAsync()
+    public BackgroundTask Declaration => new("the scheduled backup", TaskRole.ServingReplica, RunAsync)
     {
-        await Task.WhenAny(replica.WhenServing, replica.System.WhenTerminated);
-        while (!replica.System.WhenTerminated.IsCompleted)
-        {
-            try
-            {
-                await SaveIfDueAsync();
-                Problem = null;
-            }
-            catch (Exception cause) when (!replica.System.WhenTerminated.IsCompleted)
-            {
-                // No failure may end the backups unnoticed.
-                Problem = $"the scheduled backup to {settings.Folder} failed: {cause.Message}";
-                replica.System.Log.Error(cause, "The scheduled backup to {0} failed, and is tried again", settings.Folder);
-            }
-
-            var pause = Problem is null ? settings.Every - Age : settings.Every;
-            await Task.WhenAny(
-                Task.Delay(TimeSpan.FromTicks(Math.Clamp(pause.Ticks, 0, LongestPause.Ticks))), replica.System.WhenTerminated);
-        }
-    }
+        Subject = $"to {settings.Folder}",
+        Retry = new(Limited(settings.Every), Limited(settings.Every)),
+        WarnAfter = TimeSpan.Zero,
+    };
 
     internal async Task SaveIfDueAsync()
     {
@@ -60,5 +41,13 @@ internal sealed class ScheduledBackups(Replica replica, BackupSettings settings)
 
         await _folder.SaveAsync(now, applied, settings.Keep, write => BackupWriter.WriteAsync(replica, write, side.Records));
         Volatile.Write(ref _lastGoodUnixMs, now.ToUnixTimeMilliseconds());
+    }
+
+    private static TimeSpan Limited(TimeSpan pause) => TimeSpan.FromTicks(Math.Clamp(pause.Ticks, 0, LongestPause.Ticks));
+
+    private async Task<NextRun> RunAsync(CancellationToken cancellation)
+    {
+        await SaveIfDueAsync();
+        return NextRun.After(Limited(settings.Every - Age));
     }
 }

@@ -1,3 +1,5 @@
+using ActorCluster.Background;
+
 namespace ActorCluster;
 
 /// <summary>Health checks, metrics, and the reports that members give each other.</summary>
@@ -12,6 +14,14 @@ internal sealed class StatusFeature : Feature
         {
             replica.Scope.ActorOf(ReportActor.Props(() => replica), ReportActor.Name);
             replica.Scope.ActorOf(ControlActor.Props(() => replica), ControlActor.Name);
+        }
+
+        if (replica is { IsDefault: true, IsSimulated: false })
+        {
+            // The metrics appear once the node serves, or once its start has taken so long that an operator should know.
+            var publishing = BackgroundTask.Once("the publishing of metrics", TaskRole.ServingReplica, replica.Metrics.Publish);
+            replica.Background.Add(publishing);
+            replica.Background.Add(publishing with { Role = TaskRole.Replica, First = NextRun.After(TimeSpan.FromSeconds(5)) });
         }
     }
 

@@ -16,7 +16,6 @@ internal sealed class Erasure(Replica replica)
 {
     private const string RecordName = "erased";
     private const long BetweenRoundsMs = 30_000;
-    private const long ShortestRetryMs = 3000;
     private const long WarnAfterMs = 60_000;
 
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
@@ -66,8 +65,6 @@ internal sealed class Erasure(Replica replica)
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
             replica.View.ErasureProblem = cause.Message;
-            round.RetryMs = Math.Clamp(2 * round.RetryMs, ShortestRetryMs, BetweenRoundsMs);
-            _nextStepMs = Environment.TickCount64 + round.RetryMs;
             throw;
         }
     }
@@ -242,7 +239,5 @@ internal sealed class Erasure(Replica replica)
         public IReadOnlyList<string> OldSnapshotFiles { get; set; } = [];
 
         public bool HasAwaitedDeletions { get; set; }
-
-        public long RetryMs { get; set; }
     }
 }

@@ -7,19 +7,20 @@ namespace ActorCluster.Upkeep;
 /// Scrubs the node's files, and repairs damage in the cheapest way that works: by rebuilding an event file, by a new snapshot of its own,
 /// or from another member's snapshot. A node stops only if it cannot apply the log and no member has a good copy.
 /// </summary>
-internal sealed class SelfRepair(Replica replica, NodeFault fault, CancellationToken stopping)
+internal sealed class SelfRepair(Replica replica, CancellationToken stopping)
 {
-    private const int FirstScrubAfterMs = 2000;
+    private const int FirstScrubAfterMs = 1000;
     private const int MinScrubPauseMs = 10_000;
-    private const int MaxRetryPauseMs = 600_000;
 
     /// <summary>The other members may still repair their own damage.</summary>
     private const int HopelessForMs = 20_000;
 
+    private static readonly Backoff Retry = Backoff.OfMilliseconds(1000, 600_000);
+
     private readonly StateRefetch _refetch = new(replica, stopping);
     private readonly StateRebuild _rebuild = new(replica, stopping);
     private long _scrubAtMs = replica.Log.NowMs + FirstScrubAfterMs;
-    private long _retryPauseMs;
+    private int _failedRepairs;
     private long? _hopelessSinceMs;
 
     private StateDamage Damage => replica.View.Damage;
@@ -33,17 +34,18 @@ internal sealed class SelfRepair(Replica replica, NodeFault fault, CancellationT
         }
 
         _rebuild.End();
-        if (replica.View.Counts is not null && (replica.Log.NowMs >= _scrubAtMs || (Damage.IsSuspected && _retryPauseMs == 0)))
+        if (replica.View.Counts is not null && (replica.Log.NowMs >= _scrubAtMs || (Damage.IsSuspected && _failedRepairs == 0)))
         {
             var began = replica.Log.NowMs;
             _scrubAtMs = began + MinScrubPauseMs;
             await RepairAsync();
             replica.Log.HasScrubbed = true;
-            _retryPauseMs = Damage.Problem is null ? 0 : Math.Clamp(2 * _retryPauseMs, 1000, MaxRetryPauseMs);
+            _failedRepairs = Damage.Problem is null ? 0 : _failedRepairs + 1;
 
             // A scrub runs for at most a tenth of the time.
             var now = replica.Log.NowMs;
-            _scrubAtMs = now + (_retryPauseMs > 0 ? _retryPauseMs : Math.Max(MinScrubPauseMs, 10 * (now - began)));
+            var pauseMs = Math.Max(MinScrubPauseMs, 10 * (now - began));
+            _scrubAtMs = now + (_failedRepairs > 0 ? (long)Retry.After(_failedRepairs).TotalMilliseconds : pauseMs);
         }
     }
 
@@ -61,7 +63,8 @@ internal sealed class SelfRepair(Replica replica, NodeFault fault, CancellationT
         }
         else if (isAlone || replica.Log.NowMs - (_hopelessSinceMs ??= replica.Log.NowMs) > HopelessForMs)
         {
-            fault.Report($"{Damage.Problem}, and no other member has a good copy: restore a backup", null, NodeFailureKind.Damaged);
+            replica.Fault.Report(
+                $"{Damage.Problem}, and no other member has a good copy: restore a backup", null, NodeFailureKind.Damaged);
         }
     }
 

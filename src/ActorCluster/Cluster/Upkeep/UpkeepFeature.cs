@@ -1,13 +1,61 @@
+using ActorCluster.Background;
+using ActorCluster.Replication;
+
 namespace ActorCluster.Upkeep;
 
 /// <summary>The care of a replica's files: scrub, repair, erasure and disk space.</summary>
 internal sealed class UpkeepFeature : Feature
 {
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
     public override IEnumerable<IOperationSet> Operations => [];
 
-    public override void Start(Replica replica) => replica.Scope.ActorOf(UpkeepActor.Props(() => replica), UpkeepActor.Name);
+    public override void Start(Replica replica)
+    {
+        replica.Scope.ActorOf(UpkeepActor.Props(() => replica), UpkeepActor.Name);
+        var runner = replica.Background;
+        if (!replica.IsSimulated || replica.Settings.Repair.IsAutomatic)
+        {
+            SelfRepair? repair = null;
+            runner.Add(BackgroundTask.Every(
+                Second, "the repair of files", TaskRole.Replica, stopping => (repair ??= new(replica, stopping)).RunOnceAsync()));
+        }
+
+        if (replica.Log.Disk is not { } disk)
+        {
+            return;
+        }
+
+        var reclaim = new SpaceReclaim(replica, disk);
+        var erasure = new Erasure(replica);
+        runner.Add(BackgroundTask.Every(Second, "the measuring of the disk", TaskRole.Replica, _ => ShareDiskLevelAsync(replica, disk)));
+        runner.Add(BackgroundTask.Every(5 * Second, "the freeing of disk space", TaskRole.Replica, OfState(reclaim.RunOnceAsync)));
+        runner.Add(BackgroundTask.Every(3 * Second, "the erasure", TaskRole.Replica, OfState(erasure.RunOnceAsync)) with
+        {
+            Retry = new(3 * Second, 30 * Second),
+        });
+        runner.Add(BackgroundTask.Every(
+            replica.Settings.Repair.CompareEvery, "the comparison of states", TaskRole.Replica, _ => StateHash.CompareAsync(replica)));
+        if (replica.IsDefault)
+        {
+            runner.Add(BackgroundTask.Every(2 * Second, "the counting of open files", TaskRole.Replica, ConnectionBudget.OfProcess.Review));
+        }
+
+        // A node that waits for its cluster has no state yet.
+        Func<CancellationToken, Task> OfState(Func<Task> work) => _ => replica.View.Counts is null ? Task.CompletedTask : work();
+    }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.View.ErasureProblem is { } obstacle
         ? [$"erased events are still in this node's files{(withCauses ? $": {obstacle}" : "")}"]
         : [];
+
+    private static Task ShareDiskLevelAsync(Replica replica, DiskReserve disk)
+    {
+        disk.StoreBytes = replica.Log.Snapshots.Stores?.FileBytes ?? 0;
+        disk.Measure();
+        var report = new PeerQuestion(PeerTopic.LowDisk, (long)disk.Own);
+        var others = disk.Own != DiskLevel.Roomy || disk.IsAnyPeerLow ? replica.Log.Admission.OtherMembers : [];
+        return Task.WhenAll(others.Select(
+            async member => disk.NoteReply(member, isSilent: await report.AskAsync(replica, member, 2 * Second) is null)));
+    }
 }

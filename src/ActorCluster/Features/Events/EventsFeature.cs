@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
@@ -24,15 +25,23 @@ internal sealed class EventsFeature : Feature
         topics.Calls.KeyPrefix = scope.KeyPrefix;
         topics.Calls.Warn = warning => replica.System.Log.Warning("{0}", warning);
         scope.OnStop(signals.Close);
-        scope.Events.Subscribe(scope.ActorOf(EventsActor.Props(signals), EventsActor.Name), typeof(TopicAdvanced));
-        var http = replica.Node.Services.Get<HttpClient>();
-        var duties = scope.ActorOf(TopicDutiesActor.Props(topics, http, replica.Breakers), TopicDutiesActor.Name);
-        scope.Events.Subscribe(duties, typeof(LeadershipChanged));
+        replica.Background.On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
+        var senders = new WebhookSenders(replica.Background, topics.Calls, replica.Node.Services.Get<HttpClient>(), replica.Breakers);
+        new TopicUpkeep(topics.Calls, senders).Start(replica.Background);
+        if (replica is { IsDefault: true, IsSimulated: false })
+        {
+            // It would be too late to ask when another node dies and its consumers move here.
+            replica.Background.Add(new("the consent to revised receives", TaskRole.Replica, async cancellation =>
+                replica.View.Counts?.Groups > 0 && await topics.Calls.RevisedReceives.IsGivenAsync(awaitsFirstAnswer: false, cancellation)
+                    ? NextRun.WhenWoken
+                    : NextRun.After(TimeSpan.FromSeconds(1))));
+        }
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
-    public override IEnumerable<string> Check(Replica replica) => replica.TopicService.Calls.WebhookTroubles.Warnings();
+    public override IEnumerable<string> Check(Replica replica) =>
+        replica.View.Member.LeaderRules is null ? [] : replica.TopicService.Calls.WebhookTroubles.Warnings();
 }
 
 internal static class EventServices

@@ -1,6 +1,5 @@
-using ActorCluster.Machine;
+using ActorCluster.Background;
 using ActorCluster.Modules;
-using Akka.Actor;
 
 namespace ActorCluster.Kv;
 
@@ -14,8 +13,9 @@ internal sealed class KeysFeature : Feature
         replica.Services.Add(new KeyLeases(replica, replica.View.LeaseDeadlines, new SchedulerTime(replica.System.Scheduler)));
         if (replica.Settings.Keys.KeepRevisions is > 0 and var kept)
         {
-            var actor = replica.Scope.ActorOf(Props.Create(() => new CompactionActor(replica, kept, null)), CompactionActor.Name);
-            replica.Scope.Events.Subscribe(actor, typeof(LeadershipChanged));
+            var compaction = new KeyCompaction(replica, kept);
+            replica.Background.Add(
+                BackgroundTask.Every(KeyCompaction.Interval, "the compaction of keys", TaskRole.Leader, compaction.RunOnceAsync));
         }
     }
 

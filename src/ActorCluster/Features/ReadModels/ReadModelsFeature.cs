@@ -1,5 +1,7 @@
+using ActorCluster.Background;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Event;
@@ -48,12 +50,20 @@ internal sealed class ReadModelsFeature : Feature
         };
         replica.Services.Add(progress);
         replica.Services.Add(new BlockedProjections(models));
-        replica.Services.Add(new PositionReporter(parts));
+        var positions = replica.Services.Add(new PositionReporter(parts));
         replica.Services.Add(new QueryService(file, settings.Queries.Timeout ?? settings.Requests.Timeout, parts, replica.Scope)
         {
             MaxBytes = settings.Memory.RowBytes,
         });
         replica.Scope.ActorOf(ReadModelsActor.Props(parts, file), ReadModelsActor.Name);
+        if (!replica.IsSimulated)
+        {
+            replica.Background.Add(new("the report of the read models' positions", TaskRole.ServingReplica, async _ =>
+            {
+                await positions.ReportAsync(replica.Log.Admission.Agreement.IsAgreedOn(LogFormat.CheckedOutcomes));
+                return NextRun.After(TimeSpan.FromSeconds(1));
+            }));
+        }
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.QueryService.Status()

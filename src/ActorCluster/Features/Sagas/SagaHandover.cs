@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Core;
 using ActorCluster.Sagas;
 using Akka.Event;
@@ -11,10 +12,11 @@ namespace ActorCluster;
 /// </summary>
 internal sealed class SagaHandover(Replica replica)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
-
     /// <summary>Commands wait during a transfer, so one that fails or does not last is seldom repeated.</summary>
-    private static readonly TimeSpan PauseAfterTransfer = TimeSpan.FromMinutes(1);
+    private const long PauseAfterTransferMs = 60_000;
+
+    private long _applied;
+    private long _nextTransferMs;
 
     /// <summary>The names of a node's definitions, without and with their versions.</summary>
     public static HashSet<string> DefinitionsOf(Replica replica) =>
@@ -27,22 +29,18 @@ internal sealed class SagaHandover(Replica replica)
     public static bool IsBetter(MemberReport report, IReadOnlySet<string> own, IReadOnlySet<string> missing, long applied) =>
         report.Applied >= applied && report.SagaDefinitions is { } its && own.IsSubsetOf(its) && missing.Overlaps(its);
 
-    public async Task RunAsync()
+    public async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
-        var (ended, pause, applied) = (replica.Scope.WhenStopped, Interval, 0L);
-        while (await Task.WhenAny(ended, Task.Delay(pause)) != ended)
+        if (Environment.TickCount64 >= _nextTransferMs && await FindSuccessorAsync(_applied) is { } successor)
         {
-            pause = Interval;
-            if (await FindSuccessorAsync(applied) is { } successor)
-            {
-                replica.Scope.Log.Info(
-                    "Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
-                await replica.Log.TransferLeadershipAsync(successor);
-                pause = PauseAfterTransfer;
-            }
-
-            applied = replica.View.Machine.Applied.Index.Value;
+            cancellation.ThrowIfCancellationRequested();
+            replica.Scope.Log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
+            _nextTransferMs = Environment.TickCount64 + PauseAfterTransferMs;
+            await replica.Log.TransferLeadershipAsync(successor);
         }
+
+        _applied = replica.View.Machine.Applied.Index.Value;
+        return NextRun.After(TimeSpan.FromSeconds(2));
     }
 
     private async Task<NodeId?> FindSuccessorAsync(long applied)

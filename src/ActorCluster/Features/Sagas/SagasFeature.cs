@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Client;
 using ActorCluster.Machine;
@@ -53,6 +54,7 @@ internal sealed class SagasFeature : Feature
             SagasActor.Props(replica.Log, registry, replica.Settings.Sagas, signals, sagas, replica.Breakers), SagasActor.Name);
         scope.Events.Subscribe(actor, typeof(LeadershipChanged));
         scope.Events.Subscribe(actor, typeof(SagaTouched));
+        AddTasks(replica, time);
         if (replica.IsDefault)
         {
             scope.OnStop(replica.Node.Services.Get<HttpClient>().Dispose);
@@ -69,6 +71,24 @@ internal sealed class SagasFeature : Feature
     public override IEnumerable<string> Check(Replica replica) => replica.SagaService.Connections is { IsAwaited: true }
         ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
         : [];
+
+    private static void AddTasks(Replica replica, TimeProvider time)
+    {
+        if (replica.Settings.Sagas.KeepEnded is { Ticks: > 0 } keep)
+        {
+            var retention = new SagaRetention(replica.Log, keep, time);
+            replica.Background.Add(new("the deletion of ended sagas", TaskRole.Leader, retention.RunAsync)
+            {
+                First = retention.Later,
+                FollowsTestClock = true,
+            });
+        }
+
+        if (!replica.IsSimulated)
+        {
+            replica.Background.Add(new("the handover of stranded sagas", TaskRole.Leader, new SagaHandover(replica).RunAsync));
+        }
+    }
 
     private static CodeCalls CallsOf(Replica replica, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
     {

@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
@@ -16,17 +17,18 @@ internal sealed class ScheduleRunner(
 {
     private const int SchedulesAtOnce = 64;
 
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+
     private long NowUnixMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
     /// <summary>Takes one step for each of the schedules that have been due longest.</summary>
-    /// <returns>When to call it again; null if no schedule will be due.</returns>
     /// <exception cref="CommandFailedException">The log takes no commands now.</exception>
-    public async Task<long?> StepAsync(CancellationToken cancellation)
+    public async Task<NextRun> StepAsync(CancellationToken cancellation)
     {
         var answer = await replica.ReadAsync(new DueSchedulesQuery(NowUnixMs, SchedulesAtOnce), Consistency.Local, cancellation);
         var due = (DueSchedules)answer.Result!;
         await Task.WhenAll(due.Schedules.Select(schedule => StepAsync(schedule, cancellation)));
-        return due.NextDueUnixMs;
+        return due.NextDueUnixMs is { } next ? NextRun.At(next, time, LongestPause) : NextRun.WhenWoken;
     }
 
     private async Task StepAsync(StoredSchedule schedule, CancellationToken cancellation)

@@ -6,10 +6,8 @@ using ActorCluster.Modules;
 namespace ActorCluster.Schedules;
 
 /// <summary>Changes schedules for this node's clients. Each method throws a <see cref="CommandFailedException"/> for a refusal.</summary>
-internal sealed class ScheduleService(IReplica replica, ScheduleActions actions, ScheduleRunner runner, TimeProvider time)
+internal sealed class ScheduleService(IReplica replica, ScheduleActions actions, TimeProvider time)
 {
-    public ScheduleRunner Runner => runner;
-
     public async Task<StoredSchedule> PutAsync(PutSchedule put, CancellationToken cancellation)
     {
         RefusalOf(put)?.EnsureSuccess();

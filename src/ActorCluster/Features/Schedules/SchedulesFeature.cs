@@ -1,5 +1,5 @@
+using ActorCluster.Background;
 using ActorCluster.Core.Schedules;
-using ActorCluster.Machine;
 using ActorCluster.Modules;
 using ActorCluster.Sagas;
 using ActorCluster.Workflows;
@@ -14,15 +14,18 @@ internal sealed class SchedulesFeature : Feature
 
     public override void Start(Replica replica)
     {
-        var scope = replica.Scope;
         var time = new SchedulerTime(replica.System.Scheduler);
         var actions = new ScheduleActions(replica, replica.SagaService, replica.WorkflowService, time);
         var log = Logging.GetLogger(replica.System, typeof(ScheduleRunner));
         var runner = new ScheduleRunner(replica, actions, () => replica.View.Auth.Current.State, time, log);
-        replica.Services.Add(new ScheduleService(replica, actions, runner, time));
-        var actor = scope.ActorOf(SchedulesActor.Props(runner), SchedulesActor.Name);
-        scope.Events.Subscribe(actor, typeof(LeadershipChanged));
-        scope.Events.Subscribe(actor, typeof(SchedulesTouched));
+        replica.Services.Add(new ScheduleService(replica, actions, time));
+        var task = replica.Background.Add(new("the firing of schedules", TaskRole.Leader, runner.StepAsync)
+        {
+            // One failing schedule must not delay the others for long.
+            Retry = Backoff.OfMilliseconds(100, 1000),
+            FollowsTestClock = true,
+        });
+        replica.Background.On<SchedulesTouched>(_ => task.Wake());
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Background;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
@@ -22,11 +23,34 @@ internal sealed class SubscriptionMember(GroupCalls calls, Func<string, string?,
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan WhileFull = TimeSpan.FromSeconds(1);
 
-    public async Task<IReadOnlyList<Subscription>> ListAsync(CancellationToken cancellation) =>
-        (await calls.AskAsync<FoundSubscriptions>(new SubscriptionsQuery(), Consistency.Local, cancellation)).Subscriptions;
+    /// <summary>Has the leader run a member for each subscription.</summary>
+    public void Start(BackgroundRunner runner)
+    {
+        var members = new TaskGroup<(string Topic, string Group)>(runner, Declare);
+        var task = runner.Add(new("the reading of subscriptions", TaskRole.Leader, async cancellation =>
+        {
+            var found = await calls.AskAsync<FoundSubscriptions>(new SubscriptionsQuery(), Consistency.Local, cancellation);
+            members.Follow([.. found.Subscriptions.Select(each => (each.Topic, each.Group))], cancellation);
+            return NextRun.WhenWoken;
+        }));
+        runner.On<SubscriptionsTouched>(_ => task.Wake());
+    }
+
+    private BackgroundTask Declare((string Topic, string Group) name) =>
+        new("the subscription", TaskRole.Leader, async cancellation =>
+        {
+            await RunAsync(name.Topic, name.Group, cancellation);
+
+            // The subscription may be back before the other task has seen it gone.
+            return NextRun.After(TimeSpan.FromSeconds(1));
+        })
+        {
+            Subject = $"of group {name.Group} of topic {name.Topic}",
+            RecoversAfter = TimeSpan.FromSeconds(10),
+        };
 
     /// <summary>Runs until the subscription or its group is deleted. It follows the subscription's changes.</summary>
-    public async Task RunAsync(string topic, string group, CancellationToken cancellation)
+    private async Task RunAsync(string topic, string group, CancellationToken cancellation)
     {
         var receive = new ReceiveEvents(topic, group, Subscription.Member, MaxEvents) { CreateAt = null };
         try

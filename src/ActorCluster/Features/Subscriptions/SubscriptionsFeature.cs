@@ -1,6 +1,4 @@
-using ActorCluster.Core.Subscriptions;
 using ActorCluster.Events;
-using ActorCluster.Machine;
 using ActorCluster.Modules;
 using ActorCluster.Workflows;
 
@@ -13,12 +11,9 @@ internal sealed class SubscriptionsFeature : Feature
 
     public override void Start(Replica replica)
     {
-        var scope = replica.Scope;
         var member = new SubscriptionMember(
             replica.TopicService.Calls, replica.WorkflowService.CheckPayload, () => replica.View.Auth.Current.State);
-        var actor = scope.ActorOf(SubscriptionsActor.Props(member), SubscriptionsActor.Name);
-        scope.Events.Subscribe(actor, typeof(LeadershipChanged));
-        scope.Events.Subscribe(actor, typeof(SubscriptionsTouched));
+        member.Start(replica.Background);
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];

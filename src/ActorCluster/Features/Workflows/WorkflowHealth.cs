@@ -34,8 +34,6 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
 
     private volatile WorkAges _ages = new([], [], 0, 0);
     private volatile int _retrying;
-    private volatile Exception? _failure;
-    private Task _poll = Task.CompletedTask;
     private long _agesIndex;
     private Scan _scan = new(Index: 0, Next: null, Found: 0);
     private long _scanDueMs;
@@ -53,23 +51,24 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         _ => _retrying,
     };
 
-    /// <summary>Begins to read in the background. It reads nothing while the state stays the same.</summary>
-    public void Poll()
+    /// <summary>Reads nothing while the state stays the same.</summary>
+    public async Task PollAsync(CancellationToken cancellation)
     {
-        if (_poll.IsCompleted)
+        var index = appliedIndex();
+        if (index != _agesIndex)
         {
-            _failure = _poll.Exception?.InnerException;
-            _poll = PollAsync(appliedIndex());
+            _ages = await service.AskAsync<WorkAges>(new WorkAgesQuery(), Consistency.Local, cancellation);
+            _agesIndex = index;
+        }
+
+        if ((_scan.Next is not null || index != _scan.Index) && Environment.TickCount64 >= _scanDueMs)
+        {
+            await ScanAsync(_scan.Next is null ? new(index, Next: null, Found: 0) : _scan);
         }
     }
 
     public IEnumerable<WorkflowWarning> Warnings()
     {
-        if (_failure is { } failure)
-        {
-            yield return new($"the problems of workflows cannot be read{(showsNames() ? $": {failure.Message}" : "")}", "workflows");
-        }
-
         var ages = _ages;
         if (ages.Parked > 0)
         {
@@ -114,27 +113,6 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         return names.Count == 0 ? null
             : !showsNames() ? "some work of workflows"
             : string.Join(", ", names.Take(MaxNamesShown)) + (names.Count > MaxNamesShown ? " and more" : "");
-    }
-
-    private async Task PollAsync(long index)
-    {
-        try
-        {
-            if (index != _agesIndex)
-            {
-                _ages = await service.AskAsync<WorkAges>(new WorkAgesQuery(), Consistency.Local, CancellationToken.None);
-                _agesIndex = index;
-            }
-
-            if ((_scan.Next is not null || index != _scan.Index) && Environment.TickCount64 >= _scanDueMs)
-            {
-                await ScanAsync(_scan.Next is null ? new(index, Next: null, Found: 0) : _scan);
-            }
-        }
-        catch (ReadUnavailableException)
-        {
-            // The node starts or stops, or warns of its disk. The next poll tries again.
-        }
     }
 
     private async Task ScanAsync(Scan scan)

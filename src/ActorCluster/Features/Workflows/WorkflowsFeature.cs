@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Modules;
 
@@ -10,26 +11,22 @@ internal sealed class WorkflowsFeature : Feature
 
     public override void Start(Replica replica)
     {
-        var scope = replica.Scope;
-        var time = (TimeSetup.Find(replica.System) as Client.SkippingTime)?.ForPolling ?? new SchedulerTime(replica.System.Scheduler);
+        var realTime = new SchedulerTime(replica.System.Scheduler);
+        var time = (TimeSetup.Find(replica.System) as Client.SkippingTime)?.ForPolling ?? realTime;
         var workflows = replica.Services.Add(new WorkflowService(replica.Log, replica.Settings, time, replica.Breakers));
-        replica.Services.Add(new WorkflowHealth(workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.ShowsCauses));
-        scope.OnStop(workflows.Changes.Close);
-        var actor = scope.ActorOf(WorkflowsActor.Props(workflows), WorkflowsActor.Name);
-        foreach (var type in WorkflowsActor.Subscriptions)
+        var health = replica.Services.Add(
+            new WorkflowHealth(workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.ShowsCauses));
+        replica.Scope.OnStop(workflows.Changes.Close);
+        new WorkflowUpkeep(workflows, realTime).Start(replica.Background);
+        if (!replica.IsSimulated)
         {
-            scope.Events.Subscribe(actor, type);
+            replica.Background.Add(
+                BackgroundTask.Every(TimeSpan.FromSeconds(2), "the search for problems of workflows", TaskRole.Replica, health.PollAsync));
         }
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         replica.WorkflowHealth.Warnings().Select(warning => warning.Text);
-
-    public override IEnumerable<string> Check(Replica replica)
-    {
-        replica.WorkflowHealth.Poll();
-        return [];
-    }
 }
 
 internal static class WorkflowFeatureServices

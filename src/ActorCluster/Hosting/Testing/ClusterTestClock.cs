@@ -57,7 +57,11 @@ public sealed class ClusterTestClock
             {
                 var stopTicks = Math.Min(due.UtcTicks, _time.NextStop(time).UtcTicks);
                 var skip = TimeSpan.FromTicks(Math.Clamp(stopTicks - Now.UtcTicks, 0, left.Ticks));
-                node.Replica.Leases.Age(skip, _time.KeptLeases());
+                foreach (var replica in node.Replica.Node.Replicas)
+                {
+                    replica.Leases.Age(skip, _time.KeptLeases());
+                }
+
                 _time.Skip(skip);
                 left -= skip;
             }
@@ -76,16 +80,21 @@ public sealed class ClusterTestClock
         var hasWorker = _services.GetService<HostedWorker>() is not null;
         for (var quiet = 0; ;)
         {
-            var survey = new WorkSurvey(node.Replica, _time, consumers, cancellation) { ExpectsWorker = hasWorker };
-            await survey.RunAsync();
-            if (MustWaitFor(survey.Unfinished, node.System.Log))
+            // The host's consumers and its worker belong to the default space.
+            List<WorkSurvey> surveys =
+            [
+                new(node.Replica, _time, consumers, cancellation) { ExpectsWorker = hasWorker },
+                .. node.Replica.Node.Replicas.Where(each => !each.IsDefault).Select(each => new WorkSurvey(each, _time, [], cancellation)),
+            ];
+            await Task.WhenAll(surveys.Select(survey => survey.RunAsync()));
+            if (MustWaitFor([.. surveys.SelectMany(survey => survey.Unfinished)], node.System.Log))
             {
                 quiet = 0;
                 await Task.Delay(SurveyPause, cancellation);
             }
             else if (++quiet == 2)
             {
-                return survey.NextDue;
+                return surveys.Min(survey => survey.NextDue);
             }
         }
     }

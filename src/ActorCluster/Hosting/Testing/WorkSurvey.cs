@@ -1,25 +1,22 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Events;
 using ActorCluster.Kv;
-using ActorCluster.Machine;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
-using ActorCluster.Schedules;
-using ActorCluster.Workflows;
 using Akka.Actor;
 using TopicConsumer = ActorCluster.Client.TopicConsumer;
 
 namespace ActorCluster.Testing;
 
-/// <summary>One pass over a node's features. It starts the work that is due, and records what is unfinished and what is due next.</summary>
+/// <summary>
+/// One pass over a replica. The runner does the background work that is due. This class adds the work that the application's code does:
+/// steps, handlers, activities and projections.
+/// </summary>
 internal sealed class WorkSurvey(Replica replica, TestTime time, IReadOnlyList<TopicConsumer> consumers, CancellationToken cancellation)
 {
-    private const int SagasDeletedAtOnce = 100;
-
     /// <summary>An actor that is stopping does not answer.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
@@ -37,17 +34,32 @@ internal sealed class WorkSurvey(Replica replica, TestTime time, IReadOnlyList<T
 
     public async Task RunAsync()
     {
+        try
+        {
+            Note(!replica.WhenServing.IsCompleted, "the start of a space");
+            await (replica.WhenServing.IsCompleted ? SurveyAsync() : Task.CompletedTask);
+        }
+        catch (ReadUnavailableException) when (!replica.IsDefault)
+        {
+            Note(true, "the stop of a space");
+        }
+    }
+
+    private async Task SurveyAsync()
+    {
         var before = (replica.View.Machine.Applied, time.Activity);
         Note(time.MayHaveQueuedWork(), "an idle thread pool after a timer's callback");
         Note(time.IsBusy(), "code that a timer has woken");
+        foreach (var (task, dueUnixMs) in await replica.Background.RunForTestClockAsync().WaitAsync(cancellation))
+        {
+            DueAt(dueUnixMs, $"{task} (due at {dueUnixMs})");
+        }
 
-        // A read comes first: the state machine answers it after notifying the sagas of all that it has applied.
-        await SurveyTopicsAsync();
+        // A read comes before the sagas: the state machine answers it after notifying them of all that it has applied.
+        await SurveyGroupsAsync();
         await SurveyReadModelsAsync();
-        DueAt(await replica.Schedules.Runner.StepAsync(cancellation) ?? long.MaxValue, $"schedules (entry {before.Applied.Index})");
         await SurveySagasAsync();
-        await DeleteEndedSagasAsync();
-        await SurveyWorkflowsAsync();
+        await SurveyWorkersAsync();
         foreach (var lease in replica.Leases.Ids().Except(time.KeptLeases()))
         {
             DueAt(NowUnixMs + (long)replica.Leases.Remaining(lease).TotalMilliseconds, $"the end of lease {lease}");
@@ -56,17 +68,9 @@ internal sealed class WorkSurvey(Replica replica, TestTime time, IReadOnlyList<T
         Note(replica.Log.Requests.Count > 0 || before != (replica.View.Machine.Applied, time.Activity), "a steady stream of requests");
     }
 
-    private async Task SurveyTopicsAsync()
+    private async Task SurveyGroupsAsync()
     {
-        var duties = await AskAsync<TopicDuties>(new TopicDutiesQuery());
-        DueAt(duties.RedeliveryAtUnixMs, "a redelivery");
-        foreach (var (topic, _) in duties.Maintenance.Where(each => each.AtUnixMs <= NowUnixMs))
-        {
-            Unfinished.Add($"the retention of topic {topic}");
-            await replica.TopicService.Calls.ExecuteAsync([new MaintainTopic(topic)], cancellation);
-        }
-
-        foreach (var hook in duties.Webhooks)
+        foreach (var hook in (await AskAsync<TopicDuties>(new TopicDutiesQuery())).Webhooks)
         {
             await SurveyMemberAsync(hook.Topic, hook.Group, Webhook.Member, running: 0, hasRoom: true);
         }
@@ -106,7 +110,7 @@ internal sealed class WorkSurvey(Replica replica, TestTime time, IReadOnlyList<T
 
     private async Task SurveySagasAsync()
     {
-        var all = await ProbeAsync<SagaProbe.All>(replica.System.ActorSelection($"/user/{SagasActor.Name}"));
+        var all = await ProbeAsync<SagaProbe.All>(replica.System.ActorSelection(replica.Scope.PathOf(SagasActor.Name)));
         DueAt(all is { IsBusy: false } ? all.DueUnixMs : 0, "the scheduling of sagas");
         await Task.WhenAll((all?.Actors ?? []).Select(async actor =>
         {
@@ -123,32 +127,11 @@ internal sealed class WorkSurvey(Replica replica, TestTime time, IReadOnlyList<T
         }));
     }
 
-    private async Task DeleteEndedSagasAsync()
+    private async Task SurveyWorkersAsync()
     {
-        if (replica.Settings.Sagas.KeepEnded is { Ticks: > 0 } keep)
-        {
-            var before = NowUnixMs - (long)keep.TotalMilliseconds;
-            var query = new SagasQuery(null, SagasDeletedAtOnce) { IsNewestFirst = true, DeletableBeforeUnixMs = before };
-            if (await AskAsync<SagasQueryResult>(query) is { Sagas: [var first, ..] ended })
-            {
-                Unfinished.Add($"the deletion of saga {first.Id}");
-                var command = CommandBytes.Of(time.GetUtcNow(), [.. ended.Select(saga => SagaCommands.Delete(saga.Id, before))]);
-                (await replica.Log.ExecuteAsync(command, cancellation)).EnsureSuccess();
-            }
-        }
-    }
-
-    private async Task SurveyWorkflowsAsync()
-    {
-        var keepEndedMs = replica.Settings.Workflows.KeepEndedMs;
-        var duties = await AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(keepEndedMs) { WithLeases = true });
+        var duties = await AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(replica.Settings.Workflows.KeepEndedMs) { WithLeases = true });
         Note(ExpectsWorker && duties.Workers.Count == 0, "the connection of the workflow worker");
         Unfinished.UnionWith(duties.Leases.Select(lease => $"{lease.Name} of workflow instance {lease.Key.Id} (lease {lease.Number})"));
-        DueAt(duties.DueUnixMs, $"the timers of workflows (due at {duties.DueUnixMs})");
-        if (duties.DueUnixMs <= NowUnixMs)
-        {
-            await replica.WorkflowService.ExecuteAsync(new AdvanceWorkflows(keepEndedMs), cancellation);
-        }
     }
 
     /// <returns>Null if the actor does not answer in time, which counts as busy.</returns>

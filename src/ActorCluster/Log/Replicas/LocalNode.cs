@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using ActorCluster.Background;
 using ActorCluster.Client;
+using ActorCluster.Core.Raft;
 using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
@@ -75,9 +77,33 @@ internal sealed class LocalNode
         replica.Start();
         _running[replica] = true;
         replica.Scope.OnStop(() => _running.TryRemove(replica, out _));
+        if (!replica.IsSimulated)
+        {
+            replica.Log.SurveyFormatsAsync(replica.WhenServing).Observe("the survey of log formats", replica.Scope.Log);
+        }
+
+        if (replica is { IsDefault: true, IsSimulated: false })
+        {
+            Checkup.Run();
+            replica.Background.Add(BackgroundTask.Every(TimeSpan.FromSeconds(2), "the node's checkup", TaskRole.Replica, Checkup.Run));
+            replica.Background.Add(BackgroundTask.Once("the JIT warm-up", TaskRole.ServingReplica, WarmUp));
+        }
+
         return replica;
     }
 
     /// <summary>Transfers the leadership of every log that this node leads.</summary>
     public Task StepAsideAsync() => Task.WhenAll(Replicas.Select(replica => replica.StepAsideAsync()));
+
+    private void WarmUp()
+    {
+        try
+        {
+            JitWarmup.Play(Settings.Raft.Options);
+        }
+        catch (InvariantViolation violation)
+        {
+            Default.Fault.Report("the rules contradict themselves, in a warm-up that touches no data", violation);
+        }
+    }
 }

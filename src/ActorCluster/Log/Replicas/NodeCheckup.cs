@@ -14,8 +14,6 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 {
     private const int RefusalWarningMs = 60_000;
 
-    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
-
     private readonly CertificateCheck[] _certificates = [.. settings.Tls.Checks(settings.Self.Remoting.Host)];
     private readonly HashSet<string> _seenFiles = [];
     private bool _hasSeenSnapshot;
@@ -37,20 +35,16 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
     /// <summary>Records that a connection did not fit into the <see cref="ConnectionBudget"/>. Any thread may call this.</summary>
     public void NoteRefusedClient() => Volatile.Write(ref _refusalWarningUntil, Environment.TickCount64 + RefusalWarningMs);
 
-    /// <summary>Checks at once, and then regularly until the node has ended. Each new warning is logged once.</summary>
-    public async Task RunAsync(Task ended)
+    /// <summary>Checks once, and logs each new warning.</summary>
+    public void Run()
     {
-        do
+        var found = Check();
+        foreach (var warning in found.Warnings.Except(_last.Warnings))
         {
-            var found = Check();
-            foreach (var warning in found.Warnings.Except(_last.Warnings))
-            {
-                log.Warning("{0}", warning);
-            }
-
-            _last = found;
+            log.Warning("{0}", warning);
         }
-        while (await Task.WhenAny(ended, Task.Delay(CheckInterval)).ConfigureAwait(false) != ended);
+
+        _last = found;
     }
 
     private Findings Check()

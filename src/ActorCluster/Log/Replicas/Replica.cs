@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
@@ -27,6 +28,7 @@ internal sealed class Replica : IReplica, IFormatAgreement
         Setup = setup;
         _clusterIdFromNames = StableId.Of([Settings.ClusterName, .. Settings.Members.Select(member => member.Name.Name)]);
         Fault = new NodeFault(Scope);
+        Background = new BackgroundRunner(Scope);
         var formats = new MemberFormats(this);
         Log = new ReplicatedLog(new LogHost(Settings, System, Fault, setup.Peers, setup.Random, setup.Snapshots)
         {
@@ -43,7 +45,7 @@ internal sealed class Replica : IReplica, IFormatAgreement
             ClusterFormat = IsDefault ? null : () => node.Default.Log.Admission.AgreedFormat,
             WithAgreement = formats.ProjectionsOfMembers,
         });
-        _stall = new ApplyStall(View, () => _ = IsDefault ? node.StepAsideAsync() : StepAsideAsync());
+        _stall = new ApplyStall(View, () => (IsDefault ? node.StepAsideAsync() : StepAsideAsync()).Observe("stepping aside", Scope.Log));
     }
 
     public LocalNode Node { get; }
@@ -51,6 +53,8 @@ internal sealed class Replica : IReplica, IFormatAgreement
     public ReplicaSetup Setup { get; }
 
     public ReplicatedLog Log { get; }
+
+    public BackgroundRunner Background { get; }
 
     /// <summary>The services of this replica's features. Each feature names its own with extension properties.</summary>
     public ServiceSet Services { get; } = new();
@@ -113,6 +117,7 @@ internal sealed class Replica : IReplica, IFormatAgreement
         Log.Start();
         WhenTerminated = Setup.Claim is { } claim ? ReleaseAsync(claim) : Scope.WhenStopped;
         WhenServing = Log.WaitUntilServingAsync();
+        Background.Start(WhenServing);
     }
 
     /// <summary>Lets a starting feature take over clients' commands that it must complete. It returns null for any other command.</summary>
@@ -170,7 +175,7 @@ internal sealed class Replica : IReplica, IFormatAgreement
         var status = View.Status(System.Scheduler.HighResMonotonicClock);
         var withCauses = ShowsCauses;
         var ofNode = withCauses ? Node.Checkup.Last.Warnings : Node.Checkup.Last.PublicWarnings;
-        var ofFeatures = Node.Features.SelectMany(feature => feature.Warnings(this, withCauses));
+        var ofFeatures = Node.Features.SelectMany(feature => feature.Warnings(this, withCauses)).Concat(Background.Warnings(withCauses));
         return status with { Warnings = [.. status.Warnings, .. ofNode, .. Log.Admission.Capacity.Warnings(), .. ofFeatures] };
     }
 

@@ -1,6 +1,8 @@
 using System.Text;
+using ActorCluster.Background;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
+using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
@@ -22,8 +24,7 @@ public class TopicsSpec : TestKit
         replica = new FakeReplica(Sys);
         var signals = new Signals();
         topics = new Topics(new(replica, signals, new EventSettings(TimeSpan.FromSeconds(30), MaxFetchEvents: 3, MaxFetchBytes: 1000), TimeProvider.System));
-        Sys.ActorOf(EventsActor.Props(signals), EventsActor.Name).Tell(new Identify(null), TestActor);
-        ExpectMsg<ActorIdentity>();
+        new BackgroundRunner(LogScope.Of(Sys)).On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
     }
 
     [Fact]

@@ -18,6 +18,7 @@ public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default
 {
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 
+    private FakeReplica _replica = null!;
     private int _calls;
 
     [Fact]
@@ -49,10 +50,15 @@ public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default
     [Fact]
     public async Task Only_ended_sagas_are_deleted_when_their_time_is_over()
     {
-        var sagas = await StartAsync(keep: TimeSpan.FromMilliseconds(1));
+        var sagas = await StartAsync();
+        var retention = new SagaRetention(_replica, TimeSpan.FromMilliseconds(1), TimeProvider.System);
         await sagas.StartAsync("o-2", "order", "{}");
         await sagas.SignalAsync("o-2", "go");
-        await AwaitConditionAsync(async () => await sagas.FindAsync("o-2", Consistency.Local) is null, SagaHost.Patience);
+        await Eventually.HoldsAsync("the ended saga is deleted", async () =>
+        {
+            await retention.RunAsync(CancellationToken.None);
+            return await sagas.FindAsync("o-2", Consistency.Local) is null;
+        });
         Assert.NotNull(await sagas.FindAsync("o-1", Consistency.Local));
     }
 
@@ -85,12 +91,13 @@ public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default
     }
 
     /// <summary>Starts a saga whose first call never ends.</summary>
-    private async Task<SagaService> StartAsync(TimeSpan keep = default)
+    private async Task<SagaService> StartAsync()
     {
-        var (replica, signals) = (new FakeReplica(Sys), new Signals());
+        var replica = _replica = new FakeReplica(Sys);
+        var signals = new Signals();
         var registry = new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance));
         registry.Register(SagaDefinition.Named("order").Step("pay", PayAsync).WaitForSignal("go"));
-        var settings = new SagaSettings([], 1, s_hour, s_hour, s_hour) { KeepEnded = keep };
+        var settings = new SagaSettings([], 1, s_hour, s_hour, s_hour);
         var sagas = new SagaService(replica, registry, signals, TimeProvider.System);
         await sagas.StartAsync("o-1", "order", "{}");
         Sys.ActorOf(SagasActor.Props(replica, registry, settings, signals), SagasActor.Name)

@@ -1,7 +1,9 @@
 using System.Text;
+using ActorCluster.Background;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Events;
+using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Actor;
@@ -24,8 +26,7 @@ public class SchedulerTimeSpec : TestKit
         time = new SchedulerTime(Sys.Scheduler);
         var signals = new Signals();
         topics = new Topics(new(new FakeReplica(Sys), signals, new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), time));
-        Sys.ActorOf(EventsActor.Props(signals), EventsActor.Name).Tell(new Identify(null), TestActor);
-        ExpectMsg<ActorIdentity>();
+        new BackgroundRunner(LogScope.Of(Sys)).On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
     }
 
     private HandScheduler Clock => (HandScheduler)Sys.Scheduler;

@@ -60,14 +60,14 @@ public sealed class DataDirectorySpec : IDisposable
     [Theory]
     [InlineData(0.5, false)]
     [InlineData(100, true)]
-    public async Task A_disk_with_less_room_than_the_limit_is_warned_of(double timesFree, bool isWarned)
+    public void A_disk_with_less_room_than_the_limit_is_warned_of(double timesFree, bool isWarned)
     {
         var settings = Settings();
         Directory.CreateDirectory(settings.DataDirectory);
         var limitMiB = (long)(timesFree * (new DriveInfo(_folder).AvailableFreeSpace >> 20));
         var checkup = new NodeCheckup(settings, NoLogger.Instance) { LowDiskMiB = limitMiB };
 
-        await checkup.RunAsync(ended: Task.CompletedTask);
+        checkup.Run();
 
         Assert.Equal(isWarned, checkup.Last.Warnings.Contains($"less than {limitMiB} MiB are free on the disk of the data directory"));
     }
@@ -81,10 +81,10 @@ public sealed class DataDirectorySpec : IDisposable
         Directory.CreateDirectory(DataDirectory.SnapshotsFolder(settings));
         var (checkup, file) = (new NodeCheckup(settings, NoLogger.Instance), Path.Combine(settings.DataDirectory, name));
         await File.WriteAllTextAsync(file, "");
-        await checkup.RunAsync(ended: Task.CompletedTask);
+        checkup.Run();
         var before = checkup.Last.Warnings;
         File.Delete(file);
-        await checkup.RunAsync(ended: Task.CompletedTask);
+        checkup.Run();
         Assert.StartsWith(warning, Assert.Single(checkup.Last.Warnings.Except(before)));
     }
 

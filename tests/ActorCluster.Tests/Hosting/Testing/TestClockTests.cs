@@ -48,6 +48,23 @@ public sealed class TestClockTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task The_clock_also_drives_the_sagas_and_their_retention_in_a_named_space()
+    {
+        var remind = SagaDefinition.Named("remind")
+            .Sleep("wait", 5 * Day).Step("mail", (_, _) => SeeAsync("mail"))
+            .Sleep("wait-again", 2 * Day).Step("call", (_, _) => SeeAsync("call"));
+        await StartAsync(node => node.AddSaga(remind).Hocon = "actorcluster { sagas.keep-ended = 7d, spaces.sleep-after = 1h }");
+        await Cluster.Spaces.CreateAsync("shop", replicas: 1);
+        var shop = Cluster.InSpace("shop");
+        var id = await shop.Sagas.StartAsync("remind");
+
+        await AdvanceAsync(20 * Day);
+
+        Assert.Equal(["mail 5", "call 7"], _seen);
+        Assert.Null(await shop.Sagas.GetAsync(id));
+    }
+
+    [Fact]
     public async Task A_sleeping_step_times_out_and_is_retried_after_its_backoff()
     {
         var slow = SagaDefinition.Named("slow").WithStepTimeout(Day).WithBackoff(2 * Day, 2 * Day).WithJitter(0).WithMaxAttempts(3)

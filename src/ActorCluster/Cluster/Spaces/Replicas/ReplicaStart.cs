@@ -29,15 +29,13 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
             var stores = DataDirectory.Stores(settings, scope.Log, Root.Log.Snapshots.Stores);
             var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = stores };
             var peers = Root.Node.Peers.Within(scope, envelope => spaces.Courier.Send(group, envelope));
-            var replica = Root.Node.Start(new(settings, scope, peers, Random.Shared, snapshots)
+            return Root.Node.Start(new(settings, scope, peers, Random.Shared, snapshots)
             {
                 Lookup = (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
                 Claim = claim,
                 Wake = InFlightRequests.WakeAfterQueuedWork,
                 QuotaProblem = quotaProblem,
             });
-            new BackgroundWork(replica).Start();
-            return replica;
         }
         catch
         {

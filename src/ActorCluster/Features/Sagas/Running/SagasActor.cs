@@ -7,7 +7,7 @@ using Akka.Actor;
 
 namespace ActorCluster.Sagas;
 
-/// <summary>/user/sagas: wakes the callers that wait for a saga, and has sagas run and deleted while this node leads.</summary>
+/// <summary>/user/sagas: wakes the callers that wait for a saga, and has sagas run while this node leads.</summary>
 internal sealed class SagasActor : ReceiveActor, IWithTimers
 {
     public const string Name = "sagas";
@@ -126,10 +126,6 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         };
         var (replica, leader) = (_replica, _leader);
         _running = term == 0 ? null : Context.Watch(Context.ActorOf(Akka.Actor.Props.Create(() => new SagaTermActor(replica, leader))));
-        if (term > 0 && leader.Settings.KeepEnded > TimeSpan.Zero)
-        {
-            Context.Watch(Context.ActorOf(Akka.Actor.Props.Create(() => new SagaRetentionActor(replica, leader))));
-        }
     }
 
     private sealed record Replace;

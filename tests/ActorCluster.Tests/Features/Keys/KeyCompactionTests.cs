@@ -1,56 +1,39 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Raft;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using Akka.Actor;
 using Akka.TestKit.Xunit2;
 using Google.Protobuf;
 using Xunit;
 
 namespace ActorCluster.Tests.Kv;
 
-/// <summary>Old versions of keys are forgotten by the leader, and by nobody else.</summary>
-public class CompactionActorSpec : TestKit
+public sealed class KeyCompactionTests : TestKit
 {
-    private const int Keep = 8;
-
     private readonly FakeReplica _replica;
-    private readonly IActorRef _compaction;
 
-    public CompactionActorSpec()
-    {
-        _replica = new FakeReplica(Sys);
-        _compaction = Sys.ActorOf(Props.Create(() => new CompactionActor(_replica, Keep, TimeSpan.FromMilliseconds(1))));
-    }
+    public KeyCompactionTests() => _replica = new FakeReplica(Sys);
 
     [Fact]
     public async Task As_many_revisions_as_the_settings_say_can_still_be_read()
     {
+        var compaction = new KeyCompaction(_replica, keep: 8);
         await PutAsync(20);
-        Assert.Null(await RejectionAtAsync(2));
-        _compaction.Tell(new LeadershipChanged(_replica.Name, new Term(1), IsSelf: true));
-        await AwaitConditionAsync(async () => await RejectionAtAsync(2) is not null, TimeSpan.FromSeconds(10));
+        await compaction.RunOnceAsync(CancellationToken.None);
 
         // 20 puts after revision 1: what is older than 21 - 8 is gone.
         Assert.Equal(RejectionReason.Compacted, await RejectionAtAsync(12));
         Assert.Null(await RejectionAtAsync(13));
-        await PutAsync(10);
-        await AwaitConditionAsync(async () => await RejectionAtAsync(20) is not null, TimeSpan.FromSeconds(10));
-        Assert.Null(await RejectionAtAsync(31));
-    }
 
-    [Fact]
-    public async Task A_follower_forgets_nothing()
-    {
-        await PutAsync(20);
-        _compaction.Tell(new LeadershipChanged(new NodeId("n2"), new Term(1), IsSelf: false));
-        _compaction.Tell(new Identify(null), TestActor);
-        ExpectMsg<ActorIdentity>();
-        Assert.Equal(20, _replica.Commands);
-        Assert.Null(await RejectionAtAsync(2));
+        // A quarter more than is kept does not yet pay for a compaction.
+        await PutAsync(2);
+        await compaction.RunOnceAsync(CancellationToken.None);
+        Assert.Null(await RejectionAtAsync(13));
+        await PutAsync(1);
+        await compaction.RunOnceAsync(CancellationToken.None);
+        Assert.Equal(RejectionReason.Compacted, await RejectionAtAsync(15));
     }
 
     private async Task PutAsync(int times)

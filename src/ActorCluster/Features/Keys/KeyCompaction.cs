@@ -1,0 +1,33 @@
+using ActorCluster.Core.Kv;
+using ActorCluster.Machine;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster.Kv;
+
+/// <summary>
+/// Compacts old versions of keys. Each compaction copies the list of kept changes, so it waits for a quarter more than is to be kept.
+/// </summary>
+/// <param name="replica">The replicated state.</param>
+/// <param name="keep">How many revisions stay readable.</param>
+internal sealed class KeyCompaction(IReplica replica, long keep)
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+
+    private long _compacted;
+
+    public async Task RunOnceAsync(CancellationToken cancellation)
+    {
+        var one = new RangeQuery(new ReadRange(new KeyRange("a"u8.ToArray(), default)) { CountOnly = true });
+        var to = (await replica.ReadAsync(one, Consistency.Local, cancellation)).Revision - keep;
+        if (to > _compacted + (keep / 4))
+        {
+            var answer = await replica.ExecuteAsync(CommandBytes.Compact(to), cancellation);
+            if (answer.Failure?.Code != Code.Compacted)
+            {
+                answer.EnsureSuccess();
+            }
+
+            _compacted = to;
+        }
+    }
+}
