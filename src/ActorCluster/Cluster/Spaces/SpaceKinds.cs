@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
+using static ActorCluster.Modules.Declaring.OperationCost;
 
 namespace ActorCluster.Modules;
 
@@ -13,8 +14,8 @@ internal sealed class SpaceKinds : IOperationSet
 
     public IEnumerable<OperationKind> Kinds =>
     [
-        new HandCodedKind<SpaceOperation>(PlanKind, SpaceCoding.Decode) { Format = LogFormat.CheckedOutcomes },
-        new HandCodedKind<ForwardOperation>(ForwardKind, ForwardTable.Decode) { Format = LogFormat.CheckedOutcomes },
+        new HandCodedKind<SpaceOperation>(PlanKind, SpaceCoding.Decode) { Format = LogFormat.CheckedOutcomes, Cost = CostOf },
+        new HandCodedKind<ForwardOperation>(ForwardKind, ForwardTable.Decode) { Format = LogFormat.CheckedOutcomes, Cost = CostOf },
     ];
 
     public static Machine.Wire.Operation ToWire(SpaceOperation operation) =>
@@ -24,4 +25,20 @@ internal sealed class SpaceKinds : IOperationSet
         LogFormat.OperationOf(ForwardKind, ForwardTable.Encode(operation).Span);
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
+
+    private static OperationCost CostOf(SpaceOperation operation) => operation switch
+    {
+        CreateSpace or SpreadTopic => Data,
+        SetSpaceQuota or PlaceSpace or SetDraining => StoresNothing,
+        DeleteSpace => FreesSpace,
+        _ => throw Undeclared(operation),
+    };
+
+    private static OperationCost CostOf(ForwardOperation operation) => operation switch
+    {
+        PutForward => Data,
+        AdvanceForward => StoresNothing,
+        DeleteForward => FreesSpace,
+        _ => throw Undeclared(operation),
+    };
 }

@@ -2,6 +2,7 @@ using ActorCluster.ActorStores.Wire;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Modules;
 
 namespace ActorCluster.ActorStores;
 
@@ -17,6 +18,13 @@ internal sealed class ActorCalls(Replica replica)
 
     public ActorLeases Leases { get; } = new(replica);
 
+    /// <summary>The node's limits go into the log with the changes, so that every member applies the same ones.</summary>
+    public static void Limit(Changes changes, ActorLimits limits)
+    {
+        changes.QuotaBytes = limits.QuotaBytes;
+        changes.MaxBytesPerId = limits.MaxBytesPerId;
+    }
+
     public async Task<Outcomes> ChangeAsync(Changes changes, CancellationToken cancellation)
     {
         if (changes.Items.Any(change => change.KindCase == Change.KindOneofCase.None))
@@ -24,11 +32,21 @@ internal sealed class ActorCalls(Replica replica)
             throw new CommandFailedException(Failures.Invalid(ActorTranslation.NoKind).Failure);
         }
 
-        var room = ActorRoom.Of(replica);
-        room.Limit(changes);
-        var answer = await replica.ExecuteAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
-        var outcomes = answer.EnsureSuccess().Results[0].Actors;
-        room.Explain(outcomes);
+        Limit(changes, replica.Settings.Actors);
+        var answer = await ExecuteAsync(changes, cancellation);
+        if (answer.Failure is not { Code: Failure.Types.Code.NoSpace } full)
+        {
+            return answer.EnsureSuccess().Results[0].Actors;
+        }
+
+        // The changes are those of many actors, and some may be deletions or repeats.
+        changes.QuotaBytes = ActorStoreKinds.NoRoom;
+        var outcomes = (await ExecuteAsync(changes, cancellation)).EnsureSuccess().Results[0].Actors;
+        foreach (var refused in outcomes.Items.Where(outcome => outcome.Code == Client.ErrorCodes.NoSpace))
+        {
+            refused.Message = full.Message;
+        }
+
         return outcomes;
     }
 
@@ -52,4 +70,7 @@ internal sealed class ActorCalls(Replica replica)
         var answer = await replica.ReadAsync(ActorTranslation.ToCore(request), Consistency.Linearizable, cancellation);
         return ActorTranslation.ToWire((FoundSnapshot)answer.Result!);
     }
+
+    private Task<Answer> ExecuteAsync(Changes changes, CancellationToken cancellation) =>
+        replica.ExecuteAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
 }

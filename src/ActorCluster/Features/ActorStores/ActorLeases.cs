@@ -128,8 +128,8 @@ internal sealed class ActorLeases(Replica replica)
     /// <returns>Null if the etcd lease has run out meanwhile.</returns>
     private async Task<Answer?> ExecuteAsync(Operation operation, CancellationToken cancellation)
     {
-        var answer =
-            await replica.Log.Admission.ExecuteBeyondQuotaAsync(CommandBytes.Of(replica.System.Scheduler.Now, operation), cancellation);
+        var command = CommandBytes.Of(replica.System.Scheduler.Now, operation);
+        var answer = await replica.Log.ContinueAsync(command, obeysKeyQuota: false, cancellation);
         return answer.Failure?.Code == Failure.Types.Code.NotFound ? null : answer.EnsureSuccess();
     }
 

@@ -3,6 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
+using static ActorCluster.Modules.Declaring.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.ActorStores.Wire;
 
@@ -11,9 +12,16 @@ namespace ActorCluster.Modules;
 /// <summary>The events and snapshots of persistent actors.</summary>
 internal sealed class ActorStoreKinds : IOperationSet
 {
+    /// <summary>Under this quota the rules refuse each new write, and still apply deletions and confirm repeats.</summary>
+    public const long NoRoom = 1;
+
     public IEnumerable<OperationKind> Kinds =>
     [
-        new OperationKind<Proto.Changes, ChangeActors>(Field.ActorsFieldNumber, ActorTranslation.ToCore) { Format = LogFormat.Actors },
+        new OperationKind<Proto.Changes, ChangeActors>(Field.ActorsFieldNumber, ActorTranslation.ToCore)
+        {
+            Format = LogFormat.Actors,
+            Cost = CostOf,
+        },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
@@ -21,4 +29,9 @@ internal sealed class ActorStoreKinds : IOperationSet
         ActorsChanged changed => new() { Actors = ActorTranslation.ToWire(changed) },
         _ => null,
     };
+
+    private static OperationCost CostOf(ChangeActors operation) =>
+        operation.Limits.QuotaBytes == NoRoom || operation.Changes.All(change => change is DeleteEvents or DeleteSnapshots)
+            ? FreesSpace
+            : Data;
 }

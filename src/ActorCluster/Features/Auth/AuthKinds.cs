@@ -2,6 +2,8 @@ using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
 using ActorCluster.Modules.Declaring;
+using static ActorCluster.Core.Auth.AuthOperation;
+using static ActorCluster.Modules.Declaring.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Auth.Wire;
 
@@ -12,12 +14,20 @@ internal sealed class AuthKinds : IOperationSet
 {
     public IEnumerable<OperationKind> Kinds =>
     [
-        new OperationKind<Proto.ChangeAuth, AuthOperation>(Field.AuthFieldNumber, AuthTranslation.ToCore),
+        new OperationKind<Proto.ChangeAuth, AuthOperation>(Field.AuthFieldNumber, AuthTranslation.ToCore) { Cost = CostOf },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
     {
         AuthChanged changed => new() { AuthRevision = changed.Revision },
         _ => null,
+    };
+
+    private static OperationCost CostOf(AuthOperation operation) => operation switch
+    {
+        AddUser or AddRole or GrantRole or GrantPermission => Data,
+        Enable or Disable or ChangePassword => SteersWork,
+        DeleteUser or DeleteRole or RevokeRole or RevokePermission => FreesSpace,
+        _ => throw Undeclared(operation),
     };
 }

@@ -27,7 +27,6 @@ internal sealed class CommandsApi(Replica replica)
         }
 
         CommandCost.Check(command, replica.Settings.Memory.AnswerBytes);
-        var actorRoom = ActorRoom.Of(replica);
         foreach (var operation in command.Operations)
         {
             // Before the log: applying an entry must not depend on a node's settings.
@@ -36,7 +35,7 @@ internal sealed class CommandsApi(Replica replica)
             operation.TopicChange?.Receive?.MaxEvents = Math.Min(operation.TopicChange.Receive.MaxEvents, most);
             if (operation.Actors is { } changes)
             {
-                actorRoom.Limit(changes);
+                ActorCalls.Limit(changes, replica.Settings.Actors);
             }
 
             if (operation.TopicChange is { ConfigureGroup.Webhook: not null } change
@@ -51,11 +50,6 @@ internal sealed class CommandsApi(Replica replica)
         {
             await HttpReplies.FailAsync(context, failure);
             return;
-        }
-
-        if (answer.Results is [{ Actors: { } outcomes }])
-        {
-            actorRoom.Explain(outcomes);
         }
 
         var bytes = answer.Results.Sum(result =>

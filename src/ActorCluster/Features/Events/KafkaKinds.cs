@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
+using static ActorCluster.Modules.Declaring.OperationCost;
 
 namespace ActorCluster.Modules;
 
@@ -16,14 +17,25 @@ internal sealed class KafkaKinds : IOperationSet
         new HandCodedKind<ProduceBatches>(ProduceKind, KafkaCoding.DecodeProduce)
         {
             Format = LogFormat.CheckedOutcomes,
-            Cost = _ => new() { NeedsHeap = true },
+            Cost = CostOf,
         },
         new HandCodedKind<KafkaOperation>(ChangeKind, KafkaCoding.Decode)
         {
             Format = LogFormat.CheckedOutcomes,
-            Cost = operation => new() { Topic = operation is ShapeTopic { IsNew: true } shape ? shape.Topic : null },
+            Cost = CostOf,
         },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
+
+    private static OperationCost CostOf(KafkaOperation operation) => operation switch
+    {
+        ProduceBatches => BulkData,
+        ShapeTopic { IsNew: true } shape => Data with { Topic = shape.Topic },
+        ShapeTopic shape => shape.Partitions is null ? SteersWork : Data,
+        NewProducer or JoinMember or HearMember => ContinuesWork,
+        CommitOffsets commit => commit.Commits.Sum(each => each.Metadata.Length) > SmallBytes ? Data : FreesSpace,
+        RemoveMembers or DeleteKafkaGroup or DeleteRecords => FreesSpace,
+        _ => throw Undeclared(operation),
+    };
 }

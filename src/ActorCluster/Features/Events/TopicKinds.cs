@@ -3,6 +3,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
+using static ActorCluster.Modules.Declaring.OperationCost;
 using static ActorCluster.Modules.NamedPermissions;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Events.Wire;
@@ -27,11 +28,12 @@ internal sealed class TopicKinds : IOperationSet
         new OperationKind<Proto.FetchGroup, FetchGroup>(Field.FetchFieldNumber, EventsTranslation.ToCore)
         {
             Permission = (caller, fetch) => CheckGroupAsync(caller, fetch.Topic, fetch.Group),
-            Cost = fetch => new() { Group = (fetch.Topic, fetch.Group) },
+            Cost = fetch => ContinuesWork with { Group = (fetch.Topic, fetch.Group) },
         },
         new OperationKind<Proto.AcknowledgeGroup, AcknowledgeGroup>(Field.AcknowledgeFieldNumber, EventsTranslation.ToCore)
         {
             Permission = (caller, acknowledge) => CheckGroupAsync(caller, acknowledge.Topic, acknowledge.Group),
+            Cost = _ => FreesSpace,
         },
         new OperationKind<Proto.TopicChange, TopicChange>(Field.TopicChangeFieldNumber, TopicChangeTranslation.ToCore)
         {
@@ -54,27 +56,36 @@ internal sealed class TopicKinds : IOperationSet
             Format = LogFormat.CheckedOutcomes,
             Cost = CostOf,
         },
-        new HandCodedKind<ReportProjections>(LogFormat.ProjectionsKind, EventKinds.ReadProjections) { Format = LogFormat.CheckedOutcomes },
+        new HandCodedKind<ReportProjections>(LogFormat.ProjectionsKind, EventKinds.ReadProjections)
+        {
+            Format = LogFormat.CheckedOutcomes,
+            Cost = _ => StoresNothing,
+        },
         new HandCodedKind<Publish>(LogFormat.ExtendedPublishKind, block => PublishCoding.Decode(block))
         {
             Format = LogFormat.CheckedOutcomes,
             Cost = CostOf,
         },
-        new HandCodedKind<PauseGroup>(LogFormat.PauseKind, ChangeCoding.DecodePause) { Format = LogFormat.CheckedOutcomes },
+        new HandCodedKind<PauseGroup>(LogFormat.PauseKind, ChangeCoding.DecodePause) { Format = LogFormat.CheckedOutcomes, Cost = CostOf },
         new HandCodedKind<StreamOperation>(LogFormat.StreamKind, ChangeCoding.DecodeStream)
         {
             Format = LogFormat.CheckedOutcomes,
-            Cost = operation => new() { NeedsHeap = operation is SaveStreamSnapshot },
+            Cost = CostOf,
         },
-        new HandCodedKind<RequireStreamVersion>(StreamConditionKind, RequireStreamVersion.Decode) { Format = LogFormat.SafeDeployments },
+        new HandCodedKind<RequireStreamVersion>(StreamConditionKind, RequireStreamVersion.Decode)
+        {
+            Format = LogFormat.SafeDeployments,
+            Cost = _ => StoresNothing,
+        },
         new HandCodedKind<RequireDelivery>(ConsumerKinds.RequireDelivery, ChangeCoding.DecodeDelivery)
         {
             Format = LogFormat.SafeDeployments,
+            Cost = _ => StoresNothing,
         },
         new HandCodedKind<DeclareInterest>(ConsumerKinds.DeclareInterest, ChangeCoding.DecodeInterest)
         {
             Format = LogFormat.SafeDeployments,
-            Cost = declare => new() { NeedsHeap = true, Group = declare.MayCreate ? (declare.Topic, declare.Group) : null },
+            Cost = CostOf,
         },
     ];
 
@@ -92,13 +103,25 @@ internal sealed class TopicKinds : IOperationSet
         ? receive with { IsScanShort = true }
         : throw new FormatException($"a change of kind {wire.KindCase} is not a receive");
 
-    private static OperationCost CostOf(Publish publish) => new() { NeedsHeap = true, Topic = publish.Topic };
+    private static OperationCost CostOf(Publish publish) => BulkData with { Topic = publish.Topic };
 
+    /// <summary>Consumers can start and work in a full space, because that may be the way to make room.</summary>
     private static OperationCost CostOf(TopicChange change) => change switch
     {
-        ConfigureTopic => new() { Topic = change.Topic },
-        ConfigureGroup configure => new() { Topic = change.Topic, Group = (change.Topic, configure.Group) },
-        ReceiveEvents { CreateAt: not null } receive => new() { Group = (change.Topic, receive.Group) },
-        _ => default,
+        ConfigureTopic => SteersWork with { Topic = change.Topic },
+        ConfigureGroup configure => SteersWork with { Topic = change.Topic, Group = (change.Topic, configure.Group) },
+        DeclareInterest declare => ContinuesWork with { Group = declare.MayCreate ? (change.Topic, declare.Group) : null },
+        ReceiveEvents receive => ContinuesWork with { Group = receive.CreateAt is null ? null : (change.Topic, receive.Group) },
+        RedriveGroup redrive => redrive.Discard ? FreesSpace : Data,
+        PauseGroup or SeekGroup or LeaveGroup => StoresNothing,
+        SettleEvents or MaintainTopic or DeleteTopic or DeleteGroup => FreesSpace,
+        _ => throw Undeclared(change),
+    };
+
+    private static OperationCost CostOf(StreamOperation operation) => operation switch
+    {
+        SaveStreamSnapshot => Data,
+        EraseStream => FreesSpace,
+        _ => throw Undeclared(operation),
     };
 }

@@ -4,6 +4,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
+using static ActorCluster.Modules.Declaring.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Kv.Wire;
 
@@ -18,7 +19,7 @@ internal sealed class KeyKinds : IOperationSet
         {
             FastDecoder = KvTranslation.DecodePut,
             Permission = KeyPermissions.CheckPutAsync,
-            Cost = _ => new() { NeedsKeySpace = true },
+            Cost = _ => KeyData,
         },
         new OperationKind<Proto.DeleteRangeRequest, DeleteRange>(Field.DeleteRangeFieldNumber, KvTranslation.ToCore)
         {
@@ -27,6 +28,7 @@ internal sealed class KeyKinds : IOperationSet
                 KeyPermissions.CheckDelete(caller, delete);
                 return default;
             },
+            Cost = _ => FreesSpace,
         },
         new OperationKind<Proto.TxnRequest, Txn>(Field.TxnFieldNumber, KvTranslation.ToCore)
         {
@@ -42,12 +44,13 @@ internal sealed class KeyKinds : IOperationSet
         new OperationKind<Proto.TxnRequest, RequireKeys>(LogFormat.RequireKeysKind, txn => new(KvTranslation.ToCore(txn).Compares))
         {
             Format = LogFormat.CheckedOutcomes,
+            Cost = _ => StoresNothing,
         },
-        new OperationKind<Proto.CompactionRequest, Compact>(Field.CompactFieldNumber, KvTranslation.ToCore),
-        new OperationKind<Proto.AlarmRequest, SetAlarm>(Field.AlarmFieldNumber, KvTranslation.ToCore),
+        new OperationKind<Proto.CompactionRequest, Compact>(Field.CompactFieldNumber, KvTranslation.ToCore) { Cost = _ => FreesSpace },
+        new OperationKind<Proto.AlarmRequest, SetAlarm>(Field.AlarmFieldNumber, KvTranslation.ToCore) { Cost = _ => SteersWork },
         new OperationKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, LeaseTranslation.ToCore)
         {
-            Cost = change => new() { NeedsKeySpace = change is GrantLease },
+            Cost = CostOf,
         },
     ];
 
@@ -62,5 +65,13 @@ internal sealed class KeyKinds : IOperationSet
         _ => null,
     };
 
-    private static OperationCost CostOf(KvOperation operation) => new() { NeedsKeySpace = KvRules.PutsOf(operation).Any() };
+    private static OperationCost CostOf(Txn txn) => KvRules.PutsOf(txn).Any() ? KeyData : FreesSpace;
+
+    private static OperationCost CostOf(LeaseOperation operation) => operation switch
+    {
+        GrantLease => KeyData,
+        RenewLeases => StoresNothing,
+        RevokeLease or ExpireLeases => FreesSpace,
+        _ => throw Undeclared(operation),
+    };
 }

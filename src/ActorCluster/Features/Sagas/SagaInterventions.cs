@@ -272,7 +272,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         var end = EndEvent.Of(saga, move, SagaBaseline.TopicOf(saga, registry));
         for (var detail = EventDetail.All; ; detail++)
         {
-            var answer = await replica.ExecuteAsync(SagaCommands.Advance(now, move, end, detail), cancellationToken);
+            var answer = await replica.ContinueAsync(SagaCommands.Advance(now, move, end, detail), obeysKeyQuota: true, cancellationToken);
             var mayBeSize = answer.Failure?.Code is Failure.Types.Code.Invalid or Failure.Types.Code.TooLarge;
             if (!mayBeSize || end is null || detail == EventDetail.WithoutInput)
             {

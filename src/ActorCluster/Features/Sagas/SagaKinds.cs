@@ -4,13 +4,14 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
 using ActorCluster.Sagas;
+using static ActorCluster.Modules.Declaring.OperationCost;
 using static ActorCluster.Modules.NamedPermissions;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Sagas.Wire;
 
 namespace ActorCluster.Modules;
 
-/// <summary>Sagas.</summary>
+/// <summary>Sagas. The costs are those of clients' commands: a running saga's own steps use <see cref="WorkInFlight"/>.</summary>
 internal sealed class SagaKinds : IOperationSet
 {
     public IEnumerable<OperationKind> Kinds =>
@@ -29,17 +30,23 @@ internal sealed class SagaKinds : IOperationSet
             Field.AdvanceSagaFieldNumber,
             wire => SagasTranslation.ToCore(wire) ?? throw new FormatException("a saga's step without an outcome"))
         {
-            Cost = _ => new() { ContinuesSaga = true },
+            Cost = _ => SteersWork,
             UnknownValue = advance =>
                 advance.Outcome is StepOutcome.Waiting wait && !Enum.IsDefined(wait.For) ? $"Waiting.kind has no value {wait.For}" : null,
         },
         new OperationKind<Proto.AdvanceSaga, AdvanceSaga>(LogFormat.OvertakenKind, SagaCommands.ReadOvertaken)
         {
             Format = LogFormat.CheckedOutcomes,
-            Cost = _ => new() { ContinuesSaga = true },
+            Cost = _ => SteersWork,
         },
-        new OperationKind<Proto.SignalSaga, SignalSaga>(Field.SignalSagaFieldNumber, wire => new(wire.Id, wire.Name, wire.Data.Memory)),
-        new OperationKind<Proto.DeleteSaga, DeleteSaga>(Field.DeleteSagaFieldNumber, wire => new(wire.Id, wire.EndedBeforeUnixMs)),
+        new OperationKind<Proto.SignalSaga, SignalSaga>(Field.SignalSagaFieldNumber, wire => new(wire.Id, wire.Name, wire.Data.Memory))
+        {
+            Cost = _ => ContinuesWork,
+        },
+        new OperationKind<Proto.DeleteSaga, DeleteSaga>(Field.DeleteSagaFieldNumber, wire => new(wire.Id, wire.EndedBeforeUnixMs))
+        {
+            Cost = _ => FreesSpace,
+        },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
@@ -49,7 +56,7 @@ internal sealed class SagaKinds : IOperationSet
         _ => null,
     };
 
-    private static OperationCost CostOf(StartSaga start) => new() { NeedsHeap = true, Saga = start.Id };
+    private static OperationCost CostOf(StartSaga start) => Data with { Saga = start.Id };
 
     /// <summary>Steps act in the cluster's name, so only root may supply them.</summary>
     private static ValueTask CheckStartAsync(Caller caller, Proto.StartSaga start)

@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
+using static ActorCluster.Modules.Declaring.OperationCost;
 
 namespace ActorCluster.Modules;
 
@@ -15,7 +16,7 @@ internal sealed class ScheduleKinds : IOperationSet
         new HandCodedKind<ScheduleOperation>(ScheduleKind, ScheduleCoding.Decode)
         {
             Format = LogFormat.CheckedOutcomes,
-            Cost = operation => new() { NeedsHeap = operation is PutSchedule },
+            Cost = CostOf,
         },
     ];
 
@@ -23,4 +24,13 @@ internal sealed class ScheduleKinds : IOperationSet
         LogFormat.OperationOf(ScheduleKind, ScheduleCoding.Encode(operation).Span);
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
+
+    /// <summary>A run is a second operation in the same command, and has its own cost.</summary>
+    private static OperationCost CostOf(ScheduleOperation operation) => operation switch
+    {
+        PutSchedule => Data,
+        PauseSchedule or TriggerSchedule or AdvanceSchedule => StoresNothing,
+        DeleteSchedule => FreesSpace,
+        _ => throw Undeclared(operation),
+    };
 }

@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
+using static ActorCluster.Modules.Declaring.OperationCost;
 
 namespace ActorCluster.Modules;
 
@@ -15,12 +16,7 @@ internal sealed class SubscriptionKinds : IOperationSet
         new HandCodedKind<SubscriptionOperation>(SubscriptionKind, SubscriptionCoding.Decode)
         {
             Format = LogFormat.CheckedOutcomes,
-            Cost = operation => operation switch
-            {
-                PutSubscription put => new() { Topic = put.Topic, Group = (put.Topic, put.Group) },
-                HandOverEvents => new() { NeedsHeap = true },
-                _ => default,
-            },
+            Cost = CostOf,
         },
     ];
 
@@ -28,4 +24,12 @@ internal sealed class SubscriptionKinds : IOperationSet
         LogFormat.OperationOf(SubscriptionKind, SubscriptionCoding.Encode(operation).Span);
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
+
+    private static OperationCost CostOf(SubscriptionOperation operation) => operation switch
+    {
+        PutSubscription put => Data with { Topic = put.Topic, Group = (put.Topic, put.Group) },
+        HandOverEvents batch => batch.Events.Any(each => each.Effect is not null) ? Data : FreesSpace,
+        DeleteSubscription => FreesSpace,
+        _ => throw Undeclared(operation),
+    };
 }

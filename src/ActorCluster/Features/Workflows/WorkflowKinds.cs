@@ -3,6 +3,7 @@ using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
 using ActorCluster.Workflows;
+using static ActorCluster.Modules.Declaring.OperationCost;
 
 namespace ActorCluster.Modules;
 
@@ -26,6 +27,16 @@ internal sealed class WorkflowKinds : IOperationSet
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
 
-    private static OperationCost CostOf(WorkflowOperation operation) =>
-        new() { NeedsHeap = operation is StartWorkflow or RaiseWorkflowEvent or SignalEntity };
+    private static OperationCost CostOf(WorkflowOperation operation) => operation switch
+    {
+        GuardedChange change => CostOf(change.Guarded),
+        StartWorkflow or RaiseWorkflowEvent or SignalEntity => Data,
+        TerminateWorkflow or CancelWorkflow or SuspendWorkflow or ResumeWorkflow or RewindWorkflow => SteersWork,
+        RetryParkedWork or ResolveWork => SteersWork,
+        StageWork or CompleteWork or ConnectWorker => ContinuesWork,
+        AbandonWork or PostponeWork or ConfirmAttempts or AdvanceWorkflows => StoresNothing,
+        RenewWorkers or StopWorker or DisconnectWorker or ExpireWorker => StoresNothing,
+        PurgeWorkflow => FreesSpace,
+        _ => throw Undeclared(operation),
+    };
 }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
+using ActorCluster.Modules.Declaring;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 
@@ -10,6 +11,7 @@ internal enum DiskLevel
     Roomy,
     RefusesEvents,
     RefusesGrowth,
+    RefusesLargeResults,
 }
 
 /// <summary>
@@ -40,9 +42,8 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
     /// <summary>The bytes of admitted commands that may not be on the disk yet.</summary>
     public Func<long> BytesInFlight { get; init; } = () => 0;
 
-    public string? EventsProblem => ProblemAt(DiskLevel.RefusesEvents, "publishes are");
-
-    public string? GrowthProblem => ProblemAt(DiskLevel.RefusesGrowth, "new data is");
+    /// <summary>Returns the disk's size and free space. Tests replace it.</summary>
+    public Func<DiskSpace?> Gauge { get; set; } = measure;
 
     /// <summary>Shortens the journal on a small disk, so that the next snapshot fits in the reserve.</summary>
     public static NodeSettings Fit(NodeSettings settings)
@@ -65,6 +66,13 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
         }
     }
 
+    /// <summary>Why a command with these limits is refused; null if it is not.</summary>
+    public string? ProblemOf(Limits limits) =>
+        limits.HasFlag(Limits.Reserve) ? ProblemAt(DiskLevel.RefusesEvents, "publishes are")
+        : limits.HasFlag(Limits.Storage) ? ProblemAt(DiskLevel.RefusesGrowth, "new data is")
+        : limits.HasFlag(Limits.Overdraft) ? ProblemAt(DiskLevel.RefusesLargeResults, "large results of running work are")
+        : null;
+
     public void Hear(NodeId member, DiskLevel level) => _peers[member] = (level, Environment.TickCount64 + ReportCountsMs);
 
     /// <summary>While a member is down, every write needs the disks of the others.</summary>
@@ -72,11 +80,15 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
 
     public void Measure()
     {
-        var (total, free) = measure() ?? new(long.MaxValue, long.MaxValue);
+        var (total, unused) = Gauge() ?? new(long.MaxValue, long.MaxValue);
         var reserve = Math.Min(total / 4, MaxReserveBytes);
-        free -= Math.Min(StoreBytes, MaxCompactionBytes) + (2 * BytesInFlight());
-        _own = free < reserve / 2 ? DiskLevel.RefusesGrowth : free < reserve ? DiskLevel.RefusesEvents : DiskLevel.Roomy;
-        _ofMajority = new[] { DiskLevel.RefusesGrowth, DiskLevel.RefusesEvents }.FirstOrDefault(LeavesNoMajority);
+        unused -= 2 * BytesInFlight();
+        var free = unused - Math.Min(StoreBytes, MaxCompactionBytes);
+        _own = unused < reserve / 4 ? DiskLevel.RefusesLargeResults
+            : free < reserve / 2 ? DiskLevel.RefusesGrowth
+            : free < reserve ? DiskLevel.RefusesEvents
+            : DiskLevel.Roomy;
+        _ofMajority = Enum.GetValues<DiskLevel>().Skip(1).LastOrDefault(LeavesNoMajority);
         Volatile.Write(ref _bytesUntilMeasurement, Math.Max(free - reserve, reserve / 4) / 32);
     }
 

@@ -62,10 +62,7 @@ internal sealed class LogAdmission
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) =>
         _host.Settings.Replica is not null && command.Has(Machine.Wire.Operation.AuthFieldNumber)
             ? Task.FromResult(Failures.Invalid($"one command cannot span spaces '{_host.Scope.Space}' and 'default', which has the users"))
-            : Capacity.ExecuteAsync(command, token);
-
-    public Task<Answer> ExecuteBeyondQuotaAsync(ReadOnlyMemory<byte> bytes, CancellationToken token) =>
-        TryParse(bytes, out var command, out var refusal) ? Upgrades.ExecuteAsync(command, token) : Task.FromResult(refusal);
+            : Capacity.ExecuteAsync(command, command.FindLimits(), token);
 
     private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token) =>
         _requests.ExecuteAsync(command.Bytes, token, isStrict: true);

@@ -1,8 +1,5 @@
 using ActorCluster.Core;
-using ActorCluster.Core.Machine;
-using ActorCluster.Core.Sagas;
-using ActorCluster.Kv;
-using ActorCluster.Machine;
+using ActorCluster.Modules.Declaring;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 using Answer = ActorCluster.Machine.Wire.Answer;
@@ -11,9 +8,8 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster;
 
 /// <summary>
-/// Refuses commands that would exceed the key quota or the maximum number of topics, groups or sagas. Each node decides before a command
-/// reaches the log, so the limits are not part of the replicated state. A node counts its own commands in flight, but not those of other
-/// nodes.
+/// Refuses a command if one of its <see cref="Limits"/> is reached. Each node decides before a command enters the log, so the limits are
+/// not part of the replicated state.
 /// </summary>
 /// <param name="settings">The limits.</param>
 /// <param name="view">Provides the current counts and sizes of the state.</param>
@@ -25,22 +21,9 @@ internal sealed class NodeCapacity(
     Func<Query?, CancellationToken, Task<ReadAnswer>> read,
     Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
 {
-    private const int HeapBytesPerSaga = 8 << 10;
+    public CountLimits Counts { get; } = new(settings, view, read, execute);
 
-    private readonly Lock _gate = new();
-    private readonly HashSet<Task> _claims = [];
-    private Growth _claimed;
-
-    private readonly Limit _topics =
-        new("topics", "events.max-topics", settings.Events.MaxTopics, "delete some", counts => counts.Topics);
-
-    private readonly Limit _groups =
-        new("consumer groups", "events.max-groups", settings.Events.MaxGroups, "delete some", counts => counts.Groups);
-
-    private readonly Limit _sagas =
-        new("unfinished sagas", "sagas.max-unfinished", settings.Sagas.MaxUnfinished, "let some end", counts => counts.UnfinishedSagas);
-
-    /// <summary>Returns why the heap has no room for events and sagas; null if there is room.</summary>
+    /// <summary>Returns why the heap has no room for new data; null if there is room.</summary>
     public Func<string?> HeapProblem { get; init; } = () => null;
 
     /// <summary>Returns why a space takes no more data; null if it does.</summary>
@@ -48,169 +31,51 @@ internal sealed class NodeCapacity(
 
     public Upkeep.DiskReserve? Disk { get; init; }
 
-    /// <summary>Why the node takes no new data of any kind; null if it does.</summary>
-    public string? GrowthProblem => Disk?.GrowthProblem ?? HeapProblem();
-
     public KeyRoom KeyRoom { get; init; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
 
-    /// <summary>
-    /// Why sagas that start themselves several times must stop doing so; null if they may continue. This limit applies early, because
-    /// compensating those sagas takes memory too.
-    /// </summary>
-    public string? SagasProblem => _sagas.Problem(view.Counts, 1)
-        ?? (HeapProblem() is not null || view.Counts?.UnfinishedSagas > HeapLimit.Bytes / HeapBytesPerSaga
-            ? "no room for more sagas in the leader's heap"
-            : null);
+    /// <summary>Why <see cref="OperationCost.Data"/> is refused; null if it is not. For data that bypasses the log.</summary>
+    public string? GrowthProblem => ProblemOf(OperationCost.Data.LimitsFor(0));
 
-    private string? KeysProblem => view.KeySpace.Problem(KeyRoom);
+    /// <inheritdoc cref="CountLimits.SagasProblem"/>
+    public string? SagasProblem => Counts.SagasProblem ?? (GrowthProblem is { } problem ? $"no room ({problem})" : null);
 
     /// <summary>Returns one warning for each limit that is reached.</summary>
-    public IEnumerable<string> Warnings() =>
-        new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1))
-            .Prepend(KeysProblem).Append(Disk?.GrowthProblem ?? Disk?.EventsProblem).Append(QuotaProblem?.Invoke()).OfType<string>();
+    public IEnumerable<string> Warnings()
+    {
+        var ofDisk = Disk?.ProblemOf(Limits.Storage) ?? Disk?.ProblemOf(Limits.Reserve);
+        string?[] problems = [ProblemOfState(Limits.Keys), ofDisk, ProblemOfState(Limits.Storage), ProblemOf(Limits.Overdraft)];
+        return problems.OfType<string>().Concat(Counts.Warnings());
+    }
 
-    public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken cancellation)
+    public Task<Answer> ExecuteAsync(ParsedCommand command, Limits limits, CancellationToken cancellation)
     {
         Disk?.Count(command.Bytes.Length);
-        if (Disk?.EventsProblem is { } lowDisk && RefusalOnLowDisk(command, lowDisk) is { } refusal)
+        if (ProblemOfNode(limits) is { } problem)
         {
-            return Task.FromResult(Failures.Of(Code.NoSpace, refusal));
+            return Task.FromResult(Failures.Of(Code.NoSpace, problem));
         }
 
-        if (RefusalOverQuota(command) is { } overQuota)
-        {
-            return Task.FromResult(Failures.Of(Code.NoSpace, overQuota));
-        }
-
-        // Skip the checks if all limits are far away. An operation adds at most one topic, group or saga each, and the
-        // margin allows one addition for every other command in flight.
-        var (full, counts) = (KeysProblem, view.Counts);
-        var maxGrowth = (long)command.Operations.Length + settings.Requests.MaxWaiting;
-        var isNear = _topics.IsExceeded(counts, maxGrowth) || _groups.IsExceeded(counts, maxGrowth) || _sagas.IsExceeded(counts, maxGrowth);
-        var heap = HeapProblem();
-        if (full is null && heap is null && !isNear)
-        {
-            return execute(command, cancellation);
-        }
-
-        var continuesSaga = command.Operations[0].Cost.ContinuesSaga;
-        if (heap is not null && !continuesSaga && command.Operations.Any(each => each.Cost.NeedsHeap))
-        {
-            return Task.FromResult(Failures.Of(Code.NoSpace, heap));
-        }
-
-        if (full is not null && command.Operations.Any(each => each.Cost.NeedsKeySpace))
-        {
-            return ConfirmKeysAsync(command, full, cancellation);
-        }
-
-        // A running saga must be able to finish, including its children and its events.
-        return continuesSaga
-            ? execute(command, cancellation)
-            : TryExecute(command, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(command, cancellation);
+        return ProblemOfState(limits) is { } full
+            ? ConfirmAsync(command, limits, full, cancellation)
+            : SubmitAsync(command, limits, cancellation);
     }
 
     /// <summary>Why a command would be refused now. For operations that enter the log inside another one; it reserves no room.</summary>
-    public string? ProblemOf(ParsedCommand command) =>
-        (Disk?.EventsProblem is { } lowDisk ? RefusalOnLowDisk(command, lowDisk) : null)
-            ?? (command.Operations.Any(each => each.Cost.NeedsHeap) ? HeapProblem() : null)
-            ?? (command.Operations.Any(each => each.Cost.NeedsKeySpace) ? KeysProblem : null)
-            ?? RefusalOverQuota(command)
-            ?? Problem(GrowthBy(command, newSagas: 0));
+    public string? ProblemOf(ParsedCommand command) => ProblemOf(command.FindLimits()) ?? Counts.ProblemOf(command);
 
-    private string? RefusalOverQuota(ParsedCommand command) =>
-        QuotaProblem?.Invoke() is { } problem && !command.Operations[0].Cost.ContinuesSaga
-        && command.Operations.Any(each => each.Cost is { NeedsHeap: true } or { NeedsKeySpace: true })
-            ? problem
-            : null;
+    private string? ProblemOf(Limits limits) => ProblemOfNode(limits) ?? ProblemOfState(limits);
 
-    private string? RefusalOnLowDisk(ParsedCommand command, string ofEvents) => command.Operations[0].Cost.ContinuesSaga ? null
-        : command.Operations.Any(each => each.Cost is { NeedsHeap: true, Topic: not null }) ? ofEvents
-        : command.Operations.Any(each => each.Cost is { NeedsHeap: true } or { NeedsKeySpace: true }) ? Disk!.GrowthProblem
-        : null;
+    private string? ProblemOfNode(Limits limits) => Disk?.ProblemOf(limits) ?? (limits.HasFlag(Limits.Heap) ? HeapProblem() : null);
 
-    private static IEnumerable<string> SagasOf(ParsedCommand command) =>
-        command.Operations.Select(each => each.Cost.Saga).OfType<string>().Distinct();
+    private string? ProblemOfState(Limits limits) =>
+        (limits.HasFlag(Limits.Storage) ? QuotaProblem?.Invoke() : null)
+        ?? (limits.HasFlag(Limits.Keys) ? view.KeySpace.Problem(KeyRoom) : null);
 
-    /// <summary>
-    /// Submits the command if it fits together with the commands in flight, and reserves its room until it is answered. Returns null if the
-    /// command does not fit.
-    /// </summary>
-    private Task<Answer>? TryExecute(ParsedCommand command, Growth growth, CancellationToken cancellation)
-    {
-        if (growth == default)
-        {
-            return execute(command, cancellation);
-        }
-
-        var claim = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_gate)
-        {
-            if (Problem(_claimed + growth) is not null)
-            {
-                return null;
-            }
-
-            _claimed += growth;
-            _claims.Add(claim.Task);
-        }
-
-        return ExecuteClaimedAsync();
-
-        async Task<Answer> ExecuteClaimedAsync()
-        {
-            try
-            {
-                return await execute(command, cancellation);
-            }
-            finally
-            {
-                lock (_gate)
-                {
-                    _claimed -= growth;
-                    _claims.Remove(claim.Task);
-                }
-
-                claim.SetResult();
-            }
-        }
-    }
-
-    /// <summary>
-    /// Checks the command against the cluster's current state before refusing it. This node may lag behind a deletion, a saga start may be
-    /// a retry, and a command in flight may fail or create the same thing.
-    /// </summary>
-    private async Task<Answer> ConfirmAsync(ParsedCommand command, CancellationToken cancellation)
-    {
-        while (true)
-        {
-            Growth growth;
-            try
-            {
-                await WhenClaimsEnd().WaitAsync(cancellation);
-                await read(null, cancellation);
-                var sagas = await Task.WhenAll(SagasOf(command).Select(id => read(new SagaQuery(id), cancellation)));
-                growth = GrowthBy(command, sagas.Count(answer => answer.Result is null));
-            }
-            catch (ReadUnavailableException cause)
-            {
-                return Failures.Of(Code.Unavailable, cause.Message);
-            }
-
-            if (Problem(growth) is { } problem)
-            {
-                return Failures.Of(Code.NoSpace, problem);
-            }
-
-            if (TryExecute(command, growth, cancellation) is { } answer)
-            {
-                return await answer;
-            }
-        }
-    }
+    private Task<Answer> SubmitAsync(ParsedCommand command, Limits limits, CancellationToken cancellation) =>
+        limits.HasFlag(Limits.Counts) ? Counts.ExecuteAsync(command, cancellation) : execute(command, cancellation);
 
     /// <summary>Catches up before refusing the command, because a command at another node may just have freed space.</summary>
-    private async Task<Answer> ConfirmKeysAsync(ParsedCommand command, string problem, CancellationToken cancellation)
+    private async Task<Answer> ConfirmAsync(ParsedCommand command, Limits limits, string problem, CancellationToken cancellation)
     {
         try
         {
@@ -221,50 +86,6 @@ internal sealed class NodeCapacity(
             return Failures.Of(Code.NoSpace, problem);
         }
 
-        return KeysProblem is { } current ? Failures.Of(Code.NoSpace, current) : await ExecuteAsync(command, cancellation);
-    }
-
-    private Task WhenClaimsEnd()
-    {
-        lock (_gate)
-        {
-            return Task.WhenAll(_claims);
-        }
-    }
-
-    private Growth GrowthBy(ParsedCommand command, int newSagas)
-    {
-        if (view.Counts is not { } counts)
-        {
-            return default;
-        }
-
-        var topics = command.Operations.Select(each => each.Cost.Topic).Where(topic => topic is not null && !counts.HasTopic(topic));
-        var groups = command.Operations.Select(operation => operation.Cost.Group)
-            .Where(made => made is { } each && !counts.HasGroup(each.Topic, each.Group));
-        return new Growth(topics.Distinct().Count(), groups.Distinct().Count(), newSagas);
-    }
-
-    private string? Problem(Growth growth) =>
-        _topics.Problem(view.Counts, growth.Topics)
-            ?? _groups.Problem(view.Counts, growth.Groups)
-            ?? _sagas.Problem(view.Counts, growth.Sagas);
-
-    /// <summary>How many topics, groups and sagas a command creates.</summary>
-    private readonly record struct Growth(int Topics, int Groups, int Sagas)
-    {
-        public static Growth operator +(Growth a, Growth b) => new(a.Topics + b.Topics, a.Groups + b.Groups, a.Sagas + b.Sagas);
-
-        public static Growth operator -(Growth a, Growth b) => new(a.Topics - b.Topics, a.Groups - b.Groups, a.Sagas - b.Sagas);
-    }
-
-    private sealed record Limit(string Things, string Key, int Max, string Remedy, Func<StateCounts, int> CountOf)
-    {
-        public bool IsExceeded(StateCounts? counts, long more) => Max > 0 && more > 0 && counts is not null && more > Max - CountOf(counts);
-
-        public string? Problem(StateCounts? counts, int more) => IsExceeded(counts, more)
-            ? $"no room for {(more == 1 ? "more" : $"{more} more")} {Things}: there are {CountOf(counts!)}, "
-                + $"and actorcluster.{Key} is {Max}; {Remedy}, or raise it"
-            : null;
+        return ProblemOf(limits) is { } current ? Failures.Of(Code.NoSpace, current) : await SubmitAsync(command, limits, cancellation);
     }
 }

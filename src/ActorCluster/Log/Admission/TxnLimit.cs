@@ -22,7 +22,8 @@ internal sealed class TxnLimit(int maxOperations, Func<ParsedCommand, Cancellati
         }
 
         // A lower limit does not apply to a saga's step, because a saga that has begun must be able to end.
-        var most = command.Operations[0].Cost.ContinuesSaga ? Math.Max(maxOperations, KvRules.MaxTxnOperations) : maxOperations;
+        var isStep = command.Operations[0].Value is Core.Sagas.AdvanceSaga;
+        var most = isStep ? Math.Max(maxOperations, KvRules.MaxTxnOperations) : maxOperations;
         foreach (var operation in command.Operations)
         {
             if (operation.Value is Txn txn && KvRules.Check(txn with { MaxOperations = most }) is { } rejection)

@@ -14,10 +14,12 @@ internal sealed class FormatKinds : IOperationSet
         new OperationKind<Proto.Nothing, AgreeOnFormat>(LogFormat.AgreementKind, _ => new(LogFormat.CheckedOutcomes))
         {
             Format = LogFormat.CheckedOutcomes,
+            Cost = _ => OperationCost.StoresNothing,
         },
         new OperationKind<Proto.Nothing, AgreeOnFormat>(LogFormat.SecondAgreementKind, _ => new(LogFormat.SafeDeployments))
         {
             Format = LogFormat.SafeDeployments,
+            Cost = _ => OperationCost.StoresNothing,
         },
     ];
 

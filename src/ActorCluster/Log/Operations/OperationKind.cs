@@ -57,8 +57,8 @@ internal sealed class OperationKind<TWire, TOperation>(int number, Func<TWire, T
     /// <summary>Checks a caller's permissions. If null, only root may send the operation.</summary>
     public Func<Caller, TWire, ValueTask>? Permission { get; init; }
 
-    /// <summary>If null, a full node still admits the operation.</summary>
-    public Func<TOperation, OperationCost>? Cost { get; init; }
+    /// <summary>Decides which limits refuse the operation.</summary>
+    public required Func<TOperation, OperationCost> Cost { get; init; }
 
     /// <summary>Narrows <see cref="OperationKind.RevisedIn"/> to some operations. Its second argument: whether one is alone.</summary>
     public Func<TOperation, bool, bool>? Revised { get; init; }
@@ -78,7 +78,7 @@ internal sealed class OperationKind<TWire, TOperation>(int number, Func<TWire, T
         return operation;
     }
 
-    public override OperationCost CostOf(Operation operation) => Cost?.Invoke((TOperation)operation) ?? default;
+    public override OperationCost CostOf(Operation operation) => Cost((TOperation)operation);
 
     public override bool IsRevised(Operation operation, bool isAlone) => Revised?.Invoke((TOperation)operation, isAlone) ?? true;
 
@@ -95,7 +95,8 @@ internal sealed class HandCodedKind<TOperation>(int number, Func<ReadOnlyMemory<
 {
     public override MessageParser? Parser => null;
 
-    public Func<TOperation, OperationCost>? Cost { get; init; }
+    /// <summary>Decides which limits refuse the operation.</summary>
+    public required Func<TOperation, OperationCost> Cost { get; init; }
 
     public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
     {
@@ -103,7 +104,7 @@ internal sealed class HandCodedKind<TOperation>(int number, Func<ReadOnlyMemory<
         return decode(content);
     }
 
-    public override OperationCost CostOf(Operation operation) => Cost?.Invoke((TOperation)operation) ?? default;
+    public override OperationCost CostOf(Operation operation) => Cost((TOperation)operation);
 
     public override bool IsRevised(Operation operation, bool isAlone) => true;
 

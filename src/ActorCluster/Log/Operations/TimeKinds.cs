@@ -4,6 +4,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
 using Google.Protobuf;
+using static ActorCluster.Modules.Declaring.OperationCost;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
 
 namespace ActorCluster.Modules;
@@ -16,8 +17,12 @@ internal sealed class TimeKinds : IOperationSet
 
     public IEnumerable<OperationKind> Kinds =>
     [
-        new HandCodedKind<AdvanceLeaseClock>(AdvanceLeaseClockKind, DecodeAdvance) { Format = LogFormat.CheckedOutcomes },
-        new HandCodedKind<ResetTime>(ResetTimeKind, DecodeReset) { Format = LogFormat.CheckedOutcomes },
+        new HandCodedKind<AdvanceLeaseClock>(AdvanceLeaseClockKind, DecodeAdvance)
+        {
+            Format = LogFormat.CheckedOutcomes,
+            Cost = _ => StoresNothing,
+        },
+        new HandCodedKind<ResetTime>(ResetTimeKind, DecodeReset) { Format = LogFormat.CheckedOutcomes, Cost = _ => StoresNothing },
     ];
 
     public static WireOperation ToWire(AdvanceLeaseClock advance) => OperationOf(

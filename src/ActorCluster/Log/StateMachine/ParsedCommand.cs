@@ -3,6 +3,7 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Modules;
+using ActorCluster.Modules.Declaring;
 using Google.Protobuf;
 
 namespace ActorCluster.StateMachine;
@@ -67,6 +68,18 @@ internal sealed class ParsedCommand
             (command, refusal) = (null, Failures.Invalid(EntryCodec.NotACommand));
             return false;
         }
+    }
+
+    /// <summary>The limits of all operations together.</summary>
+    public Limits FindLimits()
+    {
+        var limits = Limits.Counts;
+        foreach (var operation in Operations)
+        {
+            limits |= operation.Cost.LimitsFor(operation.Content.Length);
+        }
+
+        return limits;
     }
 
     public bool Has(int kind)

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Modules.Declaring;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Upkeep;
 using Xunit;
@@ -19,7 +20,8 @@ public sealed class DiskSpaceTests
 
         reserve.Count(1);
 
-        Assert.Equal((refusesEvents, refusesGrowth), (reserve.EventsProblem is not null, reserve.GrowthProblem is not null));
+        Assert.Equal(refusesEvents, reserve.ProblemOf(Limits.Reserve) is not null);
+        Assert.Equal(refusesGrowth, reserve.ProblemOf(Limits.Storage) is not null);
     }
 
     [Fact, Long]
@@ -36,7 +38,7 @@ public sealed class DiskSpaceTests
         await client.Topics.DeleteAsync("t");
         Assert.Equal("v", (await client.Keys.GetAsync("k"))?.Value.ToString());
 
-        await Eventually.HoldsAsync("the reports expire", () => disk.EventsProblem is null);
+        await Eventually.HoldsAsync("the reports expire", () => disk.ProblemOf(Limits.Reserve) is null);
         await client.Topics.PublishAsync("t", new NewEvent("", "", "1"));
 
         async Task ReportFullAsync(params int[] members)
@@ -58,10 +60,10 @@ public sealed class DiskSpaceTests
         {
             disk.Hear(new("n2"), DiskLevel.RefusesGrowth);
             disk.Measure();
-            return disk.GrowthProblem is not null;
+            return disk.ProblemOf(Limits.Storage) is not null;
         });
 
-        await Eventually.HoldsAsync("it ends with the reports", () => disk.EventsProblem is null);
+        await Eventually.HoldsAsync("it ends with the reports", () => disk.ProblemOf(Limits.Reserve) is null);
     }
 
     [FactNeeding("mount"), Long]

@@ -90,8 +90,9 @@ public sealed class NodeCapacityTests
         var view = new NodeView(settings.Name) { KeySpace = new(2, []) };
         var capacity = new NodeCapacity(
             settings with { Keys = settings.Keys with { QuotaBytes = 1 } }, view, CatchUpAsync, (_, _) => Task.FromResult(new Answer()));
+        var put = Admitted.Of(Replication.Given.Command("k", "v"));
 
-        Assert.Null((await capacity.ExecuteAsync(Admitted.Of(Replication.Given.Command("k", "v")), default)).Failure);
+        Assert.Null((await capacity.ExecuteAsync(put, put.FindLimits(), default)).Failure);
 
         Task<ReadAnswer> CatchUpAsync(Core.Query? query, CancellationToken cancellation)
         {

@@ -185,7 +185,7 @@ internal sealed class SagaActor(
                     break;
                 case SagaTask.Commit commit:
                     _isBusy = true;
-                    replica.ExecuteAsync(_run.Prepare(commit), _stopping.Token)
+                    replica.ContinueAsync(_run.Prepare(commit), obeysKeyQuota: true, _stopping.Token)
                         .PipeTo(Self, useConfigureAwait: true, success: answer => new Committed(commit, answer));
                     break;
                 case SagaTask.LookBack look:

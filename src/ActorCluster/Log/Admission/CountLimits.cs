@@ -1,0 +1,190 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Machine;
+using ActorCluster.Settings;
+using ActorCluster.StateMachine;
+using Answer = ActorCluster.Machine.Wire.Answer;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster;
+
+/// <summary>
+/// Refuses commands that would exceed the maximum number of topics, groups or sagas. A node counts its own commands in flight, but not
+/// those of other nodes.
+/// </summary>
+/// <param name="settings">The limits.</param>
+/// <param name="view">Provides the current counts and sizes of the state.</param>
+/// <param name="read">Reads linearizably. With a null query, the read only brings this node up to date.</param>
+/// <param name="execute">Submits a command to the log.</param>
+internal sealed class CountLimits(
+    NodeSettings settings,
+    NodeView view,
+    Func<Query?, CancellationToken, Task<ReadAnswer>> read,
+    Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
+{
+    private const int HeapBytesPerSaga = 8 << 10;
+
+    private readonly Lock _gate = new();
+    private readonly HashSet<Task> _claims = [];
+    private Growth _claimed;
+
+    private readonly Limit _topics =
+        new("topics", "events.max-topics", settings.Events.MaxTopics, "delete some", counts => counts.Topics);
+
+    private readonly Limit _groups =
+        new("consumer groups", "events.max-groups", settings.Events.MaxGroups, "delete some", counts => counts.Groups);
+
+    private readonly Limit _sagas =
+        new("unfinished sagas", "sagas.max-unfinished", settings.Sagas.MaxUnfinished, "let some end", counts => counts.UnfinishedSagas);
+
+    /// <summary>
+    /// Why sagas that start themselves several times must stop doing so; null if they may continue. This limit applies early, because
+    /// compensating those sagas takes memory too.
+    /// </summary>
+    public string? SagasProblem => _sagas.Problem(view.Counts, 1)
+        ?? (view.Counts?.UnfinishedSagas > HeapLimit.Bytes / HeapBytesPerSaga ? "no room for more sagas in the leader's heap" : null);
+
+    /// <summary>Returns one warning for each limit that is reached.</summary>
+    public IEnumerable<string> Warnings() =>
+        new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1)).OfType<string>();
+
+    public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken cancellation)
+    {
+        // Skip the checks if all limits are far away. An operation adds at most one topic, group or saga each, and the
+        // margin allows one addition for every other command in flight.
+        var counts = view.Counts;
+        var maxGrowth = (long)command.Operations.Length + settings.Requests.MaxWaiting;
+        var isNear = _topics.IsExceeded(counts, maxGrowth) || _groups.IsExceeded(counts, maxGrowth) || _sagas.IsExceeded(counts, maxGrowth);
+        return isNear
+            ? TryExecute(command, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(command, cancellation)
+            : execute(command, cancellation);
+    }
+
+    /// <inheritdoc cref="NodeCapacity.ProblemOf(ParsedCommand)"/>
+    public string? ProblemOf(ParsedCommand command) => Problem(GrowthBy(command, newSagas: 0));
+
+    private static IEnumerable<string> SagasOf(ParsedCommand command) =>
+        command.Operations.Select(each => each.Cost.Saga).OfType<string>().Distinct();
+
+    /// <summary>
+    /// Submits the command if it fits together with the commands in flight, and reserves its room until it is answered. Returns null if the
+    /// command does not fit.
+    /// </summary>
+    private Task<Answer>? TryExecute(ParsedCommand command, Growth growth, CancellationToken cancellation)
+    {
+        if (growth == default)
+        {
+            return execute(command, cancellation);
+        }
+
+        var claim = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_gate)
+        {
+            if (Problem(_claimed + growth) is not null)
+            {
+                return null;
+            }
+
+            _claimed += growth;
+            _claims.Add(claim.Task);
+        }
+
+        return ExecuteClaimedAsync();
+
+        async Task<Answer> ExecuteClaimedAsync()
+        {
+            try
+            {
+                return await execute(command, cancellation);
+            }
+            finally
+            {
+                lock (_gate)
+                {
+                    _claimed -= growth;
+                    _claims.Remove(claim.Task);
+                }
+
+                claim.SetResult();
+            }
+        }
+    }
+
+    /// <summary>
+    /// Checks the command against the cluster's current state before refusing it. This node may lag behind a deletion, a saga start may be
+    /// a retry, and a command in flight may fail or create the same thing.
+    /// </summary>
+    private async Task<Answer> ConfirmAsync(ParsedCommand command, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            Growth growth;
+            try
+            {
+                await WhenClaimsEnd().WaitAsync(cancellation);
+                await read(null, cancellation);
+                var sagas = await Task.WhenAll(SagasOf(command).Select(id => read(new SagaQuery(id), cancellation)));
+                growth = GrowthBy(command, sagas.Count(answer => answer.Result is null));
+            }
+            catch (ReadUnavailableException cause)
+            {
+                return Failures.Of(Code.Unavailable, cause.Message);
+            }
+
+            if (Problem(growth) is { } problem)
+            {
+                return Failures.Of(Code.NoSpace, problem);
+            }
+
+            if (TryExecute(command, growth, cancellation) is { } answer)
+            {
+                return await answer;
+            }
+        }
+    }
+
+    private Task WhenClaimsEnd()
+    {
+        lock (_gate)
+        {
+            return Task.WhenAll(_claims);
+        }
+    }
+
+    private Growth GrowthBy(ParsedCommand command, int newSagas)
+    {
+        if (view.Counts is not { } counts)
+        {
+            return default;
+        }
+
+        var topics = command.Operations.Select(each => each.Cost.Topic).Where(topic => topic is not null && !counts.HasTopic(topic));
+        var groups = command.Operations.Select(operation => operation.Cost.Group)
+            .Where(made => made is { } each && !counts.HasGroup(each.Topic, each.Group));
+        return new Growth(topics.Distinct().Count(), groups.Distinct().Count(), newSagas);
+    }
+
+    private string? Problem(Growth growth) =>
+        _topics.Problem(view.Counts, growth.Topics)
+            ?? _groups.Problem(view.Counts, growth.Groups)
+            ?? _sagas.Problem(view.Counts, growth.Sagas);
+
+    /// <summary>How many topics, groups and sagas a command creates.</summary>
+    private readonly record struct Growth(int Topics, int Groups, int Sagas)
+    {
+        public static Growth operator +(Growth a, Growth b) => new(a.Topics + b.Topics, a.Groups + b.Groups, a.Sagas + b.Sagas);
+
+        public static Growth operator -(Growth a, Growth b) => new(a.Topics - b.Topics, a.Groups - b.Groups, a.Sagas - b.Sagas);
+    }
+
+    private sealed record Limit(string Things, string Key, int Max, string Remedy, Func<StateCounts, int> CountOf)
+    {
+        public bool IsExceeded(StateCounts? counts, long more) => Max > 0 && more > 0 && counts is not null && more > Max - CountOf(counts);
+
+        public string? Problem(StateCounts? counts, int more) => IsExceeded(counts, more)
+            ? $"no room for {(more == 1 ? "more" : $"{more} more")} {Things}: there are {CountOf(counts!)}, "
+                + $"and actorcluster.{Key} is {Max}; {Remedy}, or raise it"
+            : null;
+    }
+}
