@@ -54,7 +54,7 @@ public sealed class TestClockTests : IAsyncLifetime
             .Sleep("wait", 5 * Day).Step("mail", (_, _) => SeeAsync("mail"))
             .Sleep("wait-again", 2 * Day).Step("call", (_, _) => SeeAsync("call"));
         await StartAsync(node => node.AddSaga(remind).Hocon = "actorcluster { sagas.keep-ended = 7d, spaces.sleep-after = 1h }");
-        await Cluster.Spaces.CreateAsync("shop", replicas: 1);
+        await Cluster.Spaces.CreateAsync("shop");
         var shop = Cluster.InSpace("shop");
         var id = await shop.Sagas.StartAsync("remind");
 
