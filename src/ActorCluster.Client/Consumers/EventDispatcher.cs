@@ -24,8 +24,8 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
     public async Task DispatchAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken abort)
     {
         var handling = Task.CompletedTask;
-        var loop = new HandlerLoop<ReceivedEvent>(
-            (_, token) => handling = HandleAsync(received, earlierOfKey, token, abort), log.AttemptFailed)
+        var loop = new HandlerLoop(
+            token => handling = HandleAsync(received, earlierOfKey, token, abort), cause => log.AttemptFailed(received, cause))
         {
             ExtendFor = definition.Options.HandlerTimeout,
             Time = time,
@@ -33,7 +33,7 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
         Progress.Begin(received);
         try
         {
-            await loop.RunOneAsync(received, abort).ConfigureAwait(false);
+            await loop.RunAsync(received, abort).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (abort.IsCancellationRequested && !handling.IsCompletedSuccessfully)
         {

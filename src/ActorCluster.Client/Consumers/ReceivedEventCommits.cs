@@ -31,8 +31,10 @@ public static class ReceivedEventCommits
 
     internal static async Task<CommitResult> SendAsync(ReceivedEvent received, AtomicCommit commit, CancellationToken cancellation)
     {
-        var calls = received.Batch.Calls;
-        var body = commit.ToBody(calls.Values, json => received.Batch.WriteAcknowledgement(json, received.Offset));
+        // A node's own members are wrapped in types that cannot commit.
+        var group = (GroupCalls)received.Batch.Calls;
+        var calls = group.Cluster;
+        var body = commit.ToBody(calls.Values, json => WriteAcknowledgement(json, group.Member, received));
         var request = new ApiRequest(HttpMethod.Post, "/v1/commit", body);
         await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
         var attempts = new Attempts(calls, Repetition.Idempotent) { Call = request.Path };
@@ -58,5 +60,17 @@ public static class ReceivedEventCommits
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, "a handler's commit needs release 0.7: upgrade the nodes");
         }
+    }
+
+    private static void WriteAcknowledgement(Utf8JsonWriter json, string member, ReceivedEvent received)
+    {
+        json.WriteStartObject("acknowledge");
+        json.WriteText("topic", received.Topic);
+        json.WriteText("group", received.Group);
+        json.WriteText("member", member);
+        json.WriteNumber("generation", received.Batch.Generation);
+        json.WriteNumber("offset", received.Offset);
+        json.WriteNumber("delivery", received.Batch.WireOf(received.Offset).Delivery);
+        json.WriteEndObject();
     }
 }

@@ -195,8 +195,13 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     {
         if (topics is TopicsClient client)
         {
-            var demand = new GroupReceiver.Demand(() => Slots.Free, Answered, MayCreate: !_hasJoined);
-            return client.ReceiveOnDemandAsync(definition.Topic, definition.Group, Member, demand);
+            var calls = new GroupCalls(client.Calls, definition.Topic, definition.Group, Member)
+            {
+                OnePerKey = true,
+                MayCreate = !_hasJoined,
+            };
+            return new GroupReceiver(calls, client.Calls.Time, () => Slots.Free) { Answered = Answered, IsConcurrent = true }
+                .ReceiveAsync(CancellationToken.None);
         }
 
         // A decorator has only the public calls. With one event in each response, a key's events do not overlap either.

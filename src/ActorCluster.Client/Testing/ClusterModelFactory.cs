@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Testing;
 
@@ -33,8 +32,8 @@ public static class ClusterModelFactory
     {
         var answer = new Wire.Topics.ReceiveResponse { Generation = 1, RedeliverAfterMs = HoldMs };
         answer.Events.Add(EventWire.EventOf(JsonOf(published, offset, at, delivery, json)));
-        var receiver = new GroupReceiver(CallsTo(settled, json), "topic", "group", Member, max: 1);
-        return new GroupReceiver.Batch(receiver, Member, answer).Events().Single();
+        var receiver = new GroupReceiver(CallsTo(settled, json), TimeProvider.System, () => 1);
+        return new GroupReceiver.Batch(receiver, answer).Events().Single();
     }
 
     /// <summary>An event as <c>ConsumeAsync</c> gives it. Its acknowledgement goes to <paramref name="settled"/>.</summary>
@@ -42,9 +41,8 @@ public static class ClusterModelFactory
         NewEvent published, Action<EventSettlement>? settled = null, long offset = 1, DateTimeOffset at = default,
         JsonSerializerOptions? json = null)
     {
-        var calls = CallsTo(settled, json);
-        var member = new GroupMember(calls, "", new ConsumerOptions { Member = Member });
-        return new ConsumedEvent(JsonOf(published, offset, at, delivery: 1, json), member) { Values = calls.Values };
+        var member = new GroupMember(CallsTo(settled, json), TimeSpan.FromMilliseconds(HoldMs), TimeProvider.System);
+        return new ConsumedEvent(EventWire.EventOf(JsonOf(published, offset, at, delivery: 1, json)), member);
     }
 
     /// <summary>A saga. Each parameter gives the property of the same name.</summary>
@@ -98,8 +96,8 @@ public static class ClusterModelFactory
         return new QueryTable(JsonSerializer.SerializeToElement(table)) { Values = ValueSerializer.For(json) };
     }
 
-    private static ClusterCalls CallsTo(Action<EventSettlement>? settled, JsonSerializerOptions? json) =>
-        new(new SettlementRecorder(settled), TimeSpan.Zero) { Values = ValueSerializer.For(json) };
+    private static GroupCalls CallsTo(Action<EventSettlement>? settled, JsonSerializerOptions? json) =>
+        new(new(new SettlementRecorder(settled), TimeSpan.Zero) { Values = ValueSerializer.For(json) }, "topic", "group", Member);
 
     private static JsonElement JsonOf(NewEvent published, long offset, DateTimeOffset at, int delivery, JsonSerializerOptions? json) =>
         JsonElement.Parse(Json.Write(writer =>

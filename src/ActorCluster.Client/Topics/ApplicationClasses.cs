@@ -49,7 +49,7 @@ internal sealed partial class ApplicationClasses
     public bool Applies(Type eventClass) => All.Any(type => ApplyParametersOf(type).Contains(eventClass));
 
     [GeneratedRegex(
-        @"^(System(\..*)?|netstandard|ActorCluster(\.(Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire))?)$",
+        @"^(System(\..*)?|netstandard|ActorCluster(\.(Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire|Server))?)$",
         RegexOptions.IgnoreCase)]
     private static partial Regex Library();
 

@@ -1,6 +1,6 @@
 namespace ActorCluster.Client;
 
-/// <summary>Decides which events of one answer a group's member hands to the application, in a client and in a node alike.</summary>
+/// <summary>Decides which events of one answer a group's member hands to the application.</summary>
 /// <param name="holdMs">How long the group leaves the events with this member.</param>
 /// <param name="time">Measures how much of that has passed.</param>
 internal sealed class BatchRules(long holdMs, TimeProvider time)
@@ -11,13 +11,13 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     public const string EndedReason = "the member ended at this event";
 
     /// <summary>How long one request waits for events.</summary>
-    public static readonly TimeSpan Wait = Wire.GroupCalls.Wait;
+    public static readonly TimeSpan Wait = TimeSpan.FromSeconds(20);
 
     /// <summary>How long a member that ends tries to tell its group.</summary>
     public static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
 
     /// <summary>Before a member asks again, if the group is busy or the node knows no leader.</summary>
-    public static readonly TimeSpan RetryPause = Wire.GroupCalls.RetryPause;
+    public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
     /// <summary>More than a group keeps, so that the group still makes the cut, at the end of a character.</summary>
     private const int SentReasonLength = 1000;
@@ -31,7 +31,7 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
     /// <summary>The offsets that <see cref="Offer"/> has left out. The member gives them back to the group.</summary>
     public IReadOnlyList<long> Skipped => _skipped;
 
-    /// <summary>Whether a <see cref="HandlerLoop{T}"/> extends the events too.</summary>
+    /// <summary>Whether a <see cref="HandlerLoop"/> extends the events too.</summary>
     public bool IsExtendedByLoop { get; set; }
 
     /// <summary>A reason may quote a large event. Sent whole, it could exceed a request, and the attempt would not count.</summary>
@@ -116,7 +116,7 @@ internal sealed class BatchRules(long holdMs, TimeProvider time)
         }
     }
 
-    /// <inheritdoc cref="IHeldEvent.Hold"/>
+    /// <summary>How long the member still holds an event, and the group's time for that.</summary>
     public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset)
     {
         lock (_extendedUntilMs)

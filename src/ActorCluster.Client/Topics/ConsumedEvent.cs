@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace ActorCluster.Client;
 
 /// <summary>An event that a consumer group was handed.</summary>
@@ -7,8 +5,12 @@ public sealed class ConsumedEvent : Event
 {
     private readonly GroupMember _member;
 
-    internal ConsumedEvent(JsonElement json, GroupMember member)
-        : base(EventWire.EventOf(json)) => _member = member;
+    internal ConsumedEvent(Wire.Topics.Event wire, GroupMember member)
+        : base(wire)
+    {
+        _member = member;
+        Values = member.Values;
+    }
 
     /// <summary>
     /// Says that this event and all before it are done: the group is not handed them again. Repeating it does no harm.

@@ -69,12 +69,12 @@ internal static class EventWire
         Offsets = { json.TryGetProperty("offsets", out var offsets) ? offsets.EnumerateArray().Select(each => each.GetInt64()) : [] },
     };
 
-    public static P.ReceiveResponse ReceivedOf(JsonElement json) => new()
+    /// <summary>An event whose data is all its JSON, as the node has written it.</summary>
+    public static P.Event Verbatim(JsonElement json) => new()
     {
-        Generation = json.GetProperty("generation").GetInt64(),
-        RedeliverAfterMs = json.GetProperty("redeliverAfterMs").GetInt64(),
-        Events = { json.GetProperty("events").EnumerateArray().Select(EventOf) },
-        NoLeader = json.TryGetProperty("noLeader", out _),
+        Offset = json.GetProperty("offset").GetInt64(),
+        Key = TextAt(json, "key"),
+        Data = UnsafeByteOperations.UnsafeWrap(Json.Raw(json).Memory),
     };
 
     public static P.NewEvent WireOf(NewEvent each, bool copies)

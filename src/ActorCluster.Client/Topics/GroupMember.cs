@@ -1,75 +1,114 @@
-using ActorCluster.Client.Wire;
+using System.Runtime.CompilerServices;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;
 
-/// <summary>One member of a consumer group.</summary>
-/// <param name="calls">The cluster.</param>
-/// <param name="path">The route of the group.</param>
-/// <param name="options">How it takes part.</param>
-internal sealed class GroupMember(ClusterCalls calls, string path, ConsumerOptions options)
+/// <summary>The loop of an exclusive member of a consumer group.</summary>
+/// <param name="calls">The way to the group.</param>
+/// <param name="hold">How long the group leaves fetched events with this member.</param>
+/// <param name="time">Measures how much of that has passed.</param>
+internal sealed class GroupMember(IGroupCalls calls, TimeSpan hold, TimeProvider time)
 {
-    private readonly GroupCalls _group =
-        new(calls, path, options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}");
+    /// <summary>Before events come again that were not acknowledged. It uses up their time, so they are then fetched anew.</summary>
+    private static readonly TimeSpan RedeliveryPause = TimeSpan.FromSeconds(1);
 
-    private readonly ExclusiveRules _rules = new(options.RedeliverAfter, TimeProvider.System);
+    private Task? _lastFetch;
+    private long _fetched;
+    private long _offered;
+    private long _position;
 
-    /// <summary>Gets the group's next events, or after a while none.</summary>
-    public async Task<IEnumerable<ConsumedEvent>> FetchAsync(CancellationToken cancellation)
+    public ValueSerializer Values => calls.Values;
+
+    private bool HoldsEvents => _position < _fetched;
+
+    public async IAsyncEnumerable<T> ConsumeAsync<T>(
+        int max, Func<P.Event, GroupMember, T> convert, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var answer = await _rules.Track(_group.FetchAsync(options.MaxEvents, options.RedeliverAfter, cancellation)).ConfigureAwait(false);
-        ConsumedEvent[] events =
-            [.. answer.GetProperty("events").EnumerateArray().Select(json => new ConsumedEvent(json, this) { Values = calls.Values })];
-        var offered = _rules.Take(events, each => each.Offset);
-        if (offered is null)
+        try
         {
-            await Task.Delay(ExclusiveRules.RedeliveryPause, cancellation).ConfigureAwait(false);
+            while (true)
+            {
+                foreach (var next in await FetchAsync(max, cancellation).ConfigureAwait(false))
+                {
+                    cancellation.ThrowIfCancellationRequested();
+                    yield return convert(next, this);
+                }
+            }
         }
-
-        return offered ?? [];
+        finally
+        {
+            await ReleaseAsync().ConfigureAwait(false);
+        }
     }
 
-    /// <summary>Moves the group's position.</summary>
+    /// <summary>Gets the group's next events, or after a while none.</summary>
+    public async Task<IEnumerable<P.Event>> FetchAsync(int max, CancellationToken cancellation)
+    {
+        var fetching = calls.FetchAsync(max, cancellation);
+        _lastFetch = fetching;
+        if (await fetching.ConfigureAwait(false) is not [var first, ..] events)
+        {
+            return [];
+        }
+
+        var isRepeated = first.Offset <= _offered;
+        _fetched = events[^1].Offset;
+        _position = Math.Min(_position, first.Offset - 1); // After a seek these may be events that were acknowledged before.
+        _offered = 0;
+        if (!isRepeated)
+        {
+            return Offer(events, time.GetTimestamp());
+        }
+
+        await Task.Delay(RedeliveryPause, time, cancellation).ConfigureAwait(false);
+        return [];
+    }
+
+    /// <summary>Moves the group's position. After a seek, that can be beyond the acknowledged event already.</summary>
     public async Task AcknowledgeAsync(long offset, CancellationToken cancellation)
     {
         try
         {
-            var answer = await _group.AcknowledgeAsync(offset, cancellation).ConfigureAwait(false);
-            _rules.Acknowledged(answer.GetProperty("position").GetInt64());
+            var position = await calls.AcknowledgeAsync(offset, cancellation).ConfigureAwait(false);
+            _position = Math.Max(_position, position);
         }
-        catch (ActorClusterException lost) when (lost.Code == ErrorCodes.Conflict)
+        catch (Exception lost) when (calls.CodeOf(lost) == ErrorCodes.Conflict)
         {
-            _rules.Lose();
+            _fetched = 0; // There is nothing to release, and a fetch would create a deleted group again.
             throw;
         }
     }
 
-    /// <summary>Lets others have what this member was handed and has not done: it fetches that again for a moment only.</summary>
+    /// <summary>Lets other members have the events that this one was handed and has not acknowledged.</summary>
     public async Task ReleaseAsync()
     {
-        if (!_rules.HoldsEvents && !_rules.MayHoldEvents)
-        {
-            return;
-        }
-
-        using var patience = new CancellationTokenSource(BatchRules.LeaveWithin);
+        using var timeout = new CancellationTokenSource(BatchRules.LeaveWithin);
         try
         {
-            if (!_rules.HoldsEvents)
+            // A canceled fetch may have got events. Releasing them would create a deleted group again.
+            if (HoldsEvents || (_lastFetch is { IsCanceled: true } && await calls.ExistsAsync(timeout.Token).ConfigureAwait(false)))
             {
-                // A fetch would create a deleted group again.
-                var request = new ApiRequest(HttpMethod.Get, path);
-                var group = await calls.NodeAt(calls.Turn).SendAsync(request, patience.Token).ConfigureAwait(false);
-                if (group.TryGetProperty("exists", out var exists) && !exists.GetBoolean())
-                {
-                    return;
-                }
+                await calls.ReleaseAsync(timeout.Token).ConfigureAwait(false);
             }
-
-            await calls.NodeAt(calls.Turn).SendAsync(_group.Release(), patience.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (e is CallFailedException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure) when (failure is OperationCanceledException || calls.CodeOf(failure) is not null)
         {
-            // They are handed out again after the time that was asked for.
+            // They are handed out again when their time is over.
+        }
+    }
+
+    private IEnumerable<P.Event> Offer(IReadOnlyList<P.Event> events, long fetchedAt)
+    {
+        foreach (var next in events)
+        {
+            yield return next;
+            _offered = next.Offset;
+
+            // The others are passed or lost, or may soon be another member's. The next fetch tells, and keeps them.
+            if (_position > _offered || !HoldsEvents || time.GetElapsedTime(fetchedAt) > hold / 2)
+            {
+                yield break;
+            }
         }
     }
 }

@@ -1,53 +1,54 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
-using System.Text.Json;
-using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;
 
-/// <summary>A member that shares a group's events.</summary>
-internal sealed class GroupReceiver(
-    ClusterCalls calls, string topic, string group, string member, int max, GroupReceiver.Demand? demand = null)
+/// <summary>The loop of a member that shares a group's events.</summary>
+/// <param name="calls">The way to the group.</param>
+/// <param name="time">Measures how long the member has held its events.</param>
+/// <param name="room">How many events the member can take now; at least 1.</param>
+internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<int> room)
 {
-    private readonly string _path = TopicsClient.PathOf(topic, group);
-    private AcknowledgementPipeline? _pipeline;
+    /// <summary>No caller can cancel an acknowledgement, because several share its request.</summary>
+    private readonly AcknowledgementPipeline _pipeline = new((generation, offsets) =>
+        calls.SettleAsync(new(SettleVerb.Complete, generation, offsets), CancellationToken.None));
+
     private volatile Exception? _unawaitedFailure;
 
-    private AcknowledgementPipeline Pipeline => LazyInitializer.EnsureInitialized(ref _pipeline, () => new(AcknowledgeAsync));
+    /// <summary>Called for each response, with whether its node knows a leader, and the member's generation.</summary>
+    public Action<bool, long>? Answered { get; init; }
 
-    private string Group => group;
+    /// <summary>Called when an acknowledgement in the background finds that the group has taken the events back.</summary>
+    public Action? Lost { get; init; }
 
-    private TimeProvider Time => calls.Time;
+    /// <summary>The member's handlers outlast a failure of this loop, and it joins again. So it leaves only when it is canceled.</summary>
+    public bool IsConcurrent { get; init; }
 
-    private ValueSerializer Values => calls.Values;
+    /// <summary>When the loop ends, its unsettled events count neither as delivered nor as failed.</summary>
+    public bool ReleasesOnLeave { get; init; }
 
-    private ClusterCalls Calls => calls;
+    private IGroupCalls Calls => calls;
 
-    private string Topic => topic;
+    private TimeProvider Time => time;
 
     public async IAsyncEnumerable<ReceivedEvent> ReceiveAsync([EnumeratorCancellation] CancellationToken cancellation)
     {
-        var polls = new GroupCalls(calls, _path, EventWire.Checked(member))
-        {
-            OnePerKey = demand is not null,
-            MayCreate = demand?.MayCreate ?? true,
-        };
+        Batch? batch = null;
         ReceivedEvent? current = null;
         try
         {
-            for (var isFirst = true; ; isFirst = false)
+            while (true)
             {
-                _ = Pipeline.Flush();
-                var answer = await polls.ReceiveAsync((topic, group), demand?.Room() ?? max, isFirst, EventWire.ReceivedOf, cancellation)
-                    .ConfigureAwait(false);
+                _ = _pipeline.Flush();
+                var answer = await calls.ReceiveAsync(room(), isFirst: batch is null, cancellation).ConfigureAwait(false);
                 if (_unawaitedFailure is { } failure)
                 {
                     ExceptionDispatchInfo.Throw(failure);
                 }
 
-                demand?.Answered(!answer.NoLeader, answer.Generation);
-                var batch = new Batch(this, member, answer);
+                Answered?.Invoke(!answer.NoLeader, answer.Generation);
+                batch = new Batch(this, answer);
                 foreach (var next in batch.Events())
                 {
                     cancellation.ThrowIfCancellationRequested();
@@ -60,132 +61,76 @@ internal sealed class GroupReceiver(
         }
         finally
         {
-            // After a failure, a concurrent member's handlers are still running, and the member joins again.
-            if (demand is null || cancellation.IsCancellationRequested)
+            if (ReleasesOnLeave ? batch is not null : !IsConcurrent || cancellation.IsCancellationRequested)
             {
-                await LeaveAsync(cancellation.IsCancellationRequested ? null : current).ConfigureAwait(false);
+                await LeaveAsync(batch, cancellation.IsCancellationRequested ? null : current).ConfigureAwait(false);
             }
         }
     }
 
+    /// <param name="last">The last response.</param>
     /// <param name="current">The event at which the application left its loop, mostly by an exception: that is a failed attempt.</param>
-    private async Task LeaveAsync(ReceivedEvent? current)
+    private async Task LeaveAsync(Batch? last, ReceivedEvent? current)
     {
-        using var patience = new CancellationTokenSource(BatchRules.LeaveWithin);
+        using var timeout = new CancellationTokenSource(BatchRules.LeaveWithin);
         try
         {
-            await Pipeline.Flush().WaitAsync(patience.Token).ConfigureAwait(false);
-            if (current is { IsSettled: false })
+            await _pipeline.Flush().WaitAsync(timeout.Token).ConfigureAwait(false);
+            if (ReleasesOnLeave)
             {
-                await current.RefuseAsync(BatchRules.EndedReason, null, patience.Token).ConfigureAwait(false);
+                await last!.ReleaseUnsettledAsync(timeout.Token).ConfigureAwait(false);
+            }
+            else if (current is { IsSettled: false })
+            {
+                await current.RefuseAsync(BatchRules.EndedReason, null, timeout.Token).ConfigureAwait(false);
             }
 
-            await SendAsync("leave", new { member }, patience.Token).ConfigureAwait(false);
+            await calls.LeaveAsync(timeout.Token).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is ActorClusterException or OperationCanceledException or ObjectDisposedException)
+        catch (Exception failure) when (failure is OperationCanceledException || calls.CodeOf(failure) is not null)
         {
             // The group dismisses the member when its time is over.
         }
     }
 
-    /// <summary>No caller can cancel it, because several share it.</summary>
-    private Task<IReadOnlyList<long>> AcknowledgeAsync(long generation, IReadOnlyList<long> offsets)
-    {
-        var request = new P.AcknowledgeRequest { Topic = topic, Group = group, Member = member, Generation = generation };
-        request.Offsets.Add(offsets);
-        return new Attempts(calls, Repetition.Idempotent)
-            .RunAsync(node => node.Topics.CallAsync(() => CallAsync(node), () => PostAsync(node)), CancellationToken.None);
-
-        async Task<IReadOnlyList<long>> CallAsync(NodeCalls node) =>
-            (await node.CallAsync(TopicMethods.Acknowledge, request, P.AcknowledgeResponse.Parser, null, default).ConfigureAwait(false))
-                .NotHeld;
-
-        async Task<IReadOnlyList<long>> PostAsync(NodeCalls node) =>
-            (await node.SendAsync(Post("complete", new { member, generation, offsets }), default).ConfigureAwait(false))
-                .GetProperty("notHeld").Deserialize<long[]>()!;
-    }
-
-    private ApiRequest Post(string verb, object body) =>
-        new(HttpMethod.Post, $"{_path}/{verb}", JsonSerializer.SerializeToUtf8Bytes(body, TopicsClient.BodyOptions));
-
-    private Task<JsonElement> SendAsync(string verb, object body, CancellationToken cancellation) =>
-        calls.SendAsync(Post(verb, body), Repetition.Idempotent, cancellation);
-
-    /// <summary>A node of an earlier release rejects the field "deliveries", and names it.</summary>
-    private async Task<JsonElement> SettleAsync(string verb, SettleBody body, CancellationToken cancellation)
-    {
-        try
-        {
-            return await SendAsync(verb, body, cancellation).ConfigureAwait(false);
-        }
-        catch (ActorClusterException failure)
-            when (failure.Code == ErrorCodes.Invalid && failure.Message.Contains("\"deliveries\"", StringComparison.Ordinal))
-        {
-            return await SendAsync(verb, body with { Deliveries = null }, cancellation).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>For a member that handles events concurrently. It gets one event of a key at a time.</summary>
-    /// <param name="Room">How many events the member can start now; at least 1.</param>
-    /// <param name="Answered">Called for each response, with whether its node knows a leader, and the member's generation.</param>
-    /// <param name="MayCreate">Whether joining creates a missing group.</param>
-    internal sealed record Demand(Func<int> Room, Action<bool, long> Answered, bool MayCreate);
-
-    private sealed record SettleBody(
-        string Member, long Generation, IReadOnlyList<long> Offsets, string? Reason, long? DelayMs, int[]? Deliveries);
-
     /// <summary>The events of one answer.</summary>
-    internal sealed class Batch(GroupReceiver receiver, string member, P.ReceiveResponse answer)
+    internal sealed class Batch(GroupReceiver receiver, P.ReceiveResponse answer)
     {
-        private readonly BatchRules _rules = new(answer.RedeliverAfterMs, receiver.Time);
+        private readonly List<ReceivedEvent> _events = [];
         private Task? _watched;
 
-        public string Topic => receiver.Topic;
+        public BatchRules Rules { get; } = new(answer.RedeliverAfterMs, receiver.Time);
 
-        public string Group => receiver.Group;
+        public IGroupCalls Calls => receiver.Calls;
 
         public TimeProvider Time => receiver.Time;
 
-        public IEnumerable<ReceivedEvent> Events() => _rules.Offer(
-            answer.Events.Select(wire => new ReceivedEvent(wire, this) { Values = receiver.Values }),
-            each => (each.Offset, each.Key, each.IsAcknowledged));
+        public long Generation => answer.Generation;
 
-        public ClusterCalls Calls => receiver.Calls;
-
-        /// <summary>Writes the field of a commit that acknowledges one of the events.</summary>
-        public void WriteAcknowledgement(Utf8JsonWriter json, long offset)
+        public IEnumerable<ReceivedEvent> Events()
         {
-            json.WriteStartObject("acknowledge");
-            json.WriteText("topic", receiver.Topic);
-            json.WriteText("group", receiver.Group);
-            json.WriteText("member", member);
-            json.WriteNumber("generation", answer.Generation);
-            json.WriteNumber("offset", offset);
-            json.WriteNumber("delivery", DeliveryOf(offset));
-            json.WriteEndObject();
+            _events.AddRange(answer.Events.Select(wire => new ReceivedEvent(wire, this) { Values = Calls.Values }));
+            return Rules.Offer(_events, each => (each.Offset, each.Key, each.IsAcknowledged));
         }
 
-        public void Lose() => _rules.Lose();
-
-        public (TimeSpan Left, TimeSpan Whole) HoldOf(long offset) => _rules.HoldOf(offset);
-
-        public void EnterLoop() => _rules.IsExtendedByLoop = true;
+        public P.Event WireOf(long offset) => answer.Events.First(each => each.Offset == offset);
 
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellation)
         {
             var all = answer.Events.Select(each => each.Offset);
-            var settled = await _rules
-                .ExtendAsync(all, offset, hold, (offsets, time) => SettleAsync("extend", offsets, null, time, cancellation), cancellation)
-                .ConfigureAwait(false);
-            if (settled.GetProperty("notHeld").EnumerateArray().Any(each => each.GetInt64() == offset))
+            var notHeld = await Rules.ExtendAsync(all, offset, hold, SendAsync, cancellation).ConfigureAwait(false);
+            if (notHeld.Contains(offset))
             {
-                throw new ActorClusterException(ErrorCodes.Conflict, BatchRules.NotHeld(member, offset));
+                throw Calls.NotHeld(offset);
             }
+
+            Task<IReadOnlyList<long>> SendAsync(long[] offsets, TimeSpan? delay) =>
+                SettleAsync(SettleVerb.Extend, offsets, null, delay, cancellation);
         }
 
         public void Acknowledge(long offset)
         {
-            var request = receiver.Pipeline.Add(answer.Generation, offset);
+            var request = receiver._pipeline.Add(Generation, offset);
             if (Interlocked.Exchange(ref _watched, request) != request)
             {
                 _ = WatchAsync(request);
@@ -197,51 +142,54 @@ internal sealed class GroupReceiver(
             try
             {
                 cancellation.ThrowIfCancellationRequested();
-                if ((await receiver.Pipeline.Add(answer.Generation, offset).WaitAsync(cancellation).ConfigureAwait(false)).Contains(offset))
+                if ((await receiver._pipeline.Add(Generation, offset).WaitAsync(cancellation).ConfigureAwait(false)).Contains(offset))
                 {
-                    throw new ActorClusterException(ErrorCodes.Conflict, BatchRules.NotHeld(member, offset));
+                    throw Calls.NotHeld(offset);
                 }
             }
             catch
             {
-                _rules.Lose();
+                Rules.Lose();
                 throw;
             }
         }
 
-        public async Task<JsonElement> SettleAsync(
-            string verb, IReadOnlyList<long> offsets, string? reason, TimeSpan? delay, CancellationToken cancellation)
+        /// <returns>The offsets that the member does not hold.</returns>
+        public async Task<IReadOnlyList<long>> SettleAsync(
+            SettleVerb verb, IReadOnlyList<long> offsets, string? reason, TimeSpan? delay, CancellationToken cancellation)
         {
-            var (generation, delayMs) = (answer.Generation, (long?)delay?.TotalMilliseconds);
             try
             {
-                int[]? deliveries = verb == "refuse" ? [.. offsets.Select(DeliveryOf)] : null;
-                var body = new SettleBody(member, generation, offsets, reason, delayMs, deliveries);
-                return await receiver.SettleAsync(verb, body, cancellation).ConfigureAwait(false);
+                int[]? deliveries = verb == SettleVerb.Refuse ? [.. offsets.Select(offset => WireOf(offset).Delivery)] : null;
+                var settle = new SettleRequest(verb, Generation, offsets, reason, (long?)delay?.TotalMilliseconds, deliveries);
+                return await Calls.SettleAsync(settle, cancellation).ConfigureAwait(false);
             }
             catch
             {
-                _rules.Lose();
+                Rules.Lose();
                 throw;
             }
         }
 
-        public async Task ReleaseSkippedAsync(CancellationToken cancellation)
+        public Task ReleaseSkippedAsync(CancellationToken cancellation) => ReleaseAsync(Rules.Skipped, cancellation);
+
+        public Task ReleaseUnsettledAsync(CancellationToken cancellation) =>
+            ReleaseAsync([.. _events.Where(each => !each.IsSettled).Select(each => each.Offset)], cancellation);
+
+        private async Task ReleaseAsync(IReadOnlyList<long> offsets, CancellationToken cancellation)
         {
             try
             {
-                if (_rules.Skipped.Count > 0)
+                if (offsets.Count > 0)
                 {
-                    await SettleAsync("release", _rules.Skipped, null, null, cancellation).ConfigureAwait(false);
+                    await SettleAsync(SettleVerb.Release, offsets, null, null, cancellation).ConfigureAwait(false);
                 }
             }
-            catch (ActorClusterException failure) when (failure.Code == ErrorCodes.Conflict)
+            catch (Exception failure) when (Calls.CodeOf(failure) == ErrorCodes.Conflict)
             {
                 // The member is fenced: the group has taken them back already.
             }
         }
-
-        public int DeliveryOf(long offset) => answer.Events.First(each => each.Offset == offset).Delivery;
 
         /// <summary>A lost event comes again. Any other failure ends the member's loop at its next response.</summary>
         private async Task WatchAsync(Task<IReadOnlyList<long>> request)
@@ -250,13 +198,18 @@ internal sealed class GroupReceiver(
             {
                 if ((await request.ConfigureAwait(false)).Count > 0)
                 {
-                    _rules.Lose();
+                    Rules.Lose();
                 }
+            }
+            catch (Exception failure) when (Calls.CodeOf(failure) == ErrorCodes.Conflict)
+            {
+                Rules.Lose();
+                receiver.Lost?.Invoke();
             }
             catch (Exception failure)
             {
-                _rules.Lose();
-                receiver._unawaitedFailure ??= failure is ActorClusterException { Code: ErrorCodes.Conflict } ? null : failure;
+                Rules.Lose();
+                receiver._unawaitedFailure ??= failure;
             }
         }
     }

@@ -1,52 +1,19 @@
 namespace ActorCluster.Client;
 
-/// <summary>An event that a member of a group holds, in a client or in a node.</summary>
-internal interface IHeldEvent
-{
-    bool IsSettled { get; }
-
-    /// <summary>More than 1 only if a test's fault mode has repeated the handler. Each run adds the time that a delivery has.</summary>
-    int Runs => 1;
-
-    /// <summary>How long the member still holds the event, and the group's time for that.</summary>
-    (TimeSpan Left, TimeSpan Whole) Hold { get; }
-
-    /// <summary>Sets <see cref="BatchRules.IsExtendedByLoop"/>.</summary>
-    void EnterLoop();
-
-    Task AcknowledgeAsync(CancellationToken cancellationToken);
-
-    Task RefuseAsync(string reason, TimeSpan? delay, CancellationToken cancellationToken);
-
-    Task ExtendAsync(TimeSpan? time, CancellationToken cancellationToken);
-
-    /// <summary>Whether a failure of these calls says that the group has taken the event back.</summary>
-    bool IsLostBy(Exception failure);
-}
-
-/// <summary>Gives each event of a member to a handler, keeps the event meanwhile, and settles it by the way the handler ends.</summary>
-internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Action<T, Exception>? failed)
-    where T : IHeldEvent
+/// <summary>Runs the handler of an event, keeps the event meanwhile, and settles it by the way the handler ends.</summary>
+internal sealed class HandlerLoop(Func<CancellationToken, Task> handle, Action<Exception>? failed)
 {
     /// <summary>A handler that hangs must not keep its events for ever.</summary>
     public TimeSpan ExtendFor { get; init; } = TimeSpan.FromMinutes(5);
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
-    public async Task RunAsync(IAsyncEnumerable<T> events, CancellationToken stop)
-    {
-        await foreach (var each in events.WithCancellation(stop).ConfigureAwait(false))
-        {
-            await RunOneAsync(each, stop).ConfigureAwait(false);
-        }
-    }
-
-    public async Task RunOneAsync(T each, CancellationToken stop)
+    public async Task RunAsync(ReceivedEvent each, CancellationToken stop)
     {
         var failure = await HandleAsync(each, stop).ConfigureAwait(false);
         if (failure is not null)
         {
-            failed?.Invoke(each, failure);
+            failed?.Invoke(failure);
             stop.ThrowIfCancellationRequested(); // Libraries wrap a cancellation in exceptions of their own.
         }
 
@@ -57,15 +24,15 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     }
 
     /// <returns>What the handler has thrown; null if it has returned.</returns>
-    private async Task<Exception?> HandleAsync(T each, CancellationToken stop)
+    private async Task<Exception?> HandleAsync(ReceivedEvent each, CancellationToken stop)
     {
         using var handled = new CancellationTokenSource();
         using var useless = CancellationTokenSource.CreateLinkedTokenSource(stop);
-        each.EnterLoop();
+        each.Batch.Rules.IsExtendedByLoop = true;
         var keeping = KeepAsync(each, useless, handled.Token);
         try
         {
-            await handle(each, useless.Token).ConfigureAwait(false);
+            await handle(useless.Token).ConfigureAwait(false);
             return null;
         }
         catch (OperationCanceledException cause) when (useless.IsCancellationRequested && !stop.IsCancellationRequested)
@@ -86,12 +53,13 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     }
 
     /// <summary>It goes on during a stop, and if the handler has settled early: it keeps the later events of the member too.</summary>
-    private async Task KeepAsync(T each, CancellationTokenSource useless, CancellationToken handled)
+    private async Task KeepAsync(ReceivedEvent each, CancellationTokenSource useless, CancellationToken handled)
     {
         for (var began = Time.GetTimestamp(); !handled.IsCancellationRequested;)
         {
             // The handler may have extended the event itself during a wait, or its extension may have failed.
-            var ((left, whole), mayExtend) = (each.Hold, Time.GetElapsedTime(began) / each.Runs < ExtendFor);
+            var (left, whole) = each.Batch.Rules.HoldOf(each.Offset);
+            var mayExtend = Time.GetElapsedTime(began) / each.Runs < ExtendFor;
             if ((mayExtend ? left - (whole / 2) : left) is { TotalMilliseconds: >= 1 } wait)
             {
                 var lookAgain = (whole / 4) + TimeSpan.FromMilliseconds(1);
@@ -107,7 +75,7 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     }
 
     /// <returns>False if the event is lost.</returns>
-    private static async Task<bool> TryExtendAsync(T each, CancellationToken cancellation)
+    private static async Task<bool> TryExtendAsync(ReceivedEvent each, CancellationToken cancellation)
     {
         while (true)
         {
@@ -129,7 +97,7 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
     }
 
     /// <summary>Work that is done is acknowledged even while the application stops, or it would be done again.</summary>
-    private async Task SettleAsync(T each, Exception? failure, CancellationToken stop)
+    private async Task SettleAsync(ReceivedEvent each, Exception? failure, CancellationToken stop)
     {
         using var patience = new CancellationTokenSource();
         using var stopping = stop.Register(() => patience.CancelAfter(BatchRules.LeaveWithin));
@@ -142,7 +110,7 @@ internal sealed class HandlerLoop<T>(Func<T, CancellationToken, Task> handle, Ac
         }
         catch (Exception lost) when (each.IsLostBy(lost))
         {
-            failed?.Invoke(each, lost);
+            failed?.Invoke(lost);
         }
     }
 }

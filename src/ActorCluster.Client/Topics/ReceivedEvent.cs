@@ -4,12 +4,10 @@ namespace ActorCluster.Client;
 /// An event that a member of a group holds. An acknowledgement or extension throws an <see cref="ActorClusterException"/> with
 /// <see cref="ErrorCodes.Conflict"/> if the member has lost the event meanwhile.
 /// </summary>
-public sealed class ReceivedEvent : Event, IHeldEvent
+public sealed class ReceivedEvent : Event
 {
-    private const string Complete = "complete";
-
     private readonly GroupReceiver.Batch _batch;
-    private string? _outcome;
+    private SettleVerb? _outcome;
 
     internal ReceivedEvent(Wire.Topics.Event wire, GroupReceiver.Batch batch)
         : base(wire) => (Delivery, _batch) = (wire.Delivery, batch);
@@ -21,29 +19,23 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     public int Delivery { get; private set; }
 
     /// <summary>The topic that holds the event.</summary>
-    public string Topic => _batch.Topic;
+    public string Topic => _batch.Calls.Topic;
 
     /// <summary>The consumer group that has delivered the event.</summary>
-    public string Group => _batch.Group;
+    public string Group => _batch.Calls.Group;
 
     internal bool IsSettled => _outcome is not null;
 
-    internal bool IsAcknowledged => _outcome == Complete;
+    internal bool IsAcknowledged => _outcome == SettleVerb.Complete;
 
     internal GroupReceiver.Batch Batch => _batch;
 
-    bool IHeldEvent.IsSettled => IsSettled;
-
-    int IHeldEvent.Runs => 1 + Delivery - _batch.DeliveryOf(Offset);
-
-    (TimeSpan Left, TimeSpan Whole) IHeldEvent.Hold => _batch.HoldOf(Offset);
-
-    void IHeldEvent.EnterLoop() => _batch.EnterLoop();
-
-    bool IHeldEvent.IsLostBy(Exception failure) => failure is ActorClusterException { Code: ErrorCodes.Conflict };
+    /// <summary>More than 1 only if a test's fault mode has repeated the handler. Each run adds the time that a delivery has.</summary>
+    internal int Runs => 1 + Delivery - _batch.WireOf(Offset).Delivery;
 
     /// <summary>This event, and no other, is done.</summary>
-    public Task AcknowledgeAsync(CancellationToken cancellationToken = default) => SettleAsync(Complete, null, null, cancellationToken);
+    public Task AcknowledgeAsync(CancellationToken cancellationToken = default) =>
+        SettleAsync(SettleVerb.Complete, null, null, cancellationToken);
 
     /// <summary>
     /// Acknowledges the event in the background, together with others, so that the loop goes on at once. If the member has lost the event,
@@ -51,34 +43,37 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     /// </summary>
     public void Acknowledge()
     {
-        _outcome = Complete;
+        _outcome = SettleVerb.Complete;
         _batch.Acknowledge(Offset);
     }
 
     /// <summary>The attempt has failed. The event comes again after the delay or the group's back-off, or becomes a dead letter.</summary>
     public Task RefuseAsync(string reason, TimeSpan? delay = null, CancellationToken cancellationToken = default) =>
-        SettleAsync("refuse", BatchRules.Shorten(reason), delay, cancellationToken);
+        SettleAsync(SettleVerb.Refuse, BatchRules.Shorten(reason), delay, cancellationToken);
 
     /// <summary>No attempt can succeed: the event becomes a dead letter at once.</summary>
     public Task DeadLetterAsync(string reason, CancellationToken cancellationToken = default) =>
-        SettleAsync("dead-letter", BatchRules.Shorten(reason), null, cancellationToken);
+        SettleAsync(SettleVerb.DeadLetter, BatchRules.Shorten(reason), null, cancellationToken);
 
     /// <summary>Keeps the event for so long from now, and those behind it at least as long; null: the group's time.</summary>
     /// <remarks>In a handler, the time is at least the group's, and null does not shorten it.</remarks>
     public Task ExtendAsync(TimeSpan? time = null, CancellationToken cancellationToken = default) =>
         _batch.ExtendAsync(Offset, time, cancellationToken);
 
+    /// <summary>Whether a failure of these calls says that the group has taken the event back.</summary>
+    internal bool IsLostBy(Exception failure) => _batch.Calls.CodeOf(failure) == ErrorCodes.Conflict;
+
     /// <summary>Gives the event back without using an attempt.</summary>
     internal Task ReleaseAsync(TimeSpan delay, CancellationToken cancellationToken) =>
-        SettleAsync("release", null, delay, cancellationToken);
+        SettleAsync(SettleVerb.Release, null, delay, cancellationToken);
 
     /// <summary>A commit has acknowledged the event, or has found that its delivery is over.</summary>
     internal void EndByCommit(bool isApplied)
     {
-        _outcome = isApplied ? Complete : "lost";
+        _outcome = isApplied ? SettleVerb.Complete : SettleVerb.Release;
         if (!isApplied)
         {
-            _batch.Lose();
+            _batch.Rules.Lose();
         }
     }
 
@@ -89,8 +84,8 @@ public sealed class ReceivedEvent : Event, IHeldEvent
     private Task RunWithFaultsAsync(FaultInjector faults, Func<Task> handle, CancellationToken cancellationToken)
     {
         // The group's own count, so that a handler that runs again after losing a race meets the same faults.
-        var attempt = _batch.DeliveryOf(Offset);
-        var work = new RepeatableWork($"group {_batch.Group}, event {Type}".TrimEnd(), attempt) { IsRecorded = () => IsSettled };
+        var attempt = _batch.WireOf(Offset).Delivery;
+        var work = new RepeatableWork($"group {Group}, event {Type}".TrimEnd(), attempt) { IsRecorded = () => IsSettled };
         return faults.RunAsync(work, RunOnceAsync, cancellationToken);
 
         async Task<bool> RunOnceAsync(bool isRepeat)
@@ -101,18 +96,18 @@ public sealed class ReceivedEvent : Event, IHeldEvent
         }
     }
 
-    private async Task SettleAsync(string verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
+    private async Task SettleAsync(SettleVerb verb, string? reason, TimeSpan? delay, CancellationToken cancellationToken)
     {
         var before = _outcome;
         _outcome = verb;
         try
         {
-            var settling = verb == Complete
+            var settling = verb == SettleVerb.Complete
                 ? _batch.AcknowledgeAsync(Offset, cancellationToken)
                 : _batch.SettleAsync(verb, [Offset], reason, delay, cancellationToken);
             await settling.ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is OperationCanceledException or ActorClusterException { Code: ErrorCodes.Invalid })
+        catch (Exception failure) when (failure is OperationCanceledException || _batch.Calls.CodeOf(failure) == ErrorCodes.Invalid)
         {
             _outcome = before; // If this ends the loop, the attempt must count: otherwise the event would end it again and again.
             throw;

@@ -11,11 +11,16 @@ public static class ReceivedEvents
     /// <param name="handle">Does the work. Its token is also canceled once the event is known to be lost.</param>
     /// <param name="failed">Hears of each exception of the handler, and of each event that the group has taken back.</param>
     /// <param name="cancellationToken">Ends the member, and is passed to the handler. An event that it interrupts uses no attempt.</param>
-    public static Task HandleAsync(
+    public static async Task HandleAsync(
         this IAsyncEnumerable<ReceivedEvent> events,
         Func<ReceivedEvent, CancellationToken, Task> handle,
         Action<ReceivedEvent, Exception>? failed = null,
-        CancellationToken cancellationToken = default) =>
-        new HandlerLoop<ReceivedEvent>((each, token) => each.RunHandlerAsync(() => handle(each, token), token), failed)
-            .RunAsync(events, cancellationToken);
+        CancellationToken cancellationToken = default)
+    {
+        await foreach (var each in events.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            await new HandlerLoop(token => each.RunHandlerAsync(() => handle(each, token), token), cause => failed?.Invoke(each, cause))
+                .RunAsync(each, cancellationToken).ConfigureAwait(false);
+        }
+    }
 }

@@ -30,7 +30,7 @@ public readonly record struct TopicStart
 {
     private readonly string? _text;
 
-    private TopicStart(string text) => _text = text;
+    internal TopicStart(string text) => _text = text;
 
     /// <summary>The first event that the topic still has.</summary>
     public static TopicStart First => default;
@@ -40,6 +40,8 @@ public readonly record struct TopicStart
 
     /// <summary>The next event that is published.</summary>
     public static TopicStart Now => new("now");
+
+    internal string InQuery => Uri.EscapeDataString(ToString());
 
     /// <summary>The event with this offset.</summary>
     public static TopicStart Offset(long offset) => new(offset.ToString(CultureInfo.InvariantCulture));

@@ -39,18 +39,14 @@ public sealed partial class TopicsClient
         Bytes key, Bytes value, long version, IReadOnlyList<EventBatch> batches, CancellationToken cancellationToken = default)
     {
         var command = PublishBodies.Transaction(key, value, version, Written(batches));
-        var answer = await SendAsync(HttpMethod.Post, "/v1/commands", command, Repetition.OnlyIfNotDone, cancellationToken)
-            .ConfigureAwait(false);
-        return PublishBodies.HasSucceeded(answer);
+        return PublishBodies.HasSucceeded(await ExecuteAsync(command, cancellationToken).ConfigureAwait(false));
     }
 
     /// <inheritdoc />
     public async IAsyncEnumerable<Event> SubscribeFromAsync(
         string topic, TopicStart from, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var offset = from == TopicStart.First
-            ? 0
-            : await ReadAsync<long>($"{PathOf(topic)}/offset?from={from}", "offset", cancellationToken).ConfigureAwait(false);
+        var offset = from == TopicStart.First ? 0 : await OffsetAsync(topic, from, cancellationToken).ConfigureAwait(false);
         await foreach (var next in FollowAsync(topic, offset, cancellationToken).ConfigureAwait(false))
         {
             yield return next;
@@ -67,8 +63,10 @@ public sealed partial class TopicsClient
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
         new EachLoop<ReceivedEvent>(() =>
-            new GroupReceiver(_calls, topic, group, member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}", maxEvents)
-                .ReceiveAsync(cancellationToken));
+        {
+            var calls = new GroupCalls(_calls, topic, group, member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}");
+            return new GroupReceiver(calls, _calls.Time, () => maxEvents).ReceiveAsync(cancellationToken);
+        });
 
     /// <inheritdoc />
     public Task ConfigureAsync(string topic, TopicSettings settings, CancellationToken cancellationToken = default) =>
@@ -89,12 +87,12 @@ public sealed partial class TopicsClient
     /// <inheritdoc />
     public Task ConfigureGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
-        SetAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from}", WithEnumNumbers(settings), cancellationToken);
+        SetAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from.InQuery}", WithEnumNumbers(settings), cancellationToken);
 
     /// <inheritdoc />
     public Task UpdateGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
-        SetAsync(HttpMethod.Patch, $"{PathOf(topic, group)}?from={from}", WithEnumNumbers(settings), cancellationToken);
+        SetAsync(HttpMethod.Patch, $"{PathOf(topic, group)}?from={from.InQuery}", WithEnumNumbers(settings), cancellationToken);
 
     /// <inheritdoc />
     public Task<IReadOnlyList<GroupSummary>> ListGroupsAsync(string topic, CancellationToken cancellationToken = default) =>
@@ -127,8 +125,11 @@ public sealed partial class TopicsClient
     public Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
         _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic, group)), Repetition.OnlyIfNotDone, cancellationToken);
 
-    internal IAsyncEnumerable<ReceivedEvent> ReceiveOnDemandAsync(string topic, string group, string member, GroupReceiver.Demand demand) =>
-        new GroupReceiver(_calls, topic, group, member, max: 1, demand).ReceiveAsync(CancellationToken.None);
+    internal Task<JsonElement> ExecuteAsync(object command, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Post, "/v1/commands", command, Repetition.OnlyIfNotDone, cancellation);
+
+    internal Task<long> OffsetAsync(string topic, TopicStart from, CancellationToken cancellation) =>
+        ReadAsync<long>($"{PathOf(topic)}/offset?from={from.InQuery}", "offset", cancellation);
 
     /// <summary>Tells the group which events a member wants.</summary>
     /// <returns>False while a node of the cluster runs an earlier release.</returns>

@@ -70,26 +70,15 @@ public sealed partial class TopicsClient : ITopicsClient
         ConsumeAsync(topic, group, new ConsumerOptions(), cancellationToken);
 
     /// <inheritdoc />
-    public async IAsyncEnumerable<ConsumedEvent> ConsumeAsync(
-        string topic, string group, ConsumerOptions options, [EnumeratorCancellation] CancellationToken cancellationToken = default)
-    {
-        var member = new GroupMember(_calls, PathOf(topic, group), options);
-        try
+    public IAsyncEnumerable<ConsumedEvent> ConsumeAsync(
+        string topic, string group, ConsumerOptions options, CancellationToken cancellationToken = default) =>
+        new EachLoop<ConsumedEvent>(() =>
         {
-            while (true)
-            {
-                foreach (var next in await member.FetchAsync(cancellationToken).ConfigureAwait(false))
-                {
-                    cancellationToken.ThrowIfCancellationRequested();
-                    yield return next;
-                }
-            }
-        }
-        finally
-        {
-            await member.ReleaseAsync().ConfigureAwait(false);
-        }
-    }
+            var name = options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
+            var calls = new GroupCalls(_calls, topic, group, name) { RedeliverAfter = options.RedeliverAfter };
+            return new GroupMember(calls, options.RedeliverAfter, TimeProvider.System)
+                .ConsumeAsync(options.MaxEvents, (wire, member) => new ConsumedEvent(wire, member), cancellationToken);
+        });
 
     private NewEvent[] Written(IEnumerable<NewEvent> events) => [.. events.Select(each => each.With(_calls.Values))];
 

@@ -6,6 +6,10 @@ namespace ActorCluster.Client.Wire;
 /// <summary>Calls that are the same for several kinds of resource.</summary>
 internal static class ResourceCalls
 {
+    public static Task<JsonElement> GetAsync(
+        this ClusterCalls calls, string path, CancellationToken cancellation, ReadLevel? level = null) =>
+        calls.SendAsync(new ApiRequest(HttpMethod.Get, path, Level: level), Repetition.Read, cancellation);
+
     /// <summary>The items of all pages of a list. Each page names the <c>after</c> of the following one in <c>next</c>.</summary>
     /// <param name="calls">The cluster.</param>
     /// <param name="path">The route, with a query string.</param>

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -50,4 +52,28 @@ internal static class PrintingCommands
             async (client, parsed, cancellation) => (await ask(client, parsed, cancellation)).PrintAs(parsed.GetValue(output)));
         return command;
     }
+
+    /// <summary>Makes a command of one call of the client. <c>--output json</c> prints the node's response.</summary>
+    public static Command Calling(this Command command, Func<ActorClusterClient, ParseResult, Task> call, Action<JsonElement> print) =>
+        command.Printing(async (client, parsed, cancellation) =>
+            Printout.Of(await client.ResponseOfAsync(cluster => call(cluster, parsed)).WaitAsync(cancellation), print));
+
+    /// <summary>The same for a change that people are told of in one line.</summary>
+    public static Command Calling(this Command command, Func<ActorClusterClient, ParseResult, Task> call, string done) =>
+        command.Calling(call, _ => Stdio.Out.WriteLine(done));
+
+    /// <summary>Makes a command of reads, whose consistency the user can choose.</summary>
+    public static Command Reading(
+        this Command command, Func<ClusterCalls, ParseResult, CancellationToken, Task<JsonElement>> read, Action<JsonElement> print)
+    {
+        var level = new ReadOptions();
+        level.AddTo(command);
+        return command.Printing(async (client, parsed, cancellation) =>
+            Printout.Of(await read(level.Apply(client, parsed), parsed, cancellation), print));
+    }
+
+    /// <summary>The value of an argument that names a thing of the argument's own name, such as a topic.</summary>
+    /// <exception cref="FormatException">It is no name; says why.</exception>
+    public static string NameOf(this ParseResult parsed, Argument<string> argument) =>
+        ApiCalls.Checked(argument.Name, parsed.GetValue(argument)!);
 }

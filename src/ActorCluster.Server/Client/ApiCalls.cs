@@ -28,6 +28,15 @@ internal static class ApiCalls
             : name;
     }
 
+    /// <summary>Makes a call of the client, and returns the last response that it got, as the node has written it.</summary>
+    /// <exception cref="ActorClusterException">The request has failed, also if the call returns null or false for that.</exception>
+    public static async Task<JsonElement> ResponseOfAsync(this ClusterCalls calls, Func<ActorClusterClient, Task> call)
+    {
+        Task<JsonElement>? last = null;
+        await call(new ActorClusterClient(calls with { OnSend = sending => last = sending }));
+        return await last!;
+    }
+
     /// <summary>Sends a request to the HTTP interface, and returns the response's JSON.</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
     public static Task<JsonElement> CallAsync(

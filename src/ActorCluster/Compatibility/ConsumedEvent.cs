@@ -9,10 +9,10 @@ namespace ActorCluster.Events;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConsumedEvent
 {
-    private readonly Wire.Event _event;
-    private readonly GroupConsumer _consumer;
+    private readonly Client.Wire.Topics.Event _event;
+    private readonly Client.GroupMember _member;
 
-    internal ConsumedEvent(Wire.Event source, GroupConsumer consumer) => (_event, _consumer) = (source, consumer);
+    internal ConsumedEvent(Client.Wire.Topics.Event source, Client.GroupMember member) => (_event, _member) = (source, member);
 
     /// <summary>Its place in the topic: 1, 2, 3, …</summary>
     public Offset Offset => new(_event.Offset);
@@ -33,21 +33,26 @@ public sealed class ConsumedEvent
     public string MessageId => _event.MessageId;
 
     /// <inheritdoc cref="Event.Headers"/>
-    public IReadOnlyDictionary<string, string> Headers => _event.Headers;
+    public IReadOnlyDictionary<string, string> Headers =>
+        field ??= _event.Headers.ToDictionary(header => header.Name, header => header.Value);
 
     /// <summary>
     /// The trace in which it was published, as the parent of an <see cref="Activity"/> in which it is processed; the default for none.
     /// </summary>
-    public ActivityContext TraceContext => _event.TraceContext;
+    public ActivityContext TraceContext => TraceOf(_event);
 
     /// <summary>The data as an object, read with the application's JSON options.</summary>
     /// <exception cref="JsonException">The data are no such object.</exception>
-    public T? DataAs<T>() => _consumer.Values.Read<T>(Data);
+    public T? DataAs<T>() => _member.Values.Read<T>(Data);
 
     /// <summary>
     /// Says that this event and all before it are done: the group is not handed them again. It is repeated until the cluster has taken it.
     /// </summary>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="CommandFailedException">It took too long, and another member of the group was handed the event; or the node has stopped.</exception>
-    public Task AcknowledgeAsync(CancellationToken cancellationToken = default) => _consumer.AcknowledgeAsync(Offset, cancellationToken);
+    public Task AcknowledgeAsync(CancellationToken cancellationToken = default) =>
+        _member.AcknowledgeAsync(_event.Offset, cancellationToken);
+
+    internal static ActivityContext TraceOf(Client.Wire.Topics.Event source) =>
+        Core.TraceContext.Parse(source.Traceparent, source.Tracestate)?.ToActivityContext() ?? default;
 }

@@ -7,10 +7,16 @@ namespace ActorCluster.Events;
 public static class ReceivedEvents
 {
     /// <inheritdoc cref="Client.ReceivedEvents.HandleAsync"/>
-    public static Task HandleAsync(
+    public static async Task HandleAsync(
         this IAsyncEnumerable<ReceivedEvent> events,
         Func<ReceivedEvent, CancellationToken, Task> handle,
         Action<ReceivedEvent, Exception>? failed = null,
-        CancellationToken cancellationToken = default) =>
-        new Client.HandlerLoop<ReceivedEvent>(handle, failed).RunAsync(events, cancellationToken);
+        CancellationToken cancellationToken = default)
+    {
+        await foreach (var each in events.WithCancellation(cancellationToken).ConfigureAwait(false))
+        {
+            await new Client.HandlerLoop(token => handle(each, token), cause => failed?.Invoke(each, cause))
+                .RunAsync(each.Held, cancellationToken).ConfigureAwait(false);
+        }
+    }
 }

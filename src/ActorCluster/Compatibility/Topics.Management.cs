@@ -71,8 +71,8 @@ public sealed partial class Topics
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
         new Client.EachLoop<ReceivedEvent>(() =>
-            new GroupReceiver(Calls, topic, group, member ?? _service.NewMemberName(), maxEvents) { Values = Values }
-                .ReceiveAsync(cancellationToken));
+            new Client.GroupReceiver(CallsOf(topic, group, member), Calls.Time, () => maxEvents)
+                .ReceiveAsync(cancellationToken).Select(held => new ReceivedEvent(held)));
 
     /// <summary>Creates a topic, or replaces its options. What they do not keep is removed at once.</summary>
     public Task ConfigureAsync(string topic, TopicOptions options, CancellationToken cancellationToken = default) =>

@@ -57,8 +57,8 @@ public sealed partial class Topics : ITopics
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
     public IAsyncEnumerable<ConsumedEvent> ConsumeAsync(string topic, string group, CancellationToken cancellationToken = default) =>
         new Client.EachLoop<ConsumedEvent>(() =>
-            new GroupConsumer(_service, _service.Settings, Calls.Time, topic, group, _service.NewMemberName()) { Values = Values }
-                .ConsumeAsync(cancellationToken));
+            new Client.GroupMember(CallsOf(topic, group, member: null), _service.Settings.RedeliverAfter, Calls.Time)
+                .ConsumeAsync(_service.Settings.MaxFetchEvents, (wire, member) => new ConsumedEvent(wire, member), cancellationToken));
 
     /// <inheritdoc cref="TopicService.FetchAsync"/>
     /// <param name="topic">The topic.</param>
@@ -77,4 +77,7 @@ public sealed partial class Topics : ITopics
     public Task<Answer> AcknowledgeAsync(
         string topic, string group, string member, Offset offset, CancellationToken cancellationToken = default) =>
         _refusals.WatchAsync(topic, _service.AcknowledgeAsync(topic, group, member, offset, cancellationToken));
+
+    private NodeGroupCalls CallsOf(string topic, string group, string? member) =>
+        new(_service, topic, group, member ?? _service.NewMemberName(), Values);
 }

@@ -110,6 +110,16 @@ public sealed class EventCommandsTests
     }
 
     [Fact]
+    public async Task A_sharing_member_neither_completes_nor_refuses_what_it_has_not_printed()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed.Replace("1}]", "1}, {\"offset\":2}]")));
+        var run = await CommandLine.RunAsync($"subscribe t --group g --shared --count 1 -e {node.Address}".Split(' '));
+        Assert.Equal((0, "{\"offset\":1}"), (run.ExitCode, run.Output.Trim()));
+        Assert.Contains("\"offsets\":[1]", Assert.Single(node.Calls, call => call.Contains("/complete")));
+        Assert.DoesNotContain(node.Calls, call => call.Contains("/refuse") || (call.Contains("/release") && !call.Contains("[2]")));
+    }
+
+    [Fact]
     public async Task Publish_sends_a_text_without_escapes()
     {
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(201, """{"firstOffset": 1, "lastOffset": 1}"""));

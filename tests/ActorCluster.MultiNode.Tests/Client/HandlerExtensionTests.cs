@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Tests.Client;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Client;
@@ -10,35 +11,22 @@ public sealed class HandlerExtensionTests
     [InlineData(5, 2)]
     public async Task A_hanging_handler_is_canceled_when_its_event_cannot_be_extended_any_more(int minutes, int extensions)
     {
-        var held = new OverdueEvent();
-        var loop = new HandlerLoop<OverdueEvent>((_, token) => new TaskCompletionSource().Task.WaitAsync(token), failed: null)
+        // The first extension does not reach the cluster, and the second finds the event lost.
+        await using var node = await ScriptedNode.StartAsync(
+            ScriptedNode.Json(503, """{"code": "unavailable", "error": "no leader"}"""),
+            ScriptedNode.Json(409, """{"code": "conflict", "error": "fenced"}"""));
+        using var client = new ActorClusterClient(node.Address, retryFor: TimeSpan.Zero);
+        var receiver = new GroupReceiver(new GroupCalls(client.Calls, "t", "g", "m"), TimeProvider.System, () => 1);
+        var overdue = new GroupReceiver.Batch(receiver, new() { Events = { new ActorCluster.Client.Wire.Topics.Event { Offset = 1 } } })
+            .Events().Single();
+        var loop = new HandlerLoop(token => new TaskCompletionSource().Task.WaitAsync(token), failed: null)
         {
             ExtendFor = TimeSpan.FromMinutes(minutes),
         };
-        await loop.RunAsync(new[] { held }.ToAsyncEnumerable(), default).WaitAsync(ServedNode.Patience);
-        Assert.Equal((true, extensions), (held.IsSettled, held.Extensions));
-    }
 
-    /// <summary>Its first extension does not reach the cluster, and the second finds it lost.</summary>
-    private sealed class OverdueEvent : IHeldEvent
-    {
-        public int Extensions { get; private set; }
+        await Record.ExceptionAsync(() => loop.RunAsync(overdue, default));
 
-        public bool IsSettled { get; private set; }
-
-        public (TimeSpan Left, TimeSpan Whole) Hold => (TimeSpan.Zero, TimeSpan.FromSeconds(30));
-
-        public void EnterLoop()
-        {
-        }
-
-        public Task AcknowledgeAsync(CancellationToken cancellationToken) => throw new InvalidOperationException("it is not done");
-
-        public Task RefuseAsync(string reason, TimeSpan? delay, CancellationToken cancellationToken) => Task.FromResult(IsSettled = true);
-
-        public Task ExtendAsync(TimeSpan? time, CancellationToken cancellationToken) =>
-            throw new ActorClusterException(++Extensions == 1 ? ErrorCodes.Unavailable : ErrorCodes.Conflict, "no");
-
-        public bool IsLostBy(Exception failure) => failure is ActorClusterException { Code: ErrorCodes.Conflict };
+        Assert.Equal(extensions, node.Calls.Count(call => call.Contains("/extend")));
+        Assert.Contains("/refuse", node.Calls.Last());
     }
 }

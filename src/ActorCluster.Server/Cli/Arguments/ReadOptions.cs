@@ -34,6 +34,9 @@ internal sealed class ReadOptions
         return new GrpcMetadata(request);
     }
 
+    /// <inheritdoc cref="Metadata"/>
+    public ClusterCalls Apply(ClusterCalls client, ParseResult parsed) => client with { Headers = Metadata(parsed).Request };
+
     /// <summary>What the answer says that it rests on, by the names of the headers without their prefix.</summary>
     public static IReadOnlyDictionary<string, string> Proof(GrpcMetadata metadata) => metadata.Response
         .Where(header => header.Key.StartsWith("actorcluster-", StringComparison.Ordinal))

@@ -1,29 +1,10 @@
-using System.CommandLine;
 using System.Text.Json;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary>How the commands for topics and groups get their answers and print them.</summary>
+/// <summary>How the commands for topics and groups print their responses.</summary>
 internal static class EventAnswers
 {
-    /// <summary>Makes a command of a request, whose answer is printed as JSON or for people.</summary>
-    public static Command Calling(
-        this Command command, HttpMethod method, Func<ParseResult, string> path, Func<ParseResult, object>? body,
-        Action<JsonElement> print) =>
-        command.Printing(async (client, parsed, cancellation) => Printout.Of(
-            await client.CallAsync(method, path(parsed), body is null ? null : EventOptions.Json(body(parsed)), cancellation), print));
-
-    /// <summary>Makes a command of reads, whose consistency the user can choose.</summary>
-    public static Command Reading(
-        this Command command, Func<Func<string, Task<JsonElement>>, ParseResult, Task<JsonElement>> read, Action<JsonElement> print)
-    {
-        var level = new ReadOptions();
-        level.AddTo(command);
-        return command.Printing(async (client, parsed, cancellation) => Printout.Of(
-            await read(path => client.CallAsync(HttpMethod.Get, path, null, cancellation, level.Metadata(parsed)), parsed), print));
-    }
-
     public static void PrintConfigured(JsonElement answer) => PrintChanged(answer, "it exists; its options were replaced");
 
     public static void PrintUpdated(JsonElement answer) => PrintChanged(answer, "updated");

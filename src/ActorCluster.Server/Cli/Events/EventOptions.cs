@@ -1,10 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using System.Text.Json;
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Core.Events;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -29,8 +27,6 @@ internal static partial class EventOptions
 
     public static Argument<string> Topic { get; } = new("topic") { Description = "The topic" };
 
-    public static string TopicPath(this ParseResult parsed) => $"/v1/topics/{ApiCalls.PathName("topic", parsed.GetValue(Topic)!)}";
-
     public static Option<string?> Text(string name, string description) => new(name) { Description = description };
 
     public static long? Milliseconds(this ParseResult parsed, Option<string?> option) => Amount(
@@ -39,12 +35,10 @@ internal static partial class EventOptions
     public static long? Size(this ParseResult parsed, Option<string?> option) =>
         Amount(parsed, option, Bytes, "a size like 500MB or 10GiB");
 
-    public static string Start(string name, string? text) =>
-        text is null ? "first"
+    public static TopicStart Start(string name, string? text) =>
+        text is null ? TopicStart.First
         : StartAt.Parse(text) is null ? throw new FormatException($"{name}: give {Starts}, not '{PlainText.OneLine(text)}'")
-        : text;
-
-    public static string Json(object body) => JsonSerializer.Serialize(body, TopicsClient.BodyOptions);
+        : new TopicStart(text);
 
     private static long? Amount(ParseResult parsed, Option<string?> option, Func<string, long?> parse, string example) =>
         parsed.GetValue(option) switch

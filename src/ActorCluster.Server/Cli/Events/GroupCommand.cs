@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventAnswers;
 using static ActorCluster.Server.Cli.EventOptions;
@@ -20,25 +21,23 @@ internal static class GroupCommand
 
     public static Command Create() => new("group", "Shows and moves consumer groups, and sets how they treat failures")
     {
-        Configure("create", "Creates a group, or replaces all its options", HttpMethod.Put, PrintConfigured),
-        Configure("update", "Changes the given options of a group, and keeps the others", HttpMethod.Patch, PrintUpdated),
+        Configure("create", "Creates a group, or replaces all its options", replaces: true),
+        Configure("update", "Changes the given options of a group, and keeps the others", replaces: false),
         new Command("list", "Lists groups with their lag") { AnyTopic }.Reading(ListAsync, PrintList),
         new Command("show", "Shows a group, its options and its members") { Topic, Group }.Reading(ShowAsync, Print),
         new Command("seek", "Moves a group, forwards or back") { Topic, Group, To }.Calling(
-            HttpMethod.Post,
-            parsed => $"{PathOf(parsed)}/seek",
-            parsed => new { to = Start(To.Name, parsed.GetValue(To)) },
+            (cluster, parsed) => cluster.Topics.SeekAsync(parsed.NameOf(Topic), parsed.NameOf(Group), Start(To.Name, parsed.GetValue(To))),
             answer => Stdio.Out.WriteLine($"the next offset is {answer.GetProperty("position").GetInt64() + 1}")),
         new Command("pause", "Stops a group's deliveries") { Topic, Group }
-            .Calling(HttpMethod.Post, parsed => $"{PathOf(parsed)}/pause", null, _ => Stdio.Out.WriteLine("paused")),
+            .Calling((cluster, parsed) => cluster.Topics.PauseGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "paused"),
         new Command("resume", "Resumes a group's deliveries") { Topic, Group }
-            .Calling(HttpMethod.Post, parsed => $"{PathOf(parsed)}/resume", null, _ => Stdio.Out.WriteLine("resumed")),
+            .Calling((cluster, parsed) => cluster.Topics.ResumeGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "resumed"),
         Redrive(),
         new Command("delete", "Deletes a group") { Topic, Group }
-            .Calling(HttpMethod.Delete, PathOf, null, _ => Stdio.Out.WriteLine("deleted")),
+            .Calling((cluster, parsed) => cluster.Topics.DeleteGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "deleted"),
     };
 
-    private static Command Configure(string name, string description, HttpMethod method, Action<JsonElement> print)
+    private static Command Configure(string name, string description, bool replaces)
     {
         var from = Text("--from", $"Where a new group begins: {Starts}; default: first");
         var hold = Text("--redeliver-after", "How long a member may hold an event; default: the node's setting, or 30s for a webhook");
@@ -56,10 +55,13 @@ internal static class GroupCommand
             Topic, Group, from, hold, session, attempts.AtLeast(0), backoff, longest, dead, block, url, secret, cloud,
         };
         var filter = new FilterOptions(command);
-        return command.Calling(
-            method,
-            parsed => $"{PathOf(parsed)}?from={Uri.EscapeDataString(Start(from.Name, parsed.GetValue(from)))}",
-            parsed => new GroupSettings
+        return command.Calling(ConfigureAsync, replaces ? PrintConfigured : PrintUpdated);
+
+        Task ConfigureAsync(ActorClusterClient cluster, ParseResult parsed)
+        {
+            var (topic, group) = (parsed.NameOf(Topic), parsed.NameOf(Group));
+            var start = Start(from.Name, parsed.GetValue(from));
+            var settings = new GroupSettings
             {
                 RedeliverAfterMs = parsed.Milliseconds(hold),
                 SessionTimeoutMs = parsed.Milliseconds(session),
@@ -70,8 +72,11 @@ internal static class GroupCommand
                 BlockKey = parsed.GetValue(block),
                 Webhook = WebhookOf(parsed.GetValue(url), parsed.GetValue(secret), parsed.GetValue(cloud)),
                 Filter = filter.Read(parsed),
-            },
-            print);
+            };
+            return replaces
+                ? cluster.Topics.ConfigureGroupAsync(topic, group, settings, start)
+                : cluster.Topics.UpdateGroupAsync(topic, group, settings, start);
+        }
     }
 
     private static WebhookSettings? WebhookOf(string? url, string? secret, bool cloudEvents)
@@ -91,9 +96,8 @@ internal static class GroupCommand
         var offsets = new Option<long[]>("--offset") { Description = "Only this event, by its offset in the group's topic; repeatable" };
         var discard = new Option<bool>("--discard") { Description = "Give them up instead, so that blocked keys go on" };
         return new Command("redrive", "Hands dead letters out again; prints how many") { Topic, Group, offsets, discard }.Calling(
-            HttpMethod.Post,
-            parsed => $"{PathOf(parsed)}/redrive",
-            parsed => new { offsets = parsed.GetValue(offsets) is [_, ..] some ? some : null, discard = parsed.GetValue(discard) },
+            (cluster, parsed) => cluster.Topics.RedriveAsync(
+                parsed.NameOf(Topic), parsed.NameOf(Group), parsed.GetValue(offsets) is [_, ..] few ? few : null, parsed.GetValue(discard)),
             PrintRedriven);
     }
 
@@ -106,10 +110,10 @@ internal static class GroupCommand
         }
     }
 
-    private static async Task<JsonElement> ListAsync(Func<string, Task<JsonElement>> get, ParseResult parsed)
+    private static async Task<JsonElement> ListAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
         var one = parsed.GetValue(AnyTopic);
-        var all = one is null ? await get("/v1/topics") : default(JsonElement?);
+        var all = one is null ? await client.ResponseOfAsync(cluster => cluster.Topics.ListAsync(cancellation)) : default(JsonElement?);
         var topics = all?.GetProperty("topics").EnumerateArray().Where(topic => topic.GetProperty("groups").GetArrayLength() > 0)
             .Select(topic => topic.GetProperty("topic").GetString()!);
 
@@ -118,7 +122,8 @@ internal static class GroupCommand
         List<JsonObject> groups = [];
         foreach (var topic in topics ?? [one!])
         {
-            var answer = await get($"/v1/topics/{ApiCalls.PathName("topic", topic)}/groups");
+            var answer = await client.ResponseOfAsync(
+                cluster => cluster.Topics.ListGroupsAsync(ApiCalls.Checked("topic", topic), cancellation));
             first ??= answer;
             foreach (var group in answer.GetProperty("groups").EnumerateArray())
             {
@@ -130,9 +135,10 @@ internal static class GroupCommand
         return JsonSerializer.SerializeToElement(new { groups, proof = JsonObject.Create(first!.Value)!["proof"] });
     }
 
-    private static async Task<JsonElement> ShowAsync(Func<string, Task<JsonElement>> get, ParseResult parsed)
+    private static async Task<JsonElement> ShowAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
-        var group = await get(PathOf(parsed));
+        var group = await client.ResponseOfAsync(
+            cluster => cluster.Topics.GetGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group), cancellation));
         return group.GetProperty("exists").GetBoolean()
             ? group
             : throw new ActorClusterException(
@@ -178,7 +184,4 @@ internal static class GroupCommand
             PrintTable(group.GetProperty("members"), "member", "generation", "held");
         }
     }
-
-    private static string PathOf(ParseResult parsed) =>
-        $"{parsed.TopicPath()}/groups/{ApiCalls.PathName("group", parsed.GetValue(Group)!)}";
 }

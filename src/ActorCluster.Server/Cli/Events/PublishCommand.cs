@@ -45,7 +45,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
     private static readonly Option<string?> At = Text("--deliver-at", "The events enter the topic at a time like 2030-01-31T12:00:00Z");
     private static readonly Option<string?> Expiry = Text("--expires-after", "Groups pass over the events once they are so old");
 
-    private readonly string _path = $"{parsed.TopicPath()}/events?envelope=true";
+    private readonly string _path = $"{TopicsClient.PathOf(parsed.NameOf(Topic))}/events?envelope=true";
     private readonly Dictionary<string, string> _headers = [];
     private readonly StrayText _stray = new();
     private long? _expected = parsed.GetValue(Expected);
@@ -221,7 +221,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
 
         var version = parsed.GetValue(IfVersion);
         var command = PublishBodies.Transaction(put.Key, put.Value, version, [BatchOf(events)]);
-        var answer = await client.CallAsync(HttpMethod.Post, "/v1/commands", EventOptions.Json(command), cancellation);
+        var answer = await new TopicsClient(client).ExecuteAsync(command, cancellation);
         if (!PublishBodies.HasSucceeded(answer))
         {
             throw new ActorClusterException(ErrorCodes.Conflict, $"key '{put.Key}' is not at version {version}: nothing was done");

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventOptions;
@@ -20,14 +21,16 @@ internal static class StreamCommand
         return new("stream", "Reads and erases the events of one key, in a topic that is indexed by key")
         {
             read,
-            new Command("version", "Prints a key's version") { Topic, Key }
-                .Reading((get, parsed) => get($"{PathOf(parsed)}&max=0"), answer => Stdio.Out.WriteLine(answer.GetProperty("version"))),
-            new Command("erase", "Erases a key's events for good; prints how many") { Topic, Key }
-                .Calling(HttpMethod.Delete, PathOf, null, answer => Stdio.Out.WriteLine(answer.GetProperty("erased"))),
+            new Command("version", "Prints a key's version") { Topic, Key }.Reading(
+                (client, parsed, stop) => client.GetAsync($"{PathOf(parsed)}&max=0", stop),
+                answer => Stdio.Out.WriteLine(answer.GetProperty("version"))),
+            new Command("erase", "Erases a key's events for good; prints how many") { Topic, Key }.Calling(
+                (cluster, parsed) => cluster.Streams.EraseAsync(parsed.NameOf(Topic), parsed.GetValue(Key)!),
+                answer => Stdio.Out.WriteLine(answer.GetProperty("erased"))),
         };
     }
 
-    private static string PathOf(ParseResult parsed) => $"{parsed.TopicPath()}/stream?key={Uri.EscapeDataString(parsed.GetValue(Key)!)}";
+    private static string PathOf(ParseResult parsed) => StreamPages.PathOf(parsed.NameOf(Topic), parsed.GetValue(Key)!);
 
     private static async Task<int> ReadAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {

@@ -31,48 +31,46 @@ internal static class SubscribeCommand
         };
         command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
         {
-            var name = ApiCalls.PathName("topic", parsed.GetValue(topic)!);
-            var path = parsed.GetValue(group) is { } g ? $"/v1/topics/{name}/groups/{ApiCalls.PathName("group", g)}" : null;
+            var name = parsed.NameOf(topic);
+            var groupName = parsed.GetValue(group) is { } g ? ApiCalls.Checked("group", g) : null;
             var start = EventOptions.Start(from.Name, parsed.GetValue(from));
-            if (parsed.GetValue(exclusive) && (path is null || parsed.GetValue(from) is not null))
+            if (parsed.GetValue(exclusive) && (groupName is null || parsed.GetValue(from) is not null))
             {
                 throw new FormatException("--exclusive needs --group, and takes no --from: 'group create' and 'group seek' set that");
             }
 
-            if (parsed.GetValue(shared) && (path is null || parsed.GetValue(exclusive)))
+            if (parsed.GetValue(shared) && (groupName is null || parsed.GetValue(exclusive)))
             {
                 throw new FormatException("--shared needs --group, and cannot be combined with --exclusive");
             }
 
             var hasNamedStart = parsed.GetValue(from) is { } given && !long.TryParse(given, out _);
-            var isShared = path is not null && !parsed.GetValue(exclusive)
-                && (parsed.GetValue(shared) || hasNamedStart || await IsSharedAsync(client, path, cancellation));
-            if (path is not null && !isShared && parsed.GetValue(from) is not null)
+            var isShared = groupName is not null && !parsed.GetValue(exclusive)
+                && (parsed.GetValue(shared) || hasNamedStart || await IsSharedAsync(client, name, groupName, cancellation));
+            if (groupName is not null && !isShared && parsed.GetValue(from) is not null)
             {
                 await Stdio.Error.WriteLineAsync("--from has no effect on this group: use 'group seek', or --shared for a new group");
             }
 
-            var first = path is null ? await OffsetAsync(client, name, start, cancellation) : 0;
+            var first = groupName is null ? await OffsetAsync(client, name, start, cancellation) : 0;
             using var output = new OutputPipe();
             using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             var watch = EndWithReaderAsync(output, ending);
-            var printer = new EventPrinter(output, parsed.GetValue(count)) { AwaitsReader = path is not null };
-            var nodes = Reconnecting(client, hasGroup: path is not null);
-            var self = Member(parsed.GetValue(member));
+            var printer = new EventPrinter(output, parsed.GetValue(count)) { AwaitsReader = groupName is not null };
+            var nodes = Reconnecting(client, hasGroup: groupName is not null);
+            var self = parsed.GetValue(member) ?? $"{Environment.MachineName}-{Environment.ProcessId}";
             var exitCode = ExitCodes.Ok;
             try
             {
-                if (path is null)
+                if (groupName is null)
                 {
                     await FollowAsync(nodes, name, first, printer, ending.Token);
                 }
-                else if (!isShared)
-                {
-                    await new ExclusiveMember(nodes, path, self, printer).RunAsync(ending.Token, cancellation);
-                }
                 else
                 {
-                    exitCode = await new SharingMember(nodes, path, self, printer).RunAsync(start, ending.Token, cancellation);
+                    var calls = new GroupCalls(nodes, name, groupName, self) { IsVerbatim = true, From = start.ToString() };
+                    var printing = new PrintingMember(calls, printer, ending.Token, cancellation);
+                    exitCode = await (isShared ? printing.ShareAsync() : printing.ConsumeAsync());
                 }
             }
             catch (OperationCanceledException) when (output.IsClosed)
@@ -88,9 +86,9 @@ internal static class SubscribeCommand
     }
 
     /// <summary>Whether a group has what an exclusive member would pass over: members, options or redriven events.</summary>
-    private static async Task<bool> IsSharedAsync(ClusterCalls client, string path, CancellationToken cancellation)
+    private static async Task<bool> IsSharedAsync(ClusterCalls client, string topic, string name, CancellationToken cancellation)
     {
-        var group = await client.CallAsync(HttpMethod.Get, path, null, cancellation);
+        var group = await client.ResponseOfAsync(cluster => cluster.Topics.GetGroupAsync(topic, name, cancellation));
         if (!group.GetProperty("exists").GetBoolean())
         {
             return false;
@@ -104,18 +102,10 @@ internal static class SubscribeCommand
     }
 
     /// <summary>The start as a number, with which a lost connection goes on; 0 is the first event there is.</summary>
-    private static async Task<long> OffsetAsync(ClusterCalls client, string topic, string start, CancellationToken cancellation)
-    {
-        if (StartAt.Parse(start) is { Kind: StartKind.First or StartKind.Offset } known)
-        {
-            return known.Value;
-        }
-
-        var path = $"/v1/topics/{topic}/offset?from={Uri.EscapeDataString(start)}";
-        return (await client.CallAsync(HttpMethod.Get, path, null, cancellation)).GetProperty("offset").GetInt64();
-    }
-
-    private static string Member(string? given) => given ?? $"{Environment.MachineName}-{Environment.ProcessId}";
+    private static async Task<long> OffsetAsync(ClusterCalls client, string topic, TopicStart start, CancellationToken cancellation) =>
+        StartAt.Parse(start.ToString()) is { Kind: StartKind.First or StartKind.Offset } known
+            ? known.Value
+            : await new TopicsClient(client).OffsetAsync(topic, start, cancellation);
 
     private static async Task EndWithReaderAsync(OutputPipe output, CancellationTokenSource ending)
     {
@@ -156,7 +146,7 @@ internal static class SubscribeCommand
 
     private static async Task FollowAsync(ClusterCalls nodes, string topic, long from, EventPrinter printer, CancellationToken cancellation)
     {
-        var path = $"/v1/topics/{topic}";
+        var path = TopicsClient.PathOf(topic);
         Task<TopicStream<string>> OpenAsync(NodeCalls node, long first) => TopicStream<string>.OpenAsync(
             node, path, first, (_, json) => Encoding.UTF8.GetString(json), item => long.Parse(item.EventId!), cancellation);
 

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
@@ -16,21 +15,22 @@ internal static class TopicCommand
 
     public static Command Create() => new("topic", "Creates, shows and deletes topics, and sets what they keep")
     {
-        Configure("create", "Creates a topic, or replaces all its options", HttpMethod.Put, PrintConfigured),
-        Configure("update", "Changes the given options of a topic, and keeps the others", HttpMethod.Patch, PrintUpdated),
+        Configure("create", "Creates a topic, or replaces all its options", replaces: true),
+        Configure("update", "Changes the given options of a topic, and keeps the others", replaces: false),
         new Command("list", "Lists the topics") { Prefix }.Reading(
-            (get, parsed) => get($"/v1/topics?prefix={Uri.EscapeDataString(parsed.GetValue(Prefix) ?? "")}"),
+            (client, parsed, stop) => client.GetAsync($"/v1/topics?prefix={Uri.EscapeDataString(parsed.GetValue(Prefix) ?? "")}", stop),
             answer => PrintTable(answer.GetProperty("topics"), Fields)),
-        new Command("show", "Shows a topic and its options") { Topic }
-            .Reading((get, parsed) => get(parsed.TopicPath()), answer => PrintFields(answer, [.. Fields, "delayed"])),
+        new Command("show", "Shows a topic and its options") { Topic }.Reading(
+            (client, parsed, stop) => client.ResponseOfAsync(cluster => cluster.Topics.GetAsync(parsed.NameOf(Topic), stop)),
+            answer => PrintFields(answer, [.. Fields, "delayed"])),
         new Command("delete", "Deletes a topic with its events and groups") { Topic }
-            .Calling(HttpMethod.Delete, EventOptions.TopicPath, null, _ => Stdio.Out.WriteLine("deleted")),
+            .Calling((cluster, parsed) => cluster.Topics.DeleteAsync(parsed.NameOf(Topic)), "deleted"),
         new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")
             .Printing(PublishAsync),
         TopicSpaceCommands.Spread(),
     };
 
-    private static Command Configure(string name, string description, HttpMethod method, Action<JsonElement> print)
+    private static Command Configure(string name, string description, bool replaces)
     {
         var age = Text("--max-age", "Remove events that are older, like 7d");
         var bytes = Text("--max-bytes", "Remove the oldest events while all are larger, like 10GiB");
@@ -39,7 +39,9 @@ internal static class TopicCommand
         var window = Text("--duplicate-window", "How long a message ID is remembered; default: 2m");
         var index = new Option<bool?>("--index-by-key") { Description = "Make each key's events a stream; excludes retention" };
         var command = new Command(name, description) { Topic, age, bytes, events, consumed, window, index };
-        return command.Calling(method, EventOptions.TopicPath, SettingsOf, print);
+        return replaces
+            ? command.Calling((cluster, parsed) => cluster.Topics.ConfigureAsync(parsed.NameOf(Topic), SettingsOf(parsed)), PrintConfigured)
+            : command.Calling((cluster, parsed) => cluster.Topics.UpdateAsync(parsed.NameOf(Topic), SettingsOf(parsed)), PrintUpdated);
 
         TopicSettings SettingsOf(ParseResult parsed) => new()
         {

@@ -127,7 +127,8 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         using var calls = new ClusterCalls(node, TimeSpan.Zero);
         var answer = new ReceiveResponse { Generation = 1, RedeliverAfterMs = 30_000 };
         answer.Events.Add(new WireEvent { Offset = 1, Delivery = 1 });
-        var received = new GroupReceiver.Batch(new(calls, "t", "g", "m", max: 1), "m", answer).Events().Single();
+        var receiver = new GroupReceiver(new ActorCluster.Client.GroupCalls(calls, "t", "g", "m"), TimeProvider.System, () => 1);
+        var received = new GroupReceiver.Batch(receiver, answer).Events().Single();
         var runs = new HandlerRuns(new(Log, "t", "g"));
 
         await runs.RunAsync(received, commit => Task.FromResult(commit.Put("k", "v")), CancellationToken.None);

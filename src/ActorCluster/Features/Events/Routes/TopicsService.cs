@@ -5,7 +5,6 @@ using ActorCluster.Events;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.Extensions.Hosting;
-using Event = ActorCluster.Core.Events.Event;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Grpc;
@@ -89,7 +88,9 @@ internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicat
 
         try
         {
-            return ResponseOf(await receiving);
+            var response = ClientMessages.Of(await receiving);
+            response.NoLeader = response.Events.Count == 0 && replica.View.Member.Leader is null;
+            return response;
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
@@ -124,37 +125,6 @@ internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicat
             from => parser.ParseFrom(from.PayloadAsReadOnlySequence()));
     }
 
-    private static P.Event WireOf(Event each, int delivery)
-    {
-        var wire = new P.Event
-        {
-            Offset = each.Offset.Value,
-            AtUnixMs = each.AtUnixMs,
-            Type = each.Type,
-            Key = each.Key,
-            Data = UnsafeByteOperations.UnsafeWrap(each.Data),
-            Traceparent = each.Trace?.Parent ?? "",
-            Tracestate = each.Trace?.State ?? "",
-            MessageId = each.MessageId,
-            IsBinary = EventJson.IsBinary(each),
-            Delivery = delivery,
-        };
-        if (each.Headers.Count > 0)
-        {
-            wire.Headers.Add(each.Headers.Select(header => new P.Header { Name = header.Key, Value = header.Value }));
-        }
-
-        return wire;
-    }
-
-    private P.ReceiveResponse ResponseOf(Received received) => new()
-    {
-        Generation = received.Generation,
-        RedeliverAfterMs = received.RedeliverAfterMs,
-        Events = { received.Events.Select(each => WireOf(each.Event, each.Delivery)) },
-        NoLeader = received.Events.Count == 0 && replica.View.Member.Leader is null,
-    };
-
     private async Task SendAsync(
         P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context, CancellationToken cancellation)
     {
@@ -176,7 +146,7 @@ internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicat
             {
                 if (!each.IsErased)
                 {
-                    piece.Events.Add(WireOf(each, delivery: 0));
+                    piece.Events.Add(ClientMessages.Of(each, delivery: 0));
                 }
 
                 if ((bytes += each.Data.Length) >= MemoryBudget.SmallBytes || ReferenceEquals(each, page[^1]))

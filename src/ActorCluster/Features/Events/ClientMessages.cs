@@ -1,0 +1,39 @@
+using ActorCluster.Core.Events;
+using Google.Protobuf;
+using P = ActorCluster.Client.Wire.Topics;
+
+namespace ActorCluster.Events;
+
+/// <summary>Events as messages of the client's topics.proto.</summary>
+internal static class ClientMessages
+{
+    public static P.Event Of(Event each, int delivery)
+    {
+        var wire = new P.Event
+        {
+            Offset = each.Offset.Value,
+            AtUnixMs = each.AtUnixMs,
+            Type = each.Type,
+            Key = each.Key,
+            Data = UnsafeByteOperations.UnsafeWrap(each.Data),
+            Traceparent = each.Trace?.Parent ?? "",
+            Tracestate = each.Trace?.State ?? "",
+            MessageId = each.MessageId,
+            IsBinary = EventJson.IsBinary(each),
+            Delivery = delivery,
+        };
+        if (each.Headers.Count > 0)
+        {
+            wire.Headers.Add(each.Headers.Select(header => new P.Header { Name = header.Key, Value = header.Value }));
+        }
+
+        return wire;
+    }
+
+    public static P.ReceiveResponse Of(Received received) => new()
+    {
+        Generation = received.Generation,
+        RedeliverAfterMs = received.RedeliverAfterMs,
+        Events = { received.Events.Select(each => Of(each.Event, each.Delivery)) },
+    };
+}
