@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Hosting;
 using ActorCluster.Journal;
 using ActorCluster.ReadModels;
 using ActorCluster.Replication;
@@ -7,6 +8,7 @@ using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.Spaces;
+using ActorCluster.Storage;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -67,7 +69,7 @@ public sealed partial class ClusterNode
         var settings = NodeSettings.Read(config, name);
         RequiredLibraries.Load(settings);
         var values = setups.OfType<ApplicationValues>().SingleOrDefault()?.Serializer ?? Client.ValueSerializer.Default;
-        var features = Hosting.FeatureList.Of(settings, sagas, projections, values);
+        var features = FeatureList.Of(settings, sagas, projections, values);
         var claim = DataDirectory.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.
@@ -85,7 +87,7 @@ public sealed partial class ClusterNode
             var system = AkkaConfiguration.Create(settings, config, setups);
             settings = settings with { RemotingProtocol = ((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol };
             var node = new LocalNode(settings, system, PeerAccess.ByRemoting(system), features);
-            var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = DataDirectory.Stores(settings, system.Log) };
+            var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = StoreFolder.Of(settings, system.Log) };
             var replica = node.Start(new(settings, LogScope.Of(system), node.Peers, Random.Shared, snapshots)
             {
                 Lookup = lookup ?? new ClusterLookup(system.Log).MembersAsync,

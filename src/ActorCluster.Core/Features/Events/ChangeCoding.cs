@@ -4,7 +4,6 @@ namespace ActorCluster.Core.Events;
 /// The log's form of the changes that events.proto lacks. Each reader throws a <see cref="FormatException"/> for other bytes.
 /// <code>
 /// later-options := index-by-key | filter
-/// pause         := topic group is-paused
 /// stream        := topic key (0 | 1 offset name version tag data)    an erasure, or a snapshot
 /// delivery      := topic group member generation offset delivery
 /// interest      := topic group member (0 | 1 filter) type… may-create
@@ -39,20 +38,6 @@ internal static class ChangeCoding
             ConfigureGroup group => group with { Options = group.Options with { Filter = GroupFilter.Read(ref reader) } },
             _ => change,
         }, reader);
-    }
-
-    public static ReadOnlyMemory<byte> Encode(PauseGroup pause)
-    {
-        var writer = new RecordWriter();
-        Array.ForEach([pause.Topic, pause.Group], writer.Text);
-        writer.Number(pause.IsPaused ? 1 : 0);
-        return writer.Written;
-    }
-
-    public static PauseGroup DecodePause(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new CompactReader(bytes);
-        return Whole(new PauseGroup(reader.Text(), reader.Text(), reader.Flag()), reader);
     }
 
     public static ReadOnlyMemory<byte> Encode(RequireDelivery required)
@@ -118,6 +103,6 @@ internal static class ChangeCoding
         }, reader);
     }
 
-    private static T Whole<T>(T decoded, CompactReader rest) =>
+    public static T Whole<T>(T decoded, CompactReader rest) =>
         rest.IsAtEnd ? decoded : throw new FormatException($"a {typeof(T).Name} has an unknown part");
 }

@@ -49,6 +49,8 @@ internal sealed record DeclareInterest(string Topic, string Group, string Member
 {
     /// <summary>Whether a missing group begins at the first event. Otherwise it must exist.</summary>
     public bool MayCreate { get; init; }
+
+    internal override void ApplyTo(ConsumerGroup group, long nowUnixMs) => group.Declare(this, nowUnixMs);
 }
 
 /// <summary>Asks why a filter cannot match the newest events of a topic. The result holds null if it can.</summary>

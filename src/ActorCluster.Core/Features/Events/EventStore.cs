@@ -246,17 +246,11 @@ public sealed partial class EventStore
             case SeekGroup seek:
                 group.Seek(topic.Log.OffsetOf(seek.To));
                 break;
-            case PauseGroup pause:
-                group.IsPaused = pause.IsPaused;
-                break;
-            case DeclareInterest declare:
-                group.Declare(declare, nowUnixMs);
-                break;
-            case LeaveGroup leave:
-                group.Leave(leave);
-                break;
             case DeleteGroup:
                 topic.RemoveGroup(change.Group);
+                break;
+            default:
+                change.ApplyTo(group, nowUnixMs);
                 break;
         }
 

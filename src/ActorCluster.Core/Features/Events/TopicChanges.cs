@@ -17,7 +17,13 @@ public sealed record DeleteTopic(string Topic) : TopicChange(Topic);
 public sealed record MaintainTopic(string Topic) : TopicChange(Topic);
 
 /// <summary>An operation on one consumer group.</summary>
-public abstract record GroupChange(string Topic, string Group) : TopicChange(Topic);
+public abstract record GroupChange(string Topic, string Group) : TopicChange(Topic)
+{
+    /// <summary>The rule of a change that affects only the group, and whose result is the group's position.</summary>
+    internal virtual void ApplyTo(ConsumerGroup group, long nowUnixMs)
+    {
+    }
+}
 
 /// <summary>Creates a group at <paramref name="From"/>, or replaces its options and leaves it where it is.</summary>
 public sealed record ConfigureGroup(string Topic, string Group, GroupOptions Options, StartAt From = default) : GroupChange(Topic, Group)
@@ -28,9 +34,6 @@ public sealed record ConfigureGroup(string Topic, string Group, GroupOptions Opt
 
 /// <summary>Forgets a group.</summary>
 public sealed record DeleteGroup(string Topic, string Group) : GroupChange(Topic, Group);
-
-/// <summary>Stops or resumes the deliveries of a group. Its members can still settle the events that they hold.</summary>
-public sealed record PauseGroup(string Topic, string Group, bool IsPaused) : GroupChange(Topic, Group);
 
 /// <summary>Moves a group, forwards or back, and fences all its members.</summary>
 public sealed record SeekGroup(string Topic, string Group, StartAt To) : GroupChange(Topic, Group);
@@ -104,7 +107,10 @@ public enum Settlement
 }
 
 /// <summary>A member gives up its keys and events. It changes nothing if the member has another generation; 0 matches any.</summary>
-public sealed record LeaveGroup(string Topic, string Group, string Member, long Generation = 0) : GroupChange(Topic, Group);
+public sealed record LeaveGroup(string Topic, string Group, string Member, long Generation = 0) : GroupChange(Topic, Group)
+{
+    internal override void ApplyTo(ConsumerGroup group, long nowUnixMs) => group.Leave(this);
+}
 
 /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
 public sealed record RedriveGroup(string Topic, string Group, IReadOnlyList<long> Offsets, bool Discard = false)

@@ -1,3 +1,5 @@
+using ActorCluster.Telemetry;
+
 namespace ActorCluster;
 
 /// <summary>Backups of the whole cluster, on request and on a schedule.</summary>
@@ -14,6 +16,12 @@ internal sealed class BackupsFeature : Feature
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+    [
+        Metric.Gauges("backup.age", "s", "Time since this node's last good scheduled backup began; since 1970 before the first.",
+            () => replica.ScheduledBackups is { } backups ? [new Sample(backups.Age.TotalSeconds)] : []),
+    ];
 }
 
 internal static class BackupServices

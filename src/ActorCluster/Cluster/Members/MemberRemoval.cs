@@ -1,5 +1,4 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Registers;
 
 namespace ActorCluster;
 
@@ -35,21 +34,13 @@ internal sealed class MemberRemoval(Replica replica)
         }
     }
 
-    /// <summary>Removes a member once the others have the data that it holds outside the log: shared data, tables and registers.</summary>
+    /// <summary>Removes a member once the others have the data that it holds outside the log.</summary>
     private async Task<MembershipAnswer> PrepareAndRemoveAsync(
         ConfigurationChange.Remove change, ulong? id, CancellationToken cancellationToken)
     {
-        if (Members.Find(change.Name) is not null && await PrepareAsync(change.Name) is { } problem)
+        if (Members.Find(change.Name) is not null && await PrepareAsync(change.Name) is { } obstacle)
         {
-            // This refusal is UNAVAILABLE on the wire, so 'member repair' asks another member.
-            return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.AnotherUnderWay, $"nothing was changed: {problem}", Members);
-        }
-
-        if (replica.IsDefault && !await replica.RegisterService.MoveAsync())
-        {
-            const string Text = "no majority of the members has said that it has all registers: nothing was changed; "
-                + "repeat it once a majority runs with this version and has had time to copy them";
-            return new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.QuorumAtRisk, Text, Members);
+            return new MembershipAnswer(ChangeOutcome.Refused, obstacle.Refusal, $"nothing was changed: {obstacle.Text}", Members);
         }
 
         // Copying can take so long that a repair has given the name to a new member.
@@ -58,9 +49,10 @@ internal sealed class MemberRemoval(Replica replica)
             : await replica.Log.ChangeAsync(change, cancellationToken);
     }
 
-    private async Task<string?> PrepareAsync(Core.NodeId leaving)
+    private async Task<RemovalObstacle?> PrepareAsync(Core.NodeId leaving)
     {
-        var problems = await Task.WhenAll(replica.Node.Features.Select(feature => feature.PrepareRemovalAsync(replica, leaving)));
-        return problems.FirstOrDefault(problem => problem is not null);
+        var features = replica.Node.Features.OfType<IDataBesideLog>();
+        var obstacles = await Task.WhenAll(features.Select(feature => feature.PrepareRemovalAsync(replica, leaving)));
+        return obstacles.FirstOrDefault(obstacle => obstacle is not null);
     }
 }

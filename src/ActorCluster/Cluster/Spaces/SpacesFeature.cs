@@ -1,4 +1,5 @@
 using ActorCluster.Modules;
+using ActorCluster.Telemetry;
 
 namespace ActorCluster.Spaces;
 
@@ -19,6 +20,8 @@ internal sealed class SpacesFeature : Feature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         replica.Forwarders.Warnings(withCauses).Concat(replica.Spaces?.Warnings(withCauses) ?? []);
+
+    public override IEnumerable<Metric> Metrics(Replica replica) => SpaceMetrics.Of(replica);
 }
 
 internal static class SpaceServices

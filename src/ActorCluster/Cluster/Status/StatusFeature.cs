@@ -1,4 +1,5 @@
 using ActorCluster.Background;
+using Akka.Event;
 
 namespace ActorCluster;
 
@@ -9,7 +10,6 @@ internal sealed class StatusFeature : Feature
 
     public override void Start(Replica replica)
     {
-        replica.Scope.OnStop(replica.Services.Add(new NodeMetrics(replica)).Dispose);
         if (!replica.IsSimulated)
         {
             replica.Scope.ActorOf(ReportActor.Props(() => replica), ReportActor.Name);
@@ -22,16 +22,13 @@ internal sealed class StatusFeature : Feature
             var publishing = BackgroundTask.Once("the publishing of metrics", TaskRole.ServingReplica, replica.Metrics.Publish);
             replica.Background.Add(publishing);
             replica.Background.Add(publishing with { Role = TaskRole.Replica, First = NextRun.After(TimeSpan.FromSeconds(5)) });
+
+            // The default space's warnings include those of the others.
+            var lasting = new LastingWarnings();
+            replica.Background.Add(BackgroundTask.Every(TimeSpan.FromSeconds(2), "the logging of warnings", TaskRole.Replica, () =>
+                lasting.Check(replica.Warnings(withCauses: true)).ForEach(text => replica.Scope.Log.Warning("Unresolved: {0}", text))));
         }
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
-}
-
-internal static class StatusServices
-{
-    extension(Replica replica)
-    {
-        public NodeMetrics Metrics => replica.Services.Get<NodeMetrics>();
-    }
 }

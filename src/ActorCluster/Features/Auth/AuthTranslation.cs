@@ -1,7 +1,6 @@
 using ActorCluster.Auth.Wire;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Raft;
 using Google.Protobuf;
 using static ActorCluster.Auth.Wire.ChangeAuth.Types;
 using static ActorCluster.Core.Auth.AuthOperation;
@@ -34,32 +33,6 @@ internal static class AuthTranslation
         Key = ByteString.CopyFrom(permission.Keys.Key.Span),
         RangeEnd = ByteString.CopyFrom(permission.Keys.End.Span),
     };
-
-    /// <summary>Whether an entry may change users or roles. It does not decode the operations: a node asks this of its whole log.</summary>
-    public static bool MayChangeAuth(Entry entry)
-    {
-        try
-        {
-            for (var command = new WireReader(entry.Payload); entry.Kind == EntryKind.Command && command.Next();)
-            {
-                if (command.Field != Machine.Wire.Command.OperationsFieldNumber)
-                {
-                    command.Skip();
-                }
-                else if (new WireReader(command.Bytes()) is var operation && operation.Next()
-                    && operation.Field == Machine.Wire.Operation.AuthFieldNumber)
-                {
-                    return true;
-                }
-            }
-
-            return false;
-        }
-        catch (FormatException)
-        {
-            return false; // Bytes that are no command change nothing.
-        }
-    }
 
     private static KeyPermission ToCore(Permission permission) =>
         new((KeyAccess)permission.PermType, new KeyRange(permission.Key.Memory, permission.RangeEnd.Memory));

@@ -2,6 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
+using ActorCluster.Telemetry;
 using Akka.Event;
 
 namespace ActorCluster.Events;
@@ -38,10 +39,13 @@ internal sealed class EventsFeature : Feature
         }
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
-
-    public override IEnumerable<string> Check(Replica replica) =>
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         replica.View.Member.LeaderRules is null ? [] : replica.TopicService.Calls.WebhookTroubles.Warnings();
+
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
+        GroupMonitoring.Concerns(replica.View.Counts?.GroupPositions() ?? []);
+
+    public override IEnumerable<Metric> Metrics(Replica replica) => GroupMonitoring.Metrics(replica);
 }
 
 internal static class EventServices

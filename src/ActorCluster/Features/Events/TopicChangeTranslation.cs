@@ -58,7 +58,7 @@ internal static class TopicChangeTranslation
         ConfigureGroup { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only], ChangeCoding.LaterOptionsOf(change)),
         ConfigureTopic or ConfigureGroup when ChangeCoding.LaterOptionsOf(change) is { } later =>
             EventKinds.Qualified(ToWire(change), [], later),
-        PauseGroup pause => LogFormat.OperationOf(LogFormat.PauseKind, ChangeCoding.Encode(pause).Span),
+        Core.IHandCoded coded => LogFormat.OperationOf(coded),
         DeclareInterest declare => LogFormat.OperationOf(ConsumerKinds.DeclareInterest, ChangeCoding.Encode(declare).Span),
         ReceiveEvents { IsAscending: true } => EventKinds.Qualified(ToWire(change), []),
         SettleEvents { Deliveries: { } deliveries } => EventKinds.Qualified(ToWire(change), deliveries),

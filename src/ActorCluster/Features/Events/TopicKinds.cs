@@ -66,7 +66,7 @@ internal sealed class TopicKinds : IOperationSet
             Format = LogFormat.CheckedOutcomes,
             Cost = CostOf,
         },
-        new HandCodedKind<PauseGroup>(LogFormat.PauseKind, ChangeCoding.DecodePause) { Format = LogFormat.CheckedOutcomes, Cost = CostOf },
+        new HandCodedKind<PauseGroup>(PauseGroup.Kind, PauseGroup.Decode) { Format = LogFormat.CheckedOutcomes, Cost = CostOf },
         new HandCodedKind<StreamOperation>(LogFormat.StreamKind, ChangeCoding.DecodeStream)
         {
             Format = LogFormat.CheckedOutcomes,

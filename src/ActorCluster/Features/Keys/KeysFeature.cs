@@ -1,5 +1,6 @@
 using ActorCluster.Background;
 using ActorCluster.Modules;
+using ActorCluster.Telemetry;
 
 namespace ActorCluster.Kv;
 
@@ -20,6 +21,15 @@ internal sealed class KeysFeature : Feature
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+    [
+        Metric.Gauge("keys.size", "By", "Size of all kept versions of keys, as their quota counts it.",
+            () => replica.View.KeySpace.CountedBytes),
+        Metric.Gauge("keys.quota", "By", "The size beyond which puts are refused.", () => replica.Log.Admission.Capacity.KeyRoom.Bytes),
+        Metric.Gauge("watches", "{watch}", "Watches of keys at this node.", () => replica.View.KeyFeed.Count),
+        Metric.Gauge("leases", "{lease}", "Leases of keys in the cluster.", () => replica.View.LeaseDeadlines.Count),
+    ];
 }
 
 internal static class KeyServices

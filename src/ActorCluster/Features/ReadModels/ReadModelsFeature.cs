@@ -1,15 +1,17 @@
 using ActorCluster.Background;
+using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
+using ActorCluster.Telemetry;
 using Akka.Event;
 
 namespace ActorCluster.ReadModels;
 
 /// <summary>SQL tables that follow topics, keys and sagas. Each replica builds its own from the node's definitions.</summary>
-internal sealed class ReadModelsFeature : Feature
+internal sealed class ReadModelsFeature : Feature, IDataBesideLog
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -33,11 +35,6 @@ internal sealed class ReadModelsFeature : Feature
             TablesFile.KeepUndeclared(file, [.. models.Select(model => model.Name)], replica.System.Log);
         }
 
-        foreach (var warning in replica.IsDefault ? ClassWarnings(replica) : [])
-        {
-            replica.System.Log.Warning("{0}", warning);
-        }
-
         var progress = new ProjectionProgress(models, settings.Requests.Timeout, new SchedulerTime(replica.System.Scheduler));
         var parts = new ReadModelParts(replica, IModelStore.Of(settings, models), progress)
         {
@@ -49,7 +46,6 @@ internal sealed class ReadModelsFeature : Feature
                 .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),
         };
         replica.Services.Add(progress);
-        replica.Services.Add(new BlockedProjections(models));
         var positions = replica.Services.Add(new PositionReporter(parts));
         replica.Services.Add(new QueryService(file, settings.Queries.Timeout ?? settings.Requests.Timeout, parts, replica.Scope)
         {
@@ -66,26 +62,31 @@ internal sealed class ReadModelsFeature : Feature
         }
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.QueryService.Status()
-        .Where(model => model.Problem is not null)
-        .Select(model => $"read model {model.Name} stands still{(withCauses ? $": {model.Problem}" : "")}")
-        .Concat(ClassWarnings(replica));
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => ModelMonitoring.Warnings(replica, withCauses);
 
-    public override IEnumerable<string> Check(Replica replica) => replica.Services.Get<BlockedProjections>().Check();
+    public override IEnumerable<Concern> Concerns(Replica replica) => ModelMonitoring.Concerns(replica);
+
+    public override IEnumerable<Metric> Metrics(Replica replica) => ModelMonitoring.Metrics(replica);
 
     /// <summary>Checks that another member has the tables of the leaving one.</summary>
-    public override async Task<string?> PrepareRemovalAsync(Replica replica, NodeId leaving)
+    public async Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving)
     {
         // Asking a dead member takes time, so ask only if there may be tables. If this node joined later, its settings may lack read models
         // that the other members have.
         var hasJoined = replica.IsDefault && replica.Members.Find(replica.Name)?.Id != MemberInfo.FounderId(replica.Name);
-        return (replica.DeclaredModels.Count > 0 || hasJoined) && !replica.IsSimulated
+        var problem = (replica.DeclaredModels.Count > 0 || hasJoined) && !replica.IsSimulated
             ? await replica.QueryService.Controls.ObjectionToRemovalAsync(leaving, replica.Settings.Requests.Timeout / 2)
             : null;
+        return problem is null ? null : new(problem);
     }
 
-    private static IEnumerable<string> ClassWarnings(Replica replica) =>
-        replica.DeclaredModels.OfType<ProjectionClass>().Select(model => model.Warning).OfType<string>();
+    /// <summary>A backup has no tables, because read models rebuild them from their sources.</summary>
+    public async Task<BackupPart> BackUpAsync(Replica replica, CancellationToken token) =>
+        new([]) { Losses = [.. (await replica.QueryService.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}")] };
+
+    public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders)
+    {
+    }
 }
 
 internal static class ReadModelServices

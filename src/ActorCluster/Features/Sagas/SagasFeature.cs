@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
 using ActorCluster.Settings;
+using ActorCluster.Telemetry;
 using Akka.Event;
 
 namespace ActorCluster.Sagas;
@@ -65,12 +66,14 @@ internal sealed class SagasFeature : Feature
         }
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica.SagaService.Stranded.Warnings(withCauses).Concat(replica.SagaService.Warnings?.Current(withCauses) ?? []);
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => SagaMonitoring.Warnings(replica, withCauses);
 
-    public override IEnumerable<string> Check(Replica replica) => replica.SagaService.Connections is { IsAwaited: true }
-        ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
-        : [];
+    public override IEnumerable<Concern> Concerns(Replica replica) => SagaMonitoring.Concerns(replica);
+
+    public override IEnumerable<Metric> Metrics(Replica replica) => SagaMonitoring.Metrics(replica);
+
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
+        SagaMonitoring.Stuck(replica) is { } stuck ? [new(stuck, "sagas?status=stuck", IsSevere: true)] : [];
 
     private static void AddTasks(Replica replica, TimeProvider time)
     {

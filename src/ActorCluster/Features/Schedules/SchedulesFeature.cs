@@ -2,6 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Modules;
 using ActorCluster.Sagas;
+using ActorCluster.Telemetry;
 using ActorCluster.Workflows;
 using Akka.Event;
 
@@ -29,6 +30,21 @@ internal sealed class SchedulesFeature : Feature
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
+        replica.View.Counts?.Schedules[ScheduleState.Failing] is > 0 and var failing
+            ? [new(PlainText.Count(failing, "schedule is failing", "schedules are failing"), "schedules")]
+            : [];
+
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+    [
+        Metric.Gauges("schedules", "{schedule}", "Schedules by status.",
+            () => replica.View.Counts is { } counts ? Metric.ByWord<ScheduleState>("status", each => counts.Schedules[each]) : [],
+            "status"),
+        Metric.Counters("schedule.occurrences", "{occurrence}", "Occurrences of all schedules in the cluster, by outcome.",
+            () => replica.View.Counts is { } counts ? Metric.ByWord<RunOutcome>("outcome", each => counts.Schedules[each]) : [],
+            "outcome"),
+    ];
 }
 
 internal static class ScheduleServices

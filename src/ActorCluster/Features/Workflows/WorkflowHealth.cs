@@ -4,9 +4,6 @@ using ActorCluster.Core.Workflows.Reading;
 
 namespace ActorCluster.Workflows;
 
-/// <summary>A problem of workflows for a node's status, and the dashboard's view that lists it.</summary>
-internal sealed record WorkflowWarning(string Text, string View);
-
 /// <summary>
 /// The problems of workflows and the ages of their work, for status and metrics. Only histories show which instances keep retrying, so
 /// each poll reads one more page of the running instances. Any thread may read; one thread polls.
@@ -67,7 +64,7 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         }
     }
 
-    public IEnumerable<WorkflowWarning> Warnings()
+    public IEnumerable<Concern> Warnings()
     {
         var ages = _ages;
         if (ages.Parked > 0)
@@ -99,7 +96,7 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         }
     }
 
-    private static WorkflowWarning Listed(string text, WaitProblem problem) =>
+    private static Concern Listed(string text, WaitProblem problem) =>
         new($"{text}: see 'actorcluster workflow list --problem {Words.Of(problem)}'", $"workflows?problem={Words.Of(problem)}");
 
     /// <summary>Names the queues beyond an age; null if there are none.</summary>

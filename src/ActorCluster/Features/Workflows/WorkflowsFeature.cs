@@ -1,6 +1,7 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Modules;
+using ActorCluster.Telemetry;
 
 namespace ActorCluster.Workflows;
 
@@ -27,6 +28,11 @@ internal sealed class WorkflowsFeature : Feature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         replica.WorkflowHealth.Warnings().Select(warning => warning.Text);
+
+    public override IEnumerable<Concern> Concerns(Replica replica) => replica.WorkflowHealth.Warnings();
+
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+        WorkflowMonitoring.Metrics(replica.WorkflowService, replica.WorkflowHealth);
 }
 
 internal static class WorkflowFeatureServices

@@ -1,7 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using ActorCluster.Storage;
-using Akka.Event;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Settings;
@@ -121,23 +119,6 @@ internal static class DataDirectory
 
     /// <summary>Where this node's copy of the shared data is kept.</summary>
     public static string SharedFile(NodeSettings settings) => Path.Combine(settings.DataDirectory, "shared.db");
-
-    /// <summary>Empties the folder of the node's stores. Returns null if the node keeps its state in memory.</summary>
-    /// <param name="settings">Those of the node, or of a replica.</param>
-    /// <param name="log">Told of problems.</param>
-    /// <param name="ofNode">For a replica: the folder whose cache it shares.</param>
-    public static StoreFolder? Stores(NodeSettings settings, ILoggingAdapter log, StoreFolder? ofNode = null)
-    {
-        var (path, nativeBytes) = (Path.Combine(settings.DataDirectory, "store"), settings.Store.MemoryBytes - settings.Store.HeapBytes);
-        var stores = new StoreFolder(path, nativeBytes, text => log.Warning("{0}", text), ofNode);
-        stores.Clear();
-        if (settings.Store.IsOnDisk && !Rocks.IsAvailable && settings.Replica is null)
-        {
-            log.Warning("RocksDB's native library cannot be loaded, so this node's whole state must fit in memory.");
-        }
-
-        return settings.Store.IsOnDisk && Rocks.IsAvailable ? stores : null;
-    }
 
     /// <summary>The log's size on this disk, with what its write-ahead log holds; 0 where it is in a database server.</summary>
     public static long JournalBytes(NodeSettings settings) =>

@@ -37,4 +37,28 @@ internal sealed record Metric(string Name, MetricKind Kind, string? Unit, string
 
     /// <summary>The parts of a histogram.</summary>
     public IReadOnlyList<Durations> Histograms { get; init; } = [];
+
+    public static Metric Gauge(string name, string? unit, string description, Func<double> read) =>
+        Gauges(name, unit, description, () => [new Sample(read())]);
+
+    /// <summary>A gauge with any number of samples.</summary>
+    public static Metric Gauges(string name, string? unit, string description, Func<IEnumerable<Sample>> read, params string[] labels) =>
+        new($"actorcluster.{name}", MetricKind.Gauge, unit, description) { Read = read, Labels = labels };
+
+    public static Metric Counters(string name, string unit, string description, Func<IEnumerable<Sample>> read, params string[] labels) =>
+        Gauges(name, unit, description, read, labels) with { Kind = MetricKind.Counter };
+
+    public static Metric Histogram(string name, string description, params IReadOnlyList<Durations> histograms) =>
+        new($"actorcluster.{name}", MetricKind.Histogram, "s", description)
+        {
+            Histograms = histograms,
+            Labels = [.. histograms[0].Tags.Select(tag => tag.Key)],
+        };
+
+    /// <summary>One sample for each value of an enum.</summary>
+    public static IEnumerable<Sample> ByWord<T>(string label, Func<T, double> read) where T : struct, Enum =>
+        Enum.GetValues<T>().Select(value => new Sample(read(value), new Tag(label, Words.Of(value))));
+
+    /// <summary>Clamps a lag at zero. The two values have different owners and are read in turn, so the position may be ahead.</summary>
+    public static double Lag(long last, long position) => Math.Max(0, last - position);
 }

@@ -1,5 +1,4 @@
 using ActorCluster.Core;
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Page;
@@ -9,8 +8,6 @@ internal sealed record Overview(
     string Node, string? Leader, IReadOnlyList<Concern> Concerns, IReadOnlyList<OverviewMember> Members, Traffic? Traffic,
     IReadOnlyDictionary<string, int> Sagas)
 {
-    private const int MaxOfOneKind = 5;
-
     /// <summary>The user who asks, while authentication is on.</summary>
     public string? User { get; init; }
 
@@ -19,7 +16,7 @@ internal sealed record Overview(
 
     public static Overview Of(
         NodeId node, Configuration configuration, IReadOnlyList<MemberReport> reports, IReadOnlyDictionary<string, int> sagas,
-        IEnumerable<GroupPosition> groups)
+        IEnumerable<Concern> ofFeatures)
     {
         // Reports are not made at one instant, so under load every member seems a little behind. Only an older commit shows a real lag.
         var commit = reports.Max(report => (long?)report.Commit) ?? 0;
@@ -42,7 +39,7 @@ internal sealed record Overview(
                 IsSevere: true));
         }
 
-        concerns.AddRange([.. OfMembers(members), .. OfSagas(sagas), .. OfGroups(groups), .. OfBreakers(reports), .. OfWarnings(reports)]);
+        concerns.AddRange([.. OfMembers(members), .. ofFeatures, .. OfBreakers(reports), .. OfWarnings(reports)]);
         if (Releases.Difference(reports.Select(report => (report.Name, report.Release))) is { } difference)
         {
             concerns.Add(new(difference));
@@ -53,19 +50,6 @@ internal sealed record Overview(
         bool Answers(NodeId member) => reports.Any(report => report.Name == member.Name);
     }
 
-    /// <summary>Adds the concerns about schedules.</summary>
-    public Overview With(long failingSchedules) => this with
-    {
-        Concerns =
-        [
-            .. Concerns,
-            .. IfAny(failingSchedules, "schedule is failing", "schedules are failing", "schedules"),
-        ],
-    };
-
-    private static IEnumerable<Concern> IfAny(long count, string one, string many, string view) =>
-        count > 0 ? [new(PlainText.Count(count, one, many), view)] : [];
-
     private static IEnumerable<Concern> OfMembers(IEnumerable<OverviewMember> members) =>
         from member in members
         where member.Report is null || member.IsLagging
@@ -73,21 +57,7 @@ internal sealed record Overview(
             ? new Concern($"{member.Name} is {PlainText.Count(member.Lag!.Value, "entry", "entries")} behind")
             : new Concern($"{member.Name} does not answer", IsSevere: true);
 
-    private static IEnumerable<Concern> OfSagas(IReadOnlyDictionary<string, int> sagas) =>
-        sagas.GetValueOrDefault("stuck") is > 0 and var stuck
-            ? [new($"{PlainText.Count(stuck, "saga is", "sagas are")} stuck", "sagas?status=stuck", IsSevere: true)]
-            : [];
-
-    private static IEnumerable<Concern> OfGroups(IEnumerable<GroupPosition> groups) => FirstFew(
-        from each in groups
-        where each.DeadLetters > 0
-        orderby each.DeadLetters descending, each.Topic, each.Group
-        select new Concern(
-            $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}",
-            $"topic?name={each.Topic}"),
-        more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "topics"));
-
-    private static IEnumerable<Concern> OfBreakers(IEnumerable<MemberReport> reports) => FirstFew(
+    private static IEnumerable<Concern> OfBreakers(IEnumerable<MemberReport> reports) => Concern.FirstFew(
         from report in reports
         from breaker in report.Breakers
         where breaker.State != "closed"
@@ -99,12 +69,6 @@ internal sealed record Overview(
         from concern in report.Warnings.Select(warning => new Concern(warning)).Concat(report.Concerns)
         group report.Name by concern into names
         select names.Key with { Text = $"{string.Join(", ", names)}: {names.Key.Text}" };
-
-    private static List<Concern> FirstFew(IEnumerable<Concern> concerns, Func<int, Concern> rest)
-    {
-        var all = concerns.ToList();
-        return all.Count <= MaxOfOneKind ? all : [.. all.Take(MaxOfOneKind), rest(all.Count - MaxOfOneKind)];
-    }
 }
 
 /// <summary>A member; without a report if it does not answer. Its lag is the committed entries that it has not applied.</summary>

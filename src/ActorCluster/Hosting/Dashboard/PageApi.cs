@@ -45,8 +45,8 @@ internal sealed class PageApi(Replica replica)
         var counts = replica.View.Counts;
         var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
         var shown = reports.OfType<MemberReport>().Select(report => replica.Gate.HidesDetails(context) ? report.WithoutReasons() : report);
-        var overview = Overview.Of(replica.Name, members, [.. shown], sagas, counts?.GroupPositions() ?? []);
-        overview = overview.With(counts?.Schedules[Core.Schedules.ScheduleState.Failing] ?? 0);
+        var concerns = replica.Node.Features.SelectMany(feature => feature.ClusterConcerns(replica));
+        var overview = Overview.Of(replica.Name, members, [.. shown], sagas, concerns);
         overview = overview with { HasSpaces = replica.Node.Default.Spaces?.Plan.Current.Spaces.Count > 0 };
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
     }

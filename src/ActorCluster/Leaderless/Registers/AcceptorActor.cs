@@ -1,4 +1,3 @@
-using ActorCluster.Backups;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Replication;
 using ActorCluster.Settings;

@@ -1,3 +1,6 @@
+using ActorCluster.Backups;
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using Akka.Actor;
 
@@ -6,7 +9,7 @@ namespace ActorCluster.Registers;
 /// <summary>
 /// Single keys that Paxos replicates. They bypass the log, but take their members from the default space's configuration.
 /// </summary>
-internal sealed class RegistersFeature : Feature
+internal sealed class RegistersFeature : Feature, IDataBesideLog
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -36,6 +39,34 @@ internal sealed class RegistersFeature : Feature
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    public async Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving)
+    {
+        const string Text = "no majority of the members has said that it has all registers; "
+            + "repeat it once a majority runs with this version and has had time to copy them";
+        return replica.IsDefault && !await replica.RegisterService.MoveAsync() ? new(Text, ChangeRefusal.QuorumAtRisk) : null;
+    }
+
+    public async Task<BackupPart> BackUpAsync(Replica replica, CancellationToken token)
+    {
+        if (!replica.IsDefault)
+        {
+            return new([]);
+        }
+
+        var export = new RegisterExport(replica.RegisterService, replica.View, replica.Settings.Requests.Timeout);
+        if (replica.View.Member.Leader is not null && await export.ReadAsync(token) is { } all)
+        {
+            return new(all);
+        }
+
+        return await export.ReadLocalAsync(token) is { } local
+            ? new(local, "any writes of registers that did not reach this node")
+            : new([], "any registers (they cannot be read)");
+    }
+
+    public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders) =>
+        new RestoredRegisters(replica.Settings).Write(records, founders);
 }
 
 internal static class RegisterServices

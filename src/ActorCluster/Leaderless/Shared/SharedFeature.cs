@@ -1,9 +1,13 @@
+using ActorCluster.Backups;
 using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+using ActorCluster.Settings;
+using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Shared;
 
 /// <summary>Counters, flags, sets and maps (CRDTs). They are not part of a log, and need remoting and gossip.</summary>
-internal sealed class SharedFeature : Feature
+internal sealed class SharedFeature : Feature, IDataBesideLog
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -26,8 +30,27 @@ internal sealed class SharedFeature : Feature
         _ => [],
     };
 
-    public override async Task<string?> PrepareRemovalAsync(Replica replica, NodeId leaving) =>
-        replica.SharedParts is { } parts ? await new SharedTransfer(parts, replica.System).HandOverAsync(leaving) : null;
+    public async Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving) =>
+        replica.SharedParts is { } parts && await new SharedTransfer(parts, replica.System).HandOverAsync(leaving) is { } problem
+            ? new(problem)
+            : null;
+
+    public async Task<BackupPart> BackUpAsync(Replica replica, CancellationToken token)
+    {
+        var isWhole = replica.SharedParts is not { } parts || await new SharedTransfer(parts, replica.System).GatherAsync(token);
+        string[] gaps = isWhole ? [] : ["any writes of shared data that did not reach this node"];
+        try
+        {
+            return new(replica.IsDefault ? SharedBackup.Read(DataDirectory.SharedFile(replica.Settings)) : [], gaps);
+        }
+        catch (Exception cause) when (cause is SqliteException or FormatException)
+        {
+            return new([], [.. gaps, $"the shared data ({cause.Message})"]);
+        }
+    }
+
+    public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders) =>
+        SharedBackup.Restore(replica.Settings, replica.System, records);
 }
 
 internal static class SharedServices

@@ -55,11 +55,12 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
             ? founded with { IsFirst = true }
             : heard;
 
-    /// <summary>Writes the snapshot, the registers and the shared data.</summary>
+    /// <summary>Writes the snapshot and the data beside the log.</summary>
     /// <param name="founding">The first events of a journal without a backup.</param>
-    /// <param name="restoreShared">Stores the shared data.</param>
+    /// <param name="restoreSideData">Stores the data beside the log.</param>
     /// <returns>The first events of this journal; null if the others have founded the cluster without this backup.</returns>
-    public IReadOnlyList<JournalEvent>? Install(IReadOnlyList<JournalEvent> founding, Action<IEnumerable<SideRecord>>? restoreShared)
+    public IReadOnlyList<JournalEvent>? Install(
+        IReadOnlyList<JournalEvent> founding, Action<IEnumerable<SideRecord>, Configuration>? restoreSideData)
     {
         var state = PersistedState.Of(founding);
         var members = ClusterBootstrap.FirstOf(state.Log);
@@ -76,9 +77,7 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
 
         if (settings.Replica is null)
         {
-            var side = backup.SideBlocks().Select(SideRecord.Decode).Where(each => each.Kind is not (SideKind.Space or SideKind.SpaceBump));
-            new RestoredRegisters(settings).Write(side, members);
-            restoreShared?.Invoke(side);
+            restoreSideData?.Invoke(backup.SideBlocks().Select(SideRecord.Decode), members);
         }
 
         var id = SnapshotId;

@@ -1,3 +1,4 @@
+using ActorCluster.Core;
 using Google.Protobuf;
 
 namespace ActorCluster.Machine;
@@ -56,9 +57,6 @@ internal static class LogFormat
     /// <summary>The kind of operation of a publish with expected versions, a delay, or events that are binary or expire.</summary>
     public const int ExtendedPublishKind = 1514;
 
-    /// <summary>The kind of operation of a <see cref="Core.Events.PauseGroup"/>.</summary>
-    public const int PauseKind = 1515;
-
     /// <summary>The kind of operation of a <see cref="Core.Events.StreamOperation"/>.</summary>
     public const int StreamKind = 1516;
 
@@ -73,6 +71,14 @@ internal static class LogFormat
 
     /// <summary>These kinds have no name in machine.proto, so that no client can send them. The parser keeps unknown fields.</summary>
     public static Wire.Operation OperationOf(int kind, IMessage content) => OperationOf(kind, content.ToByteArray());
+
+    /// <inheritdoc cref="OperationOf(int, IMessage)"/>
+    public static Wire.Operation OperationOf(IHandCoded operation)
+    {
+        var writer = new RecordWriter();
+        operation.Write(writer);
+        return OperationOf(operation.Kind, writer.Written.Span);
+    }
 
     /// <inheritdoc cref="OperationOf(int, IMessage)"/>
     public static Wire.Operation OperationOf(int kind, ReadOnlySpan<byte> content)

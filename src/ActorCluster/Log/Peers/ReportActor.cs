@@ -27,8 +27,6 @@ internal sealed class ReportActor(Func<Replica?> started) : UntypedActor
     public const string Name = "report";
 
     private const int MaxBreakers = 200;
-    private const int MaxSteps = 5;
-    private const int MinFailuresShown = 3;
 
     private static readonly TimeSpan ReportWithin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MoveWithin = TimeSpan.FromSeconds(5);
@@ -96,10 +94,8 @@ internal sealed class ReportActor(Func<Replica?> started) : UntypedActor
     private MemberReport Report(Replica replica, IEnumerable<BreakerStatus> breakers)
     {
         var status = replica.Status();
-        var withCauses = replica.ShowsCauses;
-        var ofBreakers = replica.Breakers.Warnings(withCauses);
-        List<Concern> ofWorkflows = [.. replica.Metrics.WorkflowConcerns];
-        var linked = ofBreakers.Concat(ofWorkflows.Select(concern => concern.Text));
+        List<Concern> concerns = [.. replica.Node.Features.SelectMany(feature => feature.Concerns(replica))];
+        var linked = replica.Breakers.Warnings(replica.ShowsCauses).Concat(concerns.Select(concern => concern.Text));
         var failed = Requests(replica, RequestOutcome.Failed).Sum();
         var all = Requests(replica, Enum.GetValues<RequestOutcome>());
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
@@ -108,32 +104,15 @@ internal sealed class ReportActor(Func<Replica?> started) : UntypedActor
             LogFormat = Machine.LogFormat.Known,
             Release = Releases.Own,
             Kafka = replica.Node.Default.View.KafkaAddress,
-            Concerns =
-                [.. FailingSteps(replica, withCauses).Take(MaxSteps), .. PausedModels(replica), .. SkippingModels(replica), .. ofWorkflows],
+            Concerns = concerns,
             Recent = _window.Add(replica.System.Scheduler.HighResMonotonicClock, all, failed, status.Commit.Value),
 
             // The overview has lines of its own for breakers, workflows and stuck sagas, with links.
-            Warnings = [.. status.Warnings.Except(linked).Where(text => !text.Contains("--status stuck"))],
+            Warnings = [.. status.Warnings.Except(linked).Where(text => !text.EndsWith(SagaMonitoring.StuckAdvice, StringComparison.Ordinal))],
             Breakers = [.. breakers.Select(each => new BreakerReport(
                 each.Dependency, $"{each.State}".ToLowerInvariant(), each.Reason, each.Active, each.Succeeded, each.Failed, each.Refused))],
         };
     }
-
-    private static IEnumerable<Concern> FailingSteps(Replica replica, bool withCauses) =>
-        from step in replica.Metrics.FailingSteps
-        where step.Failures >= MinFailuresShown
-        orderby step.Failures descending
-        select new Concern(
-            $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{(withCauses ? $": {step.Error}" : "")}",
-            $"sagas?definition={Uri.EscapeDataString(step.Definition)}");
-
-    private static IEnumerable<Concern> PausedModels(Replica replica) =>
-        replica.Metrics.PausedModels.Select(name => new Concern($"read model {name} is paused", "models"));
-
-    private static IEnumerable<Concern> SkippingModels(Replica replica) =>
-        from model in replica.QueryService.Status()
-        where model.Skipped > 0
-        select new Concern($"read model {model.Name} has skipped {PlainText.Count(model.Skipped, "event", "events")}", "models");
 
     private static long[] Requests(Replica replica, params RequestOutcome[] outcomes) => outcomes
         .SelectMany(outcome => new[] { replica.Metrics.Grpc[outcome].Counts(), replica.Metrics.Http[outcome].Counts() })

@@ -1,4 +1,4 @@
-using ActorCluster.Core;
+using ActorCluster.Telemetry;
 
 namespace ActorCluster;
 
@@ -17,15 +17,19 @@ internal abstract class Feature
     /// </summary>
     public abstract void Start(Replica replica);
 
-    /// <summary>The feature's problems, for the replica's status. Any thread may call this, and it must not block.</summary>
+    /// <summary>
+    /// The feature's current problems, for the replica's status. The node logs each one that lasts. Any thread may call this, and it must
+    /// not block.
+    /// </summary>
     /// <param name="replica">The replica.</param>
     /// <param name="withCauses">False if the caller may have no login. A cause can quote data.</param>
     public abstract IEnumerable<string> Warnings(Replica replica, bool withCauses);
 
-    /// <summary>Looks for problems that raise no error. The node's checkup calls this regularly, and logs each new one.</summary>
-    public virtual IEnumerable<string> Check(Replica replica) => [];
+    /// <summary>This replica's lines in the dashboard, with links. A line replaces the warning that has the same text.</summary>
+    public virtual IEnumerable<Concern> Concerns(Replica replica) => [];
 
-    /// <summary>Copies what a leaving member holds outside the log.</summary>
-    /// <returns>Why the member cannot be removed yet; null if it can.</returns>
-    public virtual Task<string?> PrepareRemovalAsync(Replica replica, NodeId leaving) => Task.FromResult<string?>(null);
+    /// <summary>The dashboard's lines about the replicated state, which is the same at every member.</summary>
+    public virtual IEnumerable<Concern> ClusterConcerns(Replica replica) => [];
+
+    public virtual IEnumerable<Metric> Metrics(Replica replica) => [];
 }

@@ -14,6 +14,8 @@ internal sealed record LogHost(
 
     public required Modules.OperationCatalog Operations { get; init; }
 
+    public required Action<IEnumerable<Backups.SideRecord>, Core.Raft.Configuration> RestoreSideData { get; init; }
+
     public AuthView Auth { get; init; } = new();
 
     /// <inheritdoc cref="NodeCapacity.QuotaProblem"/>

@@ -40,11 +40,15 @@ internal sealed class Replica : IReplica, IFormatAgreement
             HasOwnFolder = !IsSimulated,
             Time = IsSimulated ? new SchedulerTime(System.Scheduler) : TimeProvider.System,
             Wake = setup.Wake,
+            RestoreSideData = (records, founders) =>
+                node.Features.OfType<IDataBesideLog>().ToList().ForEach(feature => feature.Restore(this, records, founders)),
             HeapProblem = () => node.Checkup.Heap?.Problem,
             FormatOf = formats.LogFormatOfAsync,
             ClusterFormat = IsDefault ? null : () => node.Default.Log.Admission.AgreedFormat,
             WithAgreement = formats.ProjectionsOfMembers,
         });
+        Metrics = new NodeMetrics(this);
+        Scope.OnStop(Metrics.Dispose);
         _stall = new ApplyStall(View, () => (IsDefault ? node.StepAsideAsync() : StepAsideAsync()).Observe("stepping aside", Scope.Log));
     }
 
@@ -55,6 +59,8 @@ internal sealed class Replica : IReplica, IFormatAgreement
     public ReplicatedLog Log { get; }
 
     public BackgroundRunner Background { get; }
+
+    public NodeMetrics Metrics { get; }
 
     /// <summary>The services of this replica's features. Each feature names its own with extension properties.</summary>
     public ServiceSet Services { get; } = new();
@@ -175,15 +181,17 @@ internal sealed class Replica : IReplica, IFormatAgreement
         var status = View.Status(System.Scheduler.HighResMonotonicClock);
         var withCauses = ShowsCauses;
         var ofNode = withCauses ? Node.Checkup.Last.Warnings : Node.Checkup.Last.PublicWarnings;
-        var ofFeatures = Node.Features.SelectMany(feature => feature.Warnings(this, withCauses)).Concat(Background.Warnings(withCauses));
-        return status with { Warnings = [.. status.Warnings, .. ofNode, .. Log.Admission.Capacity.Warnings(), .. ofFeatures] };
+        var ofLog = status.Warnings.Concat(Log.Admission.Capacity.Warnings());
+        return status with { Warnings = [.. ofLog, .. ofNode, .. Warnings(withCauses), .. Background.Warnings(withCauses)] };
     }
+
+    /// <summary>The warnings of the features.</summary>
+    public IEnumerable<string> Warnings(bool withCauses) => Node.Features.SelectMany(feature => feature.Warnings(this, withCauses));
 
     /// <summary>Finds the problems of this replica that raise no error. For one thread at a time.</summary>
     public IEnumerable<string> Check() =>
     [
         .. ClusterClock.Of(System.Scheduler).Warnings(View.Machine.UnixMs),
-        .. Node.Features.SelectMany(feature => feature.Check(this)),
         .. _stall.Check(),
         .. View.Damage.Problem is { } problem ? [$"{problem}, and is not repaired yet"] : Array.Empty<string>(),
     ];

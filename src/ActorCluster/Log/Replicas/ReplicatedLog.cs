@@ -47,7 +47,7 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         var bootstrap = new BootstrapParts(settings, fault, peers.Resolve, lookup, stopping.Token)
         {
             ShowObstacle = text => View.BootstrapObstacle = text,
-            RestoreShared = records => Shared.SharedBackup.Restore(settings, system, records),
+            RestoreSideData = host.RestoreSideData,
         };
         var start = ProcessStart.Draw(random);
         _parts = new MemberParts(

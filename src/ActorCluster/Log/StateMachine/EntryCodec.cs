@@ -85,6 +85,32 @@ internal static class EntryCodec
         return answer;
     }
 
+    /// <summary>Whether an entry may change users or roles. It does not decode the operations: a node asks this of its whole log.</summary>
+    public static bool MayChangeAuth(Entry entry)
+    {
+        try
+        {
+            for (var command = new WireReader(entry.Payload); entry.Kind == EntryKind.Command && command.Next();)
+            {
+                if (command.Field != Machine.Wire.Command.OperationsFieldNumber)
+                {
+                    command.Skip();
+                }
+                else if (new WireReader(command.Bytes()) is var operation && operation.Next()
+                    && operation.Field == Machine.Wire.Operation.AuthFieldNumber)
+                {
+                    return true;
+                }
+            }
+
+            return false;
+        }
+        catch (FormatException)
+        {
+            return false; // Bytes that are no command change nothing.
+        }
+    }
+
     private static Command Decode(OperationCatalog operations, ReadOnlyMemory<byte> bytes)
     {
         var reader = new CommandReader(operations, bytes, CommandBytes.IsStrict(bytes.Span));

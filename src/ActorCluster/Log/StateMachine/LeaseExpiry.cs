@@ -1,7 +1,6 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
-using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
@@ -95,7 +94,8 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
 
     private Task ProposeEndAsync(KeyLease lease)
     {
-        var expire = new Operation { Leases = new ChangeLeases { Expire = LeaseTranslation.ToWire([lease]) } };
+        var ended = new LeaseRecord { Id = lease.Id, TtlSeconds = lease.TtlSeconds, Stamp = lease.Stamp };
+        var expire = new Operation { Leases = new() { Expire = new() { Leases = { ended } } } };
         return requests.ExecuteAsync(CommandBytes.Of(scheduler.Now, expire), CancellationToken.None, isStrict: true);
     }
 

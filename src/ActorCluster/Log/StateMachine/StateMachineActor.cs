@@ -1,4 +1,3 @@
-using ActorCluster.Auth;
 using ActorCluster.Contracts;
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
@@ -148,7 +147,7 @@ internal sealed class StateMachineActor(
         if (_hasState)
         {
             _hasBegun = true;
-            view.Auth.Recovered(isNewest: begin.Unapplied is { } unapplied && !unapplied.Any(AuthTranslation.MayChangeAuth));
+            view.Auth.Recovered(isNewest: begin.Unapplied is { } unapplied && !unapplied.Any(EntryCodec.MayChangeAuth));
             GoOn();
         }
     }
@@ -255,7 +254,7 @@ internal sealed class StateMachineActor(
 
     private void SayWhatIsApplied()
     {
-        view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value, _state.StuckSagas) { UnixMs = _state.NowUnixMs };
+        view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value) { UnixMs = _state.NowUnixMs };
         _keys.Publish(_state.Keys);
         _leases.CatchUp();
         _news.Publish(_state);

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using ActorCluster.Settings;
+using Akka.Event;
 
 namespace ActorCluster.Storage;
 
@@ -21,6 +23,23 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
     private readonly Lazy<BlockCache> _cache = cacheOwner?._cache ?? new(() => new BlockCache(memoryBytes / 2));
 
     public long FileBytes => _open.Values.Sum(store => store.Database.Sum(RocksDatabase.FileBytes));
+
+    /// <summary>Empties the folder of the node's stores. Returns null if the node keeps its state in memory.</summary>
+    /// <param name="settings">Those of the node, or of a replica.</param>
+    /// <param name="log">Told of problems.</param>
+    /// <param name="ofNode">For a replica: the folder whose cache it shares.</param>
+    public static StoreFolder? Of(NodeSettings settings, ILoggingAdapter log, StoreFolder? ofNode = null)
+    {
+        var (path, nativeBytes) = (Path.Combine(settings.DataDirectory, "store"), settings.Store.MemoryBytes - settings.Store.HeapBytes);
+        var stores = new StoreFolder(path, nativeBytes, text => log.Warning("{0}", text), ofNode);
+        stores.Clear();
+        if (settings.Store.IsOnDisk && !Rocks.IsAvailable && settings.Replica is null)
+        {
+            log.Warning("RocksDB's native library cannot be loaded, so this node's whole state must fit in memory.");
+        }
+
+        return settings.Store.IsOnDisk && Rocks.IsAvailable ? stores : null;
+    }
 
     /// <summary>For a command that reads a state without a node; null without RocksDB.</summary>
     public static StoreFolder? TemporaryIn(string parent, Action<string> warn)

@@ -25,7 +25,7 @@ internal sealed class NodeView(NodeId name)
     private volatile Configuration? _committedMembers;
     private ulong _clusterId;
     private ulong _memberId;
-    private volatile MachinePart _machine = new(EntryId.Zero, 0, 0);
+    private volatile MachinePart _machine = new(EntryId.Zero, 0);
     private volatile StateCounts? _counts;
     private long _committedAt = -1;
     private long _leaderLostAt = Stopwatch.GetTimestamp();
@@ -206,7 +206,7 @@ internal sealed class NodeView(NodeId name)
             member.Base,
             member.Snapshot)
         {
-            Warnings = [.. Warnings(now, machine.StuckSagas)],
+            Warnings = [.. Warnings(now)],
         };
     }
 
@@ -217,7 +217,7 @@ internal sealed class NodeView(NodeId name)
     public static LogIndex Committed(MemberPart member, MachinePart machine) =>
         member.Commit > machine.Applied.Index ? member.Commit : machine.Applied.Index;
 
-    private IEnumerable<string> Warnings(TimeSpan now, int stuckSagas)
+    private IEnumerable<string> Warnings(TimeSpan now)
     {
         if (_warning is { } warning && now < warning.Until)
         {
@@ -244,12 +244,6 @@ internal sealed class NodeView(NodeId name)
         {
             yield return "the last snapshot could not be written, so the log grows in memory and on disk: the node's log says why";
         }
-
-        if (stuckSagas > 0)
-        {
-            yield return $"{(stuckSagas == 1 ? "1 saga is" : $"{stuckSagas} sagas are")} stuck: "
-                + "'actorcluster saga list --status stuck' lists them";
-        }
     }
 
     internal sealed record MemberPart(
@@ -271,7 +265,7 @@ internal sealed class NodeView(NodeId name)
 
     private sealed record Warning(string Text, TimeSpan Until);
 
-    internal sealed record MachinePart(EntryId Applied, long Revision, int StuckSagas)
+    internal sealed record MachinePart(EntryId Applied, long Revision)
     {
         /// <summary>The latest timestamp of any applied command.</summary>
         public long UnixMs { get; init; }

@@ -72,5 +72,9 @@ public sealed class OverviewTests
     private static MemberReport Follower(string name, long applied = 9000) => new(name, "follower", 2, applied, applied, applied);
 
     private static Overview Of(MemberReport[] reports, params IEnumerable<GroupPosition> groups) => Overview.Of(
-        new("a"), new Configuration("abc".Select(name => new NodeId($"{name}"))), reports, new Dictionary<string, int>(), groups);
+        new("a"),
+        new Configuration("abc".Select(name => new NodeId($"{name}"))),
+        reports,
+        new Dictionary<string, int>(),
+        ActorCluster.Events.GroupMonitoring.Concerns(groups));
 }

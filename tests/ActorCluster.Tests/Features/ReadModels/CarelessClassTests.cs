@@ -146,13 +146,17 @@ public sealed class CarelessClassTests(PostgresServer server)
             entered.SetResult();
             mayEnd.Task.Wait();
             work(new Listing("CREATE TABLE late (n)"));
-        });
-        var (node, blocked) = (bench.Start(Model("m"), slow), new BlockedProjections([slow]));
+        })
+        {
+            Progress = new(blockedAfter: TimeSpan.Zero),
+        };
+        var node = bench.Start(Model("m"), slow);
+        Assert.Empty(slow.Warnings());
         var stepping = Task.Run(() => node.Lanes[2].StepAsync(looks: true));
         try
         {
             await entered.Task;
-            Assert.Contains("read model slow", Assert.Single(Enumerable.Range(0, 4).SelectMany(_ => blocked.Check()).ToList()));
+            Assert.Contains("read model slow", Assert.Single(slow.Warnings()));
             bench.Publish("x", "1");
             await Task.Run(() => node.Lanes[0].StepAsync(looks: true)).WaitAsync(LocalCluster.Patience);
 

@@ -26,7 +26,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
         try
         {
             await spaces.Backups.PrepareAsync(space, settings);
-            var stores = DataDirectory.Stores(settings, scope.Log, Root.Log.Snapshots.Stores);
+            var stores = Storage.StoreFolder.Of(settings, scope.Log, Root.Log.Snapshots.Stores);
             var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = stores };
             var peers = Root.Node.Peers.Within(scope, envelope => spaces.Courier.Send(group, envelope));
             return Root.Node.Start(new(settings, scope, peers, Random.Shared, snapshots)

@@ -17,10 +17,15 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
 
     public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
 
-    public ClassProgress Progress { get; } = new();
+    public ClassProgress Progress { get; init; } = new(TimeSpan.FromSeconds(6));
 
     /// <summary>A likely mistake in the class; null if none was found.</summary>
     public string? Warning { get; private init; }
+
+    /// <summary>The mistake, and each version that does not return. In SQLite, such a class may hold the only write lock.</summary>
+    public IEnumerable<string> Warnings() => Earlier.Append(this).Where(version => version.Progress.IsBlocked)
+        .Select(_ => $"the class of read model {Name} does not return from a call; in SQLite all read models may wait for it")
+        .Append(Warning).OfType<string>();
 
     /// <summary>Checks that a class on keys or sagas overrides Retract. An empty override says that its rows are meant to stay.</summary>
     public ProjectionClass CheckedAs(Type type)
@@ -43,28 +48,16 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
 }
 
 /// <summary>Where the code of a class is. Any thread may read it.</summary>
-internal sealed class ClassProgress
+/// <param name="blockedAfter">How long one call may last.</param>
+internal sealed class ClassProgress(TimeSpan blockedAfter)
 {
-    private const int ChecksUntilBlocked = 3;
-    private const int Outside = -1;
+    private const long Outside = long.MaxValue;
 
-    private int _checks = Outside;
+    private long _enteredAtMs = Outside;
 
-    /// <summary>One call has lasted for several checks.</summary>
-    public bool IsBlocked => Volatile.Read(ref _checks) > ChecksUntilBlocked;
+    public bool IsBlocked => Environment.TickCount64 - Volatile.Read(ref _enteredAtMs) >= blockedAfter.TotalMilliseconds;
 
-    public void Enter() => Volatile.Write(ref _checks, 0);
+    public void Enter() => Volatile.Write(ref _enteredAtMs, Environment.TickCount64);
 
-    public void Leave() => Volatile.Write(ref _checks, Outside);
-
-    /// <returns><see cref="IsBlocked"/>.</returns>
-    public bool Check()
-    {
-        if (Volatile.Read(ref _checks) is not Outside and var seen)
-        {
-            Interlocked.CompareExchange(ref _checks, seen + 1, seen);
-        }
-
-        return IsBlocked;
-    }
+    public void Leave() => Volatile.Write(ref _enteredAtMs, Outside);
 }

@@ -20,7 +20,7 @@ internal sealed record BootstrapParts(
     /// <summary>Shows in the node's status why it has no cluster yet; null clears the text.</summary>
     public Action<string?> ShowObstacle { get; init; } = _ => { };
 
-    public Action<IEnumerable<SideRecord>>? RestoreShared { get; init; }
+    public Action<IEnumerable<SideRecord>, Configuration>? RestoreSideData { get; init; }
 }
 
 /// <summary>
@@ -236,7 +236,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             case BootstrapOutcome.Waiting:
                 break;
             case BootstrapOutcome.Begun begun
-                when (_restore is null ? begun.Events : _restore.Install(begun.Events, _parts.RestoreShared)) is { } events:
+                when (_restore is null ? begun.Events : _restore.Install(begun.Events, _parts.RestoreSideData)) is { } events:
                 Begin(new JournalBegun(events));
                 break;
             case BootstrapOutcome.Begun:

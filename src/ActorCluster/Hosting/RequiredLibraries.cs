@@ -1,6 +1,7 @@
+using ActorCluster.Settings;
 using ActorCluster.Storage;
 
-namespace ActorCluster.Settings;
+namespace ActorCluster.Hosting;
 
 /// <summary>Loads a node's native libraries before it starts. A failure at their first use would look like one of the disk.</summary>
 internal static class RequiredLibraries

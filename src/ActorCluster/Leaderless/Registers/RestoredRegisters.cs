@@ -1,9 +1,10 @@
+using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Backups;
+namespace ActorCluster.Registers;
 
 /// <summary>
 /// A file that holds a backup's registers from the founding until the acceptor has journaled them. Every founder begins as if it had
@@ -19,7 +20,7 @@ internal sealed class RestoredRegisters(NodeSettings settings)
 
     public void Write(IEnumerable<SideRecord> records, Configuration founders)
     {
-        List<SideRecord> all = [.. records.Where(record => record.Kind != SideKind.Shared)];
+        List<SideRecord> all = [.. records.Where(record => record.Kind is SideKind.Register or SideKind.RegisterFloor)];
         if (all.Count == 0)
         {
             return;

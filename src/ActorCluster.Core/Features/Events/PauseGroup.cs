@@ -1,0 +1,24 @@
+namespace ActorCluster.Core.Events;
+
+/// <summary>Stops or resumes the deliveries of a group. Its members can still settle the events that they hold.</summary>
+public sealed record PauseGroup(string Topic, string Group, bool IsPaused) : GroupChange(Topic, Group), IHandCoded
+{
+    internal const int Kind = 1515;
+
+    int IHandCoded.Kind => Kind;
+
+    internal static PauseGroup Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var reader = new CompactReader(bytes);
+        return ChangeCoding.Whole(new PauseGroup(reader.Text(), reader.Text(), reader.Flag()), reader);
+    }
+
+    void IHandCoded.Write(RecordWriter writer)
+    {
+        writer.Text(Topic);
+        writer.Text(Group);
+        writer.Number(IsPaused ? 1 : 0);
+    }
+
+    internal override void ApplyTo(ConsumerGroup group, long nowUnixMs) => group.IsPaused = IsPaused;
+}

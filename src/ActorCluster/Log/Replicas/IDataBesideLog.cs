@@ -1,0 +1,31 @@
+using ActorCluster.Backups;
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
+
+namespace ActorCluster;
+
+/// <summary>The duties of a <see cref="Feature"/> whose data no snapshot of the log holds.</summary>
+internal interface IDataBesideLog
+{
+    /// <summary>Makes sure that the other members have the data of a leaving one.</summary>
+    /// <returns>Why the member cannot be removed yet; null if it can.</returns>
+    Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving);
+
+    /// <summary>Reads the data for a backup. Trouble is a gap and no exception, so that the log can still be saved.</summary>
+    Task<BackupPart> BackUpAsync(Replica replica, CancellationToken token);
+
+    /// <summary>Takes the feature's own records from a backup, while the default space is founded.</summary>
+    void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders);
+}
+
+/// <param name="Text">What the operator is told.</param>
+/// <param name="Refusal">The default is UNAVAILABLE on the wire, so that 'member repair' asks another member.</param>
+internal sealed record RemovalObstacle(string Text, ChangeRefusal Refusal = ChangeRefusal.AnotherUnderWay);
+
+/// <param name="Records">One feature's data.</param>
+/// <param name="Gaps">The data that is or may be missing this time.</param>
+internal sealed record BackupPart(IReadOnlyList<SideRecord> Records, params IReadOnlyList<string> Gaps)
+{
+    /// <summary>The data that no backup holds, and that a restore cannot rebuild.</summary>
+    public IReadOnlyList<string> Losses { get; init; } = [];
+}
