@@ -31,7 +31,7 @@ internal sealed class ProduceQueue(Session session, string? space)
             if (!_isStoring)
             {
                 _isStoring = true;
-                _ = Task.Run(StoreAllAsync);
+                Task.Run(StoreAllAsync).Observe("the storing of Kafka batches", session.Cluster.Node.System.Log);
             }
         }
 

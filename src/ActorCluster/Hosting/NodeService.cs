@@ -26,7 +26,7 @@ internal sealed partial class NodeService(
             LogServing(node.Name.Name, node.Settings.Self.Client.ToString(), node.Settings.Self.Http.ToString());
         }
 
-        _ = StopHostWithNodeAsync();
+        StopHostWithNodeAsync().Observe("stopping the host with its node");
     }
 
     public Task StoppingAsync(CancellationToken cancellationToken) => node.StepAsideAsync();

@@ -198,7 +198,7 @@ internal sealed class Breaker
             },
             CancellationToken.None,
             TaskContinuationOptions.ExecuteSynchronously,
-            TaskScheduler.Default);
+            TaskScheduler.Default).Observe("the end of a guarded call");
 
         void End()
         {

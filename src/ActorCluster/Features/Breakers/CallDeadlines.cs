@@ -102,7 +102,7 @@ internal sealed class CallDeadlines(TimeSpan limit, TimeProvider time)
         try
         {
             // What the call has registered runs on threads of its own: it must not hold up the others.
-            _ = deadline.Call.CancelAsync();
+            deadline.Call.CancelAsync().Observe("the cancellation of a guarded call");
         }
         catch (ObjectDisposedException)
         {

@@ -48,7 +48,7 @@ internal sealed class KeyLeases(IReplica replica, LeaseDeadlines deadlines, Time
             _isRenewing = true;
         }
 
-        _ = RenewWaitingAsync();
+        RenewWaitingAsync().Observe("the renewal of leases");
         return ttl.Task;
     }
 

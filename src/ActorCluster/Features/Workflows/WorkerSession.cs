@@ -79,7 +79,7 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
         service.Breakers.KeepOnly(id, leases: []);
         if (isOrderly && ending.Gone.CanBeCanceled)
         {
-            _ = ReleaseWhenGoneAsync(id, closing, ending.Gone);
+            ReleaseWhenGoneAsync(id, closing, ending.Gone).Observe("the release of a worker's activities");
         }
     }
 

@@ -42,7 +42,7 @@ internal sealed class LimitedDotNetty : Transport, IAssociationEventListener
     {
         var (address, innerEvents) = await _inner.Listen();
         var events = new TaskCompletionSource<IAssociationEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = AcceptAsync();
+        AcceptAsync().Observe("accepting peers", System.Log);
         return (address, events);
 
         async Task AcceptAsync()
@@ -62,7 +62,7 @@ internal sealed class LimitedDotNetty : Transport, IAssociationEventListener
 
         var connection = new Inbound(accepted.Association, _ungreeted);
         _ungreeted.Add(connection);
-        _ = connection.ReadAsync();
+        connection.ReadAsync().Observe("receiving from a peer", System.Log);
         _remoting!.Notify(new InboundAssociation(connection));
     }
 

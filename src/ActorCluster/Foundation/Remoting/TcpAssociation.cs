@@ -69,7 +69,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     /// <summary>What was accepted and is not sent.</summary>
     public long WaitingBytes => Interlocked.Read(ref _waitingBytes);
 
-    public void Start() => _ = ReceiveAsync();
+    public void Start() => ReceiveAsync().Observe("receiving from a peer", _log);
 
     /// <returns>False, and the message is not taken, where too much waits to be sent or the connection is closing.</returns>
     public override bool Write(ByteString payload)
@@ -105,7 +105,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
             BeginSending();
         }
 
-        _ = CloseAsync();
+        CloseAsync().Observe("closing a connection", _log);
 
         async Task CloseAsync()
         {
@@ -116,7 +116,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     }
 
     /// <summary>Runs after the actor that wrote, on its thread as a rule, and so finds all that it wrote in one go.</summary>
-    void IThreadPoolWorkItem.Execute() => _ = SendAsync();
+    void IThreadPoolWorkItem.Execute() => SendAsync().Observe("sending to a peer", _log);
 
     private void BeginSending()
     {

@@ -66,7 +66,7 @@ internal sealed class TcpTransport : Transport
         var port = _settings.PublicPort > 0 ? _settings.PublicPort : ((IPEndPoint)_listener.LocalEndPoint!).Port;
         _localAddress = AddressOf(_settings.PublicHostname, port);
         var events = new TaskCompletionSource<IAssociationEventListener>(TaskCreationOptions.RunContinuationsAsynchronously);
-        _ = AcceptAsync(_listener, events.Task);
+        AcceptAsync(_listener, events.Task).Observe("accepting peers", _log);
         return (_localAddress, events);
     }
 
@@ -125,7 +125,7 @@ internal sealed class TcpTransport : Transport
         {
             try
             {
-                _ = AdmitAsync(await listener.AcceptAsync(_stopping.Token), remoting);
+                AdmitAsync(await listener.AcceptAsync(_stopping.Token), remoting).Observe("admitting a peer", _log);
             }
             catch (OperationCanceledException)
             {
@@ -182,7 +182,7 @@ internal sealed class TcpTransport : Transport
             Admits = (made, greeting) => dialRound is { } round ? AdmitsAnswer(made, greeting, round) : _restarts.AdmitsCall(greeting),
         };
         _associations[association] = true;
-        _ = ForgetAsync(association);
+        ForgetAsync(association).Observe("closing a connection", _log);
         association.Start();
         return association;
     }

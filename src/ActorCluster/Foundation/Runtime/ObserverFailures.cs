@@ -15,7 +15,8 @@ internal static class ObserverFailures
         if (Reported.TryAdd((observer, cause.GetType()), true))
         {
             // Write on another thread, because standard error may block or fail too.
-            _ = Task.Run(() => Console.Error.WriteLine($"ActorCluster goes on, although {observer} has thrown: {cause}"));
+            Task.Run(() => Console.Error.WriteLine($"ActorCluster goes on, although {observer} has thrown: {cause}"))
+                .Observe("standard error");
         }
     }
 }

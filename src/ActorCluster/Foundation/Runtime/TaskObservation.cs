@@ -13,19 +13,27 @@ internal static class TaskObservation
     {
         if (!task.IsCompletedSuccessfully)
         {
-            task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() => Report(task.Exception?.GetBaseException(), name, log));
+            ReportWhenEnded(task, name, log);
         }
     }
 
+    private static void ReportWhenEnded(Task task, string name, ILoggingAdapter? log) =>
+        task.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(() => Report(task.Exception?.GetBaseException(), name, log));
+
     private static void Report(Exception? cause, string name, ILoggingAdapter? log)
     {
-        if (cause is not null && log is not null)
+        if (cause is null)
         {
-            log.Warning(cause, "A background task failed: {0}.", name);
+            return;
         }
-        else if (cause is not null)
+
+        if (log is null)
         {
             ObserverFailures.Report(name, cause);
+        }
+        else
+        {
+            log.Warning(cause, "A background task failed: {0}.", name);
         }
     }
 }

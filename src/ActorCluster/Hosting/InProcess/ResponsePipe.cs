@@ -30,7 +30,7 @@ internal sealed class ResponsePipe(Action beforeFlush) : PipeWriter
     {
         if (!_isComplete)
         {
-            _ = _aborted.CancelAsync();
+            _aborted.CancelAsync().Observe("the abort of a request");
             _pipe.Reader.CancelPendingRead();
             _pipe.Writer.CancelPendingFlush();
         }

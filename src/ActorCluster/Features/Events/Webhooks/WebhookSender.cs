@@ -163,7 +163,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         if (_room is { } room)
         {
             _room = null;
-            _ = ReleaseAfterAsync(room, bytes > 0 ? requests : []);
+            ReleaseAfterAsync(room, bytes > 0 ? requests : []).Observe("the release of a webhook's memory");
         }
 
         return true;

@@ -35,7 +35,7 @@ internal sealed class CodeCalls(ILoggingAdapter log)
     public async Task<string> RunAsync(SagaStepAction action, SagaStepContext step, CancellationToken cancellation)
     {
         var own = new CancellationTokenSource();
-        using var link = cancellation.Register(() => _ = CancelAsync());
+        using var link = cancellation.Register(() => CancelAsync().Observe("the cancellation of a step", log));
         var call = CallAsync();
         _running[call] = true;
         try
