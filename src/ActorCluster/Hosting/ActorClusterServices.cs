@@ -1,13 +1,9 @@
-using ActorCluster.Access;
 using ActorCluster.Breakers;
 using ActorCluster.Events;
-using ActorCluster.Http;
 using ActorCluster.Kv;
-using ActorCluster.Page;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
 using ActorCluster.Shared;
-using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -69,10 +65,6 @@ public static class ActorClusterServices
     {
         var hosted = routes.ServiceProvider.GetService<HostedNode>()
             ?? throw new InvalidOperationException("MapActorCluster needs a node: call builder.Services.AddActorCluster() before builder.Build()");
-        var group = HttpApi.MapUnder(routes, prefix, hosted.Node.Replica);
-        PageRoutes.Map(group, hosted.Node.Replica, ownsRoot: prefix.Trim('/').Length > 0);
-        HttpGuard.Protect(group, hosted.Node.Replica);
-        new Spaces.SpaceRouter(hosted.Node.Replica.Spaces!).Route(group);
-        return group;
+        return hosted.Node.Pipeline.MapUnder(routes, prefix);
     }
 }

@@ -1,11 +1,10 @@
 using ActorCluster.Grpc;
 using ActorCluster.Http;
+using ActorCluster.Http.Routing;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -22,9 +21,6 @@ public sealed class ClientListener : IAsyncDisposable
     private readonly WebApplication _web;
 
     private ClientListener(WebApplication web) => _web = web;
-
-    /// <summary>All that is served by routing.</summary>
-    internal IEnumerable<Endpoint> Routes => ((IEndpointRouteBuilder)_web).DataSources.SelectMany(source => source.Endpoints);
 
     /// <summary>Begins to listen.</summary>
     /// <param name="node">Answers the clients. It may still be starting: who asks before it serves waits for it.</param>
@@ -57,15 +53,17 @@ public sealed class ClientListener : IAsyncDisposable
     /// <summary>A server for another protocol, within the same budget of connections.</summary>
     internal static WebApplication BuildFor(ClusterNode node, HostPort address, ConnectionDelegate serve)
     {
-        var builder = ClientPipeline.CreateBareBuilder();
-        Limit(builder, node);
+        var builder = CreateBuilder(node);
         builder.WebHost.UseKestrelCore()
             .ConfigureKestrel(kestrel => ClientPorts.Listen(kestrel, address, node.Settings, node.System.Log, serve));
         return builder.Build();
     }
 
-    private static void Limit(WebApplicationBuilder builder, ClusterNode node)
+    private static WebApplicationBuilder CreateBuilder(ClusterNode node)
     {
+        // The other builders watch the working directory for changed settings: every write of a journal in it would wake a thread.
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddSingleton<IHostLifetime, OwnedLifetime>();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = CloseConnectionsWithin);
 
         // By default each connection reads a megabyte ahead, before its request is given room.
@@ -74,17 +72,17 @@ public sealed class ClientListener : IAsyncDisposable
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(services),
             ConnectionBudget.OfProcess,
             node.Replica.Node.Checkup.NoteRefusedClient));
+        return builder;
     }
 
     private static WebApplication Build(ClusterNode node, NodeSettings settings)
     {
-        var builder = ClientPipeline.CreateBuilder(node.Replica);
-        Limit(builder, node);
+        var builder = CreateBuilder(node);
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
             kestrel.RequestHeaderEncodingSelector = name => AuthorityEncoding.Of(name) ?? CloudEventBodies.EncodingOf(name);
-            kestrel.Limits.MaxRequestBodySize = ClientPipeline.MaxBodyBytes(node.Replica);
+            kestrel.Limits.MaxRequestBodySize = node.Replica.Served.MaxBodyBytes;
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
             kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
@@ -92,6 +90,18 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
             ClientPorts.Listen(kestrel, settings, node.System.Log);
         });
-        return ClientPipeline.Build(builder, node.Replica);
+        var web = builder.Build();
+        var pipeline = node.Pipeline;
+        var target = new RequestTarget(node.Replica, web.Lifetime.ApplicationStopping);
+        web.Run(context => pipeline.AnswerAsync(context, target));
+        return web;
+    }
+
+    /// <summary>Leaves the signals to the process. The default lifetime would catch them and end only the streams.</summary>
+    private sealed class OwnedLifetime : IHostLifetime
+    {
+        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

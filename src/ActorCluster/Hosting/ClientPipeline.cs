@@ -1,70 +1,145 @@
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
 using ActorCluster.Access;
+using ActorCluster.Client.Wire;
 using ActorCluster.Grpc;
-using ActorCluster.Grpc.DurableTask;
+using ActorCluster.Hosting.Spaces;
 using ActorCluster.Http;
-using ActorCluster.Http.Commits;
-using ActorCluster.Page;
+using ActorCluster.Http.Routing;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.OutputCaching;
+using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Route = ActorCluster.Http.Routing.Route;
 
 namespace ActorCluster.Hosting;
 
-/// <summary>The middleware, routes and gRPC services that answer a node's clients, over the network and in-process alike.</summary>
-internal static class ClientPipeline
+/// <summary>
+/// Answers the clients of all replicas of a node: over the network, in-process, relayed by another node, or under an application's path.
+/// A request takes four steps: its route is found, the router picks its replica, a guard admits it, and the route's handler answers.
+/// </summary>
+internal sealed class ClientPipeline
 {
-    private const int OverheadBytes = 64 * 1024;
+    private const int OrderAfterApplication = 1000;
 
-    public static int MaxBodyBytes(Replica replica) => replica.Settings.Requests.MaxBytes + OverheadBytes;
+    private readonly Replica _default;
+    private readonly RouteTable _routes;
+    private readonly CrossSiteGuard _crossSite;
+    private readonly SpaceRouter? _router;
+    private readonly GrpcEndpoint _direct;
+    private readonly GrpcServices _services;
+    private readonly GrpcGuard _grpc;
+    private readonly RequestDelegate _http;
 
-    public static WebApplicationBuilder CreateBareBuilder()
+    public ClientPipeline(LocalNode node)
     {
-        // The other builders watch the working directory for changed settings: every write of a journal in it would wake a thread.
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
-        builder.Services.AddSingleton<IHostLifetime, OwnedLifetime>().AddRoutingCore();
-        return builder;
+        _default = node.Default;
+        _routes = new RouteTable(node.Features);
+        _crossSite = new CrossSiteGuard(node.Settings.Auth.TrustedOrigins);
+        _router = _default.Spaces is { } spaces ? new SpaceRouter(spaces, AnswerHereAsync) : null;
+        var services = CreateServices();
+        _direct = new GrpcEndpoint(node);
+        _services = new GrpcServices(services);
+        _grpc = new GrpcGuard(AnswerAdmittedAsync);
+        _http = new ApplicationBuilder(services).UseRouting().Use(HttpEndpoint.ExplainMissingRouteAsync).UseEndpoints(MapOwn).Build();
+        _ = ReleaseAsync(services);
     }
 
-    public static WebApplicationBuilder CreateBuilder(Replica replica)
+    /// <summary>Answers a request that has arrived at one of the node's own servers.</summary>
+    public Task AnswerAsync(HttpContext context, RequestTarget target)
     {
-        var builder = CreateBareBuilder();
-        GrpcServices.Add(builder.Services, replica, MaxBodyBytes(replica));
-        return builder;
-    }
-
-    public static WebApplication Build(WebApplicationBuilder builder, Replica replica)
-    {
-        var (settings, largest) = (replica.Settings, MaxBodyBytes(replica));
-        var web = builder.Build();
-        var answers = new AnswerLimit(settings.Memory.JsonBytes);
-        var grpc = new GrpcEndpoint(
-            KvService.Of(replica), KvService.ReadsOf(replica), largest, replica.Node.Uploads, answers, replica.System.Log,
-                replica.Metrics.Grpc);
-        web.Use(new CrossSiteGuard(settings.Auth.TrustedOrigins).PassAsync);
-        if (replica.Spaces is { } spaces)
+        var request = context.Request;
+        if (_crossSite.Refuses(request))
         {
-            Spaces.HttpRelay.Offer(replica);
-            web.Use(new Spaces.SpaceRouter(spaces).PassAsync);
+            return CrossSiteGuard.RefuseAsync(context);
         }
 
-        web.Use(JsonGateway.AnswerAsync);
-        web.Use(new GrpcGuard(replica, largest).PassAsync);
-        web.Use((context, next) => GrpcEndpoint.Takes(context.Request) ? grpc.AnswerAsync(context) : next(context));
-        web.Use(new ResponseEndpoint(replica, answers, WorkflowCommits.Read).PassAsync);
-        web.UseRouting();
-        HttpApi.Map(web, replica);
-        PageRoutes.Map(web, replica, ownsRoot: true);
-        web.Use(new HttpGuard(replica).PassAsync);
-        GrpcServices.Map(web);
-        return web;
+        if (JsonGateway.PathOf(request) is { } path)
+        {
+            return _routes.Gateway.TryGetValue(path, out var route)
+                ? RouteAsync(context, route, target)
+                : JsonGateway.FailAsync(context.Response, new(GrpcStatusCode.NotFound, $"there is no route {request.Path}"));
+        }
+
+        // Grpc.AspNetCore has its own response to a wrong content type.
+        _routes.Methods.TryGetValue(request.Path.Value ?? "", out var method);
+        if (method?.Service is not null || GrpcEndpoint.IsGrpc(request))
+        {
+            return RouteAsync(context, method ?? GrpcRoute.Unknown, target);
+        }
+
+        context.Features.Set(target);
+        return _http(context);
     }
 
-    /// <summary>Leaves the signals to the process. The default lifetime would catch them and end only the streams.</summary>
-    private sealed class OwnedLifetime : IHostLifetime
+    /// <summary>Maps the HTTP routes under a path of an application's, which answers everything else in its own way.</summary>
+    public RouteGroupBuilder MapUnder(IEndpointRouteBuilder application, string prefix)
     {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+        // A cache of the application's would give stale reads, and give them to callers without a login.
+        var group = application.MapGroup(prefix).WithMetadata(new OutputCacheAttribute { NoStore = true });
+        var stopping = application.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var target = new RequestTarget(_default, stopping) { IsInApplication = true };
 
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+        // Without a prefix, a route at "/" would hide the application's fallback or its index.html.
+        var hasPrefix = prefix.Trim('/').Length > 0;
+        foreach (var route in _routes.All.OfType<HttpRoute>().Where(each => each.Place != RoutePlace.OwnServer))
+        {
+            if (hasPrefix || route.Path != "/")
+            {
+                Map(group, route, context =>
+                    _crossSite.Refuses(context.Request) ? CrossSiteGuard.RefuseAsync(context) : RouteAsync(context, route, target));
+            }
+        }
+
+        return group;
+    }
+
+    private static void Map(IEndpointRouteBuilder web, HttpRoute route, RequestDelegate answer) => web
+        .MapMethods(route.Path, [route.Method], answer)
+        .WithMetadata(route)
+        .WithOrder(route.Place == RoutePlace.AfterApplication ? OrderAfterApplication : 0);
+
+    private void MapOwn(IEndpointRouteBuilder web)
+    {
+        foreach (var route in _routes.All.OfType<HttpRoute>())
+        {
+            Map(web, route, context => RouteAsync(context, route, RequestTarget.Of(context)));
+        }
+    }
+
+    /// <summary>A request that another node has relayed has its replica already.</summary>
+    private Task RouteAsync(HttpContext context, Route route, RequestTarget target) => _router is not null && target.Replica.IsDefault
+        ? _router.PassAsync(context, route, target)
+        : AnswerHereAsync(context, route, target);
+
+    private Task AnswerHereAsync(HttpContext context, Route route, RequestTarget target) => route switch
+    {
+        GrpcRoute method => _grpc.PassAsync(context, method, target),
+        GatewayRoute gateway => AnswerJsonAsync(context, gateway.Method, target),
+        _ => HttpEndpoint.AnswerAsync(context, (HttpRoute)route, target),
+    };
+
+    private Task AnswerJsonAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
+        JsonGateway.AnswerAsync(context, method, call => _grpc.PassAsync(call, method, target));
+
+    private Task AnswerAdmittedAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
+        method.Service is null ? _direct.AnswerAsync(context, method, target) : _services.AnswerAsync(context, method, target);
+
+    private ServiceProvider CreateServices()
+    {
+        var services = new ServiceCollection().AddLogging().AddRoutingCore().AddSingleton(_ => new DiagnosticListener("ActorCluster"));
+        GrpcServices.AddTo(services, _default.Served.MaxBodyBytes);
+        return services.BuildServiceProvider();
+    }
+
+    /// <summary>These two register with the process. The others stay usable, because a listener may outlive a failed node.</summary>
+    private async Task ReleaseAsync(IServiceProvider services)
+    {
+        await _default.Scope.WhenStopped.ConfigureAwait(false);
+        services.GetRequiredService<IMeterFactory>().Dispose();
+        services.GetRequiredService<DiagnosticListener>().Dispose();
     }
 }

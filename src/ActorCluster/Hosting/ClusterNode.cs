@@ -3,6 +3,8 @@ using ActorCluster.Breakers;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Events;
+using ActorCluster.Hosting;
+using ActorCluster.Hosting.Spaces;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -11,6 +13,7 @@ using ActorCluster.Registers;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
+using ActorCluster.Spaces;
 using Akka.Actor;
 
 namespace ActorCluster;
@@ -21,10 +24,13 @@ namespace ActorCluster;
 public sealed partial class ClusterNode : IReplica, IFormatAgreement
 {
     private readonly RefusalLog _refusals;
+    private readonly Lazy<ClientPipeline> _pipeline;
 
     internal ClusterNode(Replica replica)
     {
         Replica = replica;
+        _pipeline = new(() => new ClientPipeline(replica.Node));
+        replica.Spaces?.Access.Offer(RelayProtocol.Http, (ofSpace, call) => HttpRelay.ServeAsync(Pipeline, ofSpace, call));
         _refusals = new RefusalLog(Akka.Event.Logging.GetLogger(System, typeof(RefusalLog)));
         Keys = new KeyValueStore(this);
         Topics = new Topics(replica.TopicService, _refusals) { Values = replica.Node.Values };
@@ -35,6 +41,9 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
 
     /// <summary>The node's replica of the default space. This class is its public facade.</summary>
     internal Replica Replica { get; }
+
+    /// <summary>Answers the node's clients, in all spaces.</summary>
+    internal ClientPipeline Pipeline => _pipeline.Value;
 
     /// <summary>The name of this node.</summary>
     public NodeId Name => Settings.Name;

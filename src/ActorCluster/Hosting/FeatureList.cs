@@ -3,8 +3,10 @@ using ActorCluster.Auth;
 using ActorCluster.Breakers;
 using ActorCluster.Client;
 using ActorCluster.Events;
+using ActorCluster.Http.Commits;
 using ActorCluster.Kv;
 using ActorCluster.Modules;
+using ActorCluster.Page;
 using ActorCluster.ReadModels;
 using ActorCluster.Registers;
 using ActorCluster.Sagas;
@@ -24,6 +26,7 @@ internal static class FeatureList
     /// <summary>In the order in which they start.</summary>
     public static IReadOnlyList<Feature> All { get; } =
     [
+        new ServingFeature(),
         new AuthFeature(),
         new BreakersFeature(),
         new KeysFeature(),
@@ -32,6 +35,7 @@ internal static class FeatureList
         new WorkflowsFeature(),
         new SchedulesFeature(),
         new SubscriptionsFeature(),
+        new CommitsFeature(),
         new ReadModelsFeature(),
         new ActorStoresFeature(),
         new SharedFeature(),
@@ -41,6 +45,7 @@ internal static class FeatureList
         new UpkeepFeature(),
         new MembersFeature(),
         new StatusFeature(),
+        new DashboardFeature(),
     ];
 
     public static OperationCatalog Operations { get; } = new(All);

@@ -42,7 +42,6 @@ internal sealed class HostedNode : IAsyncDisposable
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];
         Node = ClusterNode.Start(settings, node, null, sagas, projections, setups);
-        Spaces.HttpRelay.Offer(Node.Replica);
     }
 
     public ClusterNode Node { get; }

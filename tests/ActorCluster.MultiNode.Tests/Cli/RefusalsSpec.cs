@@ -120,7 +120,7 @@ public sealed class RefusalsSpec(CommandLineNode shared)
     {
         var context = new DefaultHttpContext();
         context.Response.Body = new MemoryStream();
-        await HttpApi.AnswerFailuresAsync(context, _ => throw new ArithmeticException("one too many"), maxBytes: 1, Akka.Event.NoLogger.Instance, new RequestDurations());
+        await HttpEndpoint.FailAsync(context, new ArithmeticException("one too many"), maxBytes: 1, Akka.Event.NoLogger.Instance);
         Assert.Equal(StatusCodes.Status500InternalServerError, context.Response.StatusCode);
         using var json = JsonDocument.Parse(((MemoryStream)context.Response.Body).ToArray());
         Assert.Equal("internal", json.RootElement.GetProperty("code").GetString());

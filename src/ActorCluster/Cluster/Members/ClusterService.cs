@@ -3,11 +3,13 @@ using System.Security.Cryptography;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Settings;
 using Google.Protobuf;
-using Member = ActorCluster.Kv.Wire.Member;
+using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Raft.ConfigurationChange;
+using Member = ActorCluster.Kv.Wire.Member;
 
 namespace ActorCluster.Grpc;
 
@@ -21,21 +23,21 @@ internal sealed class ClusterService(Replica replica)
 
     private static readonly string[] UrlSchemes = ["http://", "https://"];
 
-    /// <summary>The methods by their path.</summary>
-    public IEnumerable<KeyValuePair<string, GrpcMethod>> Methods =>
-    [
-        new("/etcdserverpb.Cluster/MemberList", ListAsync),
-        new("/etcdserverpb.Cluster/MemberAdd", AddAsync),
-        new("/etcdserverpb.Cluster/MemberRemove", RemoveAsync),
-        new("/etcdserverpb.Cluster/MemberUpdate", UpdateAsync),
-        new("/etcdserverpb.Cluster/MemberPromote", PromoteAsync),
-    ];
+    public static void Declare(RouteTable routes)
+    {
+        var cluster = routes.Grpc(RouteScope.Cluster, "etcdserverpb.Cluster", replica => new ClusterService(replica), describe: null);
+        cluster.Direct("MemberList", service => service.ListAsync, AccessRule.Anyone, "cluster/member/list");
+        cluster.Direct("MemberAdd", service => service.AddAsync, AccessRule.Root, "cluster/member/add");
+        cluster.Direct("MemberRemove", service => service.RemoveAsync, AccessRule.Root, "cluster/member/remove");
+        cluster.Direct("MemberUpdate", service => service.UpdateAsync, AccessRule.Root, "cluster/member/update");
+        cluster.Direct("MemberPromote", service => service.PromoteAsync, AccessRule.Root, "cluster/member/promote");
+    }
 
-    private async ValueTask<IMessage> ListAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    private async ValueTask<IMessage?> ListAsync(ReadOnlySequence<byte> bytes, HttpContext call)
     {
         if (MemberListRequest.Parser.ParseFrom(bytes).Linearizable)
         {
-            await replica.CatchUpAsync(Consistency.Linearizable, cancellation);
+            await replica.CatchUpAsync(Consistency.Linearizable, call.RequestAborted);
         }
 
         return new MemberListResponse
@@ -47,37 +49,37 @@ internal sealed class ClusterService(Replica replica)
         };
     }
 
-    private async ValueTask<IMessage> AddAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    private async ValueTask<IMessage?> AddAsync(ReadOnlySequence<byte> bytes, HttpContext call)
     {
         var request = MemberAddRequest.Parser.ParseFrom(bytes);
         var id = request.NamelessID != 0 ? request.NamelessID : BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) | 1;
         var name = new NodeId(request.Name.Length > 0 ? request.Name : $"{ClusterLookup.Unnamed}{id:x16}");
         var change = new AddLearner(new MemberInfo(name, id, Address(request.PeerURLs), request.Client, request.Http, IsToVote: !request.IsLearner));
-        var members = await ChangeAsync(change, cancellation);
+        var members = await ChangeAsync(change, call.RequestAborted);
         var added = members.Find(name) ?? change.Member;
         return new MemberAddResponse { Header = replica.Header(), Member = Wire(added, members), Members = { Wire(members) } };
     }
 
-    private async ValueTask<IMessage> RemoveAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    private async ValueTask<IMessage?> RemoveAsync(ReadOnlySequence<byte> bytes, HttpContext call)
     {
-        var name = await NameOfAsync(MemberRemoveRequest.Parser.ParseFrom(bytes).ID, cancellation);
-        var members = await ChangeAsync(new Remove(name), cancellation);
+        var name = await NameOfAsync(MemberRemoveRequest.Parser.ParseFrom(bytes).ID, call.RequestAborted);
+        var members = await ChangeAsync(new Remove(name), call.RequestAborted);
         return new MemberRemoveResponse { Header = replica.Header(), Members = { Wire(members) } };
     }
 
-    private async ValueTask<IMessage> UpdateAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    private async ValueTask<IMessage?> UpdateAsync(ReadOnlySequence<byte> bytes, HttpContext call)
     {
         var request = MemberUpdateRequest.Parser.ParseFrom(bytes);
         var remoting = request.PeerURLs.Count > 0 || request is { Client: "", Http: "" } ? Address(request.PeerURLs) : "";
-        var name = await NameOfAsync(request.ID, cancellation);
-        var members = await ChangeAsync(new ChangeAddress(name, remoting, request.Client, request.Http), cancellation);
+        var name = await NameOfAsync(request.ID, call.RequestAborted);
+        var members = await ChangeAsync(new ChangeAddress(name, remoting, request.Client, request.Http), call.RequestAborted);
         return new MemberUpdateResponse { Header = replica.Header(), Members = { Wire(members) } };
     }
 
-    private async ValueTask<IMessage> PromoteAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    private async ValueTask<IMessage?> PromoteAsync(ReadOnlySequence<byte> bytes, HttpContext call)
     {
-        var name = await NameOfAsync(MemberPromoteRequest.Parser.ParseFrom(bytes).ID, cancellation);
-        var members = await ChangeAsync(new Promote(name), cancellation);
+        var name = await NameOfAsync(MemberPromoteRequest.Parser.ParseFrom(bytes).ID, call.RequestAborted);
+        var members = await ChangeAsync(new Promote(name), call.RequestAborted);
         return new MemberPromoteResponse { Header = replica.Header(), Members = { Wire(members) } };
     }
 

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Http.Routing;
 using ActorCluster.Rejoin;
 using ActorCluster.Settings;
 using ActorCluster.Spaces;
@@ -6,7 +7,7 @@ using ActorCluster.Spaces;
 namespace ActorCluster;
 
 /// <summary>Adds, removes and replaces members.</summary>
-internal sealed class MembersFeature : Feature
+internal sealed class MembersFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -17,6 +18,8 @@ internal sealed class MembersFeature : Feature
             replica.Scope.ActorOf(RejoinActor.Props(() => replica), RejoinActor.Name);
         }
     }
+
+    public override void Declare(RouteTable routes) => Grpc.ClusterService.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

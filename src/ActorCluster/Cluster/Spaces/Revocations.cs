@@ -18,6 +18,11 @@ internal static class Revocations
     /// <returns>Null if most nodes of each space have; else a message that names one space and its nodes that have not.</returns>
     public static async Task<string?> SpreadAsync(NodeSpaces spaces, CancellationToken cancellation)
     {
+        if (spaces.Plan.Current.Spaces.Count == 0)
+        {
+            return null;
+        }
+
         var index = (await spaces.Root.CatchUpAsync(Consistency.Local, cancellation)).Applied.Value;
         var served = spaces.Plan.Current.Spaces.Where(space => space.Layout.IsServedIn(spaces.Root.ClusterId)).ToList();
         var nodes = served.SelectMany(space => space.Layout.All, (_, replica) => replica.Node).Distinct().ToList();

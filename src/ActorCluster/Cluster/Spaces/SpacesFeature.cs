@@ -1,10 +1,11 @@
+using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Spaces;
 
 /// <summary>Further logs, their placement on the nodes, and the forwarding of events between them.</summary>
-internal sealed class SpacesFeature : Feature
+internal sealed class SpacesFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new SpaceKinds()];
 
@@ -14,8 +15,15 @@ internal sealed class SpacesFeature : Feature
         if (replica is { IsDefault: true, IsSimulated: false })
         {
             var spaces = replica.Services.Add(new NodeSpaces(replica));
+            replica.Gate.SpreadRevocation = cancellation => Revocations.SpreadAsync(spaces, cancellation);
             replica.HoldFolder(() => spaces.WhenEnded);
         }
+    }
+
+    public override void Declare(RouteTable routes)
+    {
+        Http.Spaces.SpacesApi.Declare(routes);
+        Http.Spaces.ForwardsApi.Declare(routes);
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>

@@ -2,11 +2,14 @@ using ActorCluster.Breakers;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Grpc;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.ReadModels;
 using Google.Protobuf;
+using Grpc.Health.V1;
 using Microsoft.AspNetCore.Http;
+using static ActorCluster.Http.Routing.AccessRule;
 
 namespace ActorCluster.Http;
 
@@ -15,6 +18,30 @@ internal sealed class HealthApi(Replica replica)
 {
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(1);
     private static readonly Query Anything = new RangeQuery(KvTranslation.ToCore(new RangeRequest { Key = ByteString.CopyFrom(0), CountOnly = true }));
+
+    public static void Declare(RouteTable routes)
+    {
+        var ofNode = routes.Http(RouteScope.NodeUnlessNamed, replica => new HealthApi(replica));
+        var ofCluster = ofNode with { Scope = RouteScope.Cluster };
+        ofCluster.Probe("/livez", api => api.LiveAsync, Anyone, new("isLive", "Responds while the process runs", typeof(string)));
+        ofNode.Probe("/readyz", api => api.ReadyAsync, Anyone,
+            new("isReady", "Returns 200 if a linearizable read works through this node", typeof(string)));
+        ofNode.Probe("/status", api => api.StatusAsync, Local(AnyUser) with { IsDiagnosis = true },
+            new("getStatus", "Shows this node's own view", typeof(RouteShapes.StatusReply)));
+        routes.Http(RouteScope.NodeUnlessNamed, replica => new MetricsApi(replica))
+            .Probe("/metrics", api => api.ReadAsync, Anyone, new("getMetrics", "Metrics for Prometheus", typeof(string)));
+        (ofNode with { Place = RoutePlace.OwnServer }).Probe("/health", api => api.HealthAsync, Anyone,
+            new("getHealth", "Health, as etcd reports it", typeof(RouteShapes.HealthReply))
+            {
+                Query = [new("serializable", typeof(bool)), "exclude"],
+                Statuses = [200, 503],
+            });
+        (ofCluster with { Place = RoutePlace.OwnServer }).Probe("/version", _ => VersionAsync, Anyone,
+            new("getVersion", "The version of etcd's interface", typeof(RouteShapes.VersionReply)));
+        var grpc = routes.Grpc(RouteScope.Cluster, "grpc.health.v1.Health", replica => new HealthService(replica), () => Health.Descriptor);
+        grpc.Method(nameof(HealthService.Check), Anyone);
+        grpc.Method(nameof(HealthService.Watch), Anyone);
+    }
 
     /// <summary><c>GET /livez</c>: the process answers.</summary>
     public Task LiveAsync(HttpContext context)

@@ -6,7 +6,7 @@ using static Grpc.Health.V1.HealthCheckResponse.Types;
 namespace ActorCluster.Grpc;
 
 /// <summary>gRPC's health checks, for the server as a whole: it serves while it knows a leader.</summary>
-internal sealed class HealthService(Replica replica, LongCalls calls) : Health.HealthBase
+internal sealed class HealthService(Replica replica) : Health.HealthBase
 {
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length > 0
         ? throw new GrpcException(GrpcStatusCode.NotFound, "unknown service")
@@ -14,7 +14,7 @@ internal sealed class HealthService(Replica replica, LongCalls calls) : Health.H
 
     public override Task Watch(
         HealthCheckRequest request, IServerStreamWriter<HealthCheckResponse> responseStream, ServerCallContext context) =>
-        calls.RunAsync(context, async cancellationToken =>
+        LongCalls.RunAsync(context, async cancellationToken =>
         {
             using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
             for (ServingStatus? told = null; ; await seconds.WaitForNextTickAsync(cancellationToken))

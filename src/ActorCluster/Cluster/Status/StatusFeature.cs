@@ -1,10 +1,11 @@
 using ActorCluster.Background;
+using ActorCluster.Http.Routing;
 using Akka.Event;
 
 namespace ActorCluster;
 
 /// <summary>Health checks, metrics, and the reports that members give each other.</summary>
-internal sealed class StatusFeature : Feature
+internal sealed class StatusFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -29,6 +30,8 @@ internal sealed class StatusFeature : Feature
                 lasting.Check(replica.Warnings(withCauses: true)).ForEach(text => replica.Scope.Log.Warning("Unresolved: {0}", text))));
         }
     }
+
+    public override void Declare(RouteTable routes) => Http.HealthApi.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

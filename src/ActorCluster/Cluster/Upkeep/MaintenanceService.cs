@@ -6,11 +6,13 @@ using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Grpc.Wire;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using Google.Protobuf;
 using Grpc.Core;
+using static ActorCluster.Http.Routing.AccessRule;
 using static ActorCluster.Kv.Wire.AlarmRequest.Types;
 using Operation = ActorCluster.Machine.Wire.Operation;
 
@@ -26,6 +28,25 @@ internal sealed class MaintenanceService(Replica replica) : Maintenance.Maintena
 
     /// <summary>Compactions free no disk space while a backup is under way, so a client that stops reading is given up.</summary>
     private static readonly TimeSpan LongestStall = TimeSpan.FromMinutes(1);
+
+    public static void Declare(RouteTable routes)
+    {
+        var ofNode = routes.Grpc(
+            RouteScope.NodeUnlessNamed, "etcdserverpb.Maintenance", replica => new MaintenanceService(replica),
+            () => Maintenance.Descriptor);
+        var alarms = Call<AlarmRequest>((caller, alarm) => caller.RequireRoot(unless: alarm.Action == AlarmAction.Get)) with
+        {
+            Level = (_, alarm) => alarm is AlarmRequest { Action: AlarmAction.Get } ? Consistency.Local : Consistency.Linearizable,
+        };
+        ofNode.Method(nameof(Alarm), alarms, "maintenance/alarm");
+        ofNode.Method(nameof(Status), Anyone, "maintenance/status");
+        ofNode.Method(nameof(Defragment), Root, "maintenance/defragment");
+        ofNode.Method(nameof(Snapshot), Local(Root), "maintenance/snapshot"); // Checked again once the node has caught up.
+        ofNode.Method(nameof(MoveLeader), Local(Root), "maintenance/transfer-leadership");
+        var ofSpace = ofNode with { Scope = RouteScope.Space };
+        ofSpace.Method(nameof(Hash), Root, "maintenance/hash");
+        ofSpace.Method(nameof(HashKV), Root, "maintenance/hashkv");
+    }
 
     public override async Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)
     {

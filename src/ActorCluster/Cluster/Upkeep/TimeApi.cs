@@ -3,7 +3,6 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 
 namespace ActorCluster.Http.Time;
 
@@ -12,7 +11,8 @@ internal sealed class TimeApi(Replica replica)
 {
     private const long MaxCallerDifferenceMs = 60_000;
 
-    public void Map(IEndpointRouteBuilder web) => web.Strict("POST", "/v1/time/reset", ResetAsync, AccessRule.Root,
+    public static void Declare(RouteTable routes) => routes.Http(RouteScope.NodeUnlessNamed, replica => new TimeApi(replica)).Strict(
+        "POST", "/v1/time/reset", api => api.ResetAsync, AccessRule.Root,
         new("resetTime", "Sets the log's time back to the members' clocks", typeof(TimeResetReply), typeof(TimeResetRequest)));
 
     private async Task ResetAsync(HttpContext context)

@@ -1,10 +1,11 @@
 using ActorCluster.Background;
+using ActorCluster.Http.Routing;
 using ActorCluster.Replication;
 
 namespace ActorCluster.Upkeep;
 
 /// <summary>The care of a replica's files: scrub, repair, erasure and disk space.</summary>
-internal sealed class UpkeepFeature : Feature
+internal sealed class UpkeepFeature : ServedFeature
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
@@ -43,6 +44,12 @@ internal sealed class UpkeepFeature : Feature
 
         // A node that waits for its cluster has no state yet.
         Func<CancellationToken, Task> OfState(Func<Task> work) => _ => replica.View.Counts is null ? Task.CompletedTask : work();
+    }
+
+    public override void Declare(RouteTable routes)
+    {
+        Grpc.MaintenanceService.Declare(routes);
+        Http.Time.TimeApi.Declare(routes);
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.View.ErasureProblem is { } obstacle

@@ -1,13 +1,26 @@
 using ActorCluster.ActorStores;
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.Core.Auth;
+using ActorCluster.Http.Routing;
+using ActorCluster.Modules;
 using Grpc.Core;
 
 namespace ActorCluster.Grpc;
 
 /// <summary>Serves the plugins for Akka.NET that run in other processes.</summary>
-internal sealed class ActorsService(Replica replica, LongCalls longCalls) : Actors.ActorsBase
+internal sealed class ActorsService(Replica replica) : Actors.ActorsBase
 {
     private readonly ActorCalls _calls = new(replica);
+
+    public static void Declare(RouteTable routes)
+    {
+        var actors = routes.Grpc(
+            RouteScope.Space, "actorcluster.actors.Actors", replica => new ActorsService(replica), () => Actors.Descriptor);
+        actors.Method(nameof(Change), OfStore<Changes>(KeyAccess.Write, call => call.Store));
+        actors.Method(nameof(Read), OfStore<PageRequest>(KeyAccess.Read, call => call.Store));
+        actors.Method(nameof(ReadSnapshot), OfStore<SnapshotRequest>(KeyAccess.Read, call => call.Store));
+        actors.Method(nameof(Lease), OfStore<LeaseRequest>(KeyAccess.Write, call => call.Store));
+    }
 
     public override Task<Outcomes> Change(Changes request, ServerCallContext context) =>
         _calls.ChangeAsync(request, context.CancellationToken);
@@ -15,7 +28,7 @@ internal sealed class ActorsService(Replica replica, LongCalls longCalls) : Acto
     public override async Task<PageReply> Read(PageRequest request, ServerCallContext context)
     {
         PageReply? page = null;
-        await (request.Waits ? longCalls.RunAsync(context, ReadAsync) : ReadAsync(context.CancellationToken));
+        await (request.Waits ? LongCalls.RunAsync(context, ReadAsync) : ReadAsync(context.CancellationToken));
         return page!;
 
         async Task ReadAsync(CancellationToken cancellation) => page = await _calls.ReadAsync(request, cancellation);
@@ -26,4 +39,8 @@ internal sealed class ActorsService(Replica replica, LongCalls longCalls) : Acto
 
     public override Task<LeaseReply> Lease(LeaseRequest request, ServerCallContext context) =>
         _calls.Leases.CallAsync(request, context.CancellationToken);
+
+    /// <summary>One permission covers the events, snapshots and leases of a store.</summary>
+    private static AccessRule OfStore<T>(KeyAccess access, Func<T, string> store) where T : Google.Protobuf.IMessage<T>, new() =>
+        AccessRule.Call<T>((caller, call) => caller.Require(access, NamedPermissions.Named($"+actors/{store(call)}")));
 }

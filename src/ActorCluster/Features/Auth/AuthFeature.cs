@@ -1,13 +1,16 @@
+using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
 
 namespace ActorCluster.Auth;
 
 /// <summary>Users, roles and logins.</summary>
-internal sealed class AuthFeature : Feature
+internal sealed class AuthFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new AuthKinds()];
 
     public override void Start(Replica replica) => replica.Services.Add(new AccessGate(replica));
+
+    public override void Declare(RouteTable routes) => Grpc.AuthService.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

@@ -5,13 +5,14 @@ using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Spaces;
 using Google.Protobuf;
 using Grpc.Core;
 using static ActorCluster.Auth.Wire.ChangeAuth.Types;
+using static ActorCluster.Http.Routing.AccessRule;
 
 namespace ActorCluster.Grpc;
 
@@ -21,6 +22,32 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, KeyRange.From(default));
 
     private readonly SemaphoreSlim _turn = new(1);
+
+    public static void Declare(RouteTable routes)
+    {
+        var auth = routes.Grpc(
+            RouteScope.Cluster, "etcdserverpb.Auth", replica => new AuthService(replica), () => Auth.Wire.Auth.Descriptor);
+        var ownUser = Call<AuthUserGetRequest>((caller, user) => caller.RequireRoot(unless: user.Name == caller.Login.User));
+        var ownRole = Call<AuthRoleGetRequest>((caller, role) => caller.RequireRoot(unless: caller.HasRole(role.Role)));
+        auth.Method(nameof(AuthEnable), Root, "auth/enable");
+        auth.Method(nameof(AuthDisable), Root, "auth/disable");
+        auth.Method(nameof(AuthStatus), AnyUser, "auth/status");
+        auth.Method(nameof(Authenticate), Anyone, "auth/authenticate");
+        auth.Method(nameof(UserAdd), Root, "auth/user/add");
+        auth.Method(nameof(UserGet), ownUser, "auth/user/get");
+        auth.Method(nameof(UserList), Root, "auth/user/list");
+        auth.Method(nameof(UserDelete), Root, "auth/user/delete");
+        auth.Method(nameof(UserChangePassword), Root, "auth/user/changepw");
+        auth.Method(nameof(UserGrantRole), Root, "auth/user/grant");
+        auth.Method(nameof(UserRevokeRole), Root, "auth/user/revoke");
+        auth.Method(nameof(RoleAdd), Root, "auth/role/add");
+        auth.Method(nameof(RoleGet), ownRole, "auth/role/get");
+        auth.Method(nameof(RoleList), Root, "auth/role/list");
+        auth.Method(nameof(RoleDelete), Root, "auth/role/delete");
+        var permissions = auth with { Scope = RouteScope.RolePermissions };
+        permissions.Method(nameof(RoleGrantPermission), Root, "auth/role/grant");
+        permissions.Method(nameof(RoleRevokePermission), Root, "auth/role/revoke");
+    }
 
     public override async Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context)
     {
@@ -168,8 +195,7 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
     private async Task<ResponseHeader> RevokeAsync(Task<ResponseHeader> changing, ServerCallContext context)
     {
         var header = await changing;
-        return replica.Spaces is { Plan.Current.Spaces.Count: > 0 } spaces && replica.View.Auth.Current.State.IsEnabled
-            && await Spaces.Revocations.SpreadAsync(spaces, context.CancellationToken) is { } gap
+        return replica.View.Auth.Current.State.IsEnabled && await replica.Gate.SpreadRevocation(context.CancellationToken) is { } gap
             ? throw new GrpcException(GrpcStatusCode.FailedPrecondition, gap)
             : header;
     }

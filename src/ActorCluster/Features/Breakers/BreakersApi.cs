@@ -4,7 +4,6 @@ using ActorCluster.Client.Administration;
 using ActorCluster.Core;
 using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using static ActorCluster.Http.RouteShapes;
 using static ActorCluster.Http.Routing.AccessRule;
 
@@ -13,13 +12,14 @@ namespace ActorCluster.Http;
 /// <summary><c>/v1/breakers</c>: the circuit breakers of this node. Only its own application can name another member.</summary>
 internal sealed class BreakersApi(Replica replica)
 {
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        web.Route("GET", "/v1/breakers", ListAsync, Local(AnyUser),
+        var web = routes.Http(RouteScope.Cluster, replica => new BreakersApi(replica));
+        web.Route("GET", "/v1/breakers", api => api.ListAsync, Local(AnyUser),
             new("listBreakers", "Lists this node's circuit breakers", typeof(BreakersReply)));
-        web.Route("POST", "/v1/breakers/{name}/isolate", IsolateAsync, Local(Root),
+        web.Route("POST", "/v1/breakers/{name}/isolate", api => api.IsolateAsync, Local(Root),
             new("isolateBreaker", "Holds a breaker open", typeof(BreakersReply)));
-        web.Route("POST", "/v1/breakers/{name}/reset", ResetAsync, Local(Root),
+        web.Route("POST", "/v1/breakers/{name}/reset", api => api.ResetAsync, Local(Root),
             new("resetBreaker", "Closes a breaker", typeof(BreakersReply)));
     }
 

@@ -1,9 +1,10 @@
+using ActorCluster.Http.Routing;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Breakers;
 
 /// <summary>Circuit breakers. They belong to the node, so all its replicas share them.</summary>
-internal sealed class BreakersFeature : Feature
+internal sealed class BreakersFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -14,6 +15,8 @@ internal sealed class BreakersFeature : Feature
             replica.Breakers.Start(replica.System, replica.Settings.Breakers);
         }
     }
+
+    public override void Declare(RouteTable routes) => Http.BreakersApi.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.Breakers.Warnings(withCauses);
 

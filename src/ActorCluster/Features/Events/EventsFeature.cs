@@ -1,5 +1,6 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
 using ActorCluster.Telemetry;
@@ -8,7 +9,7 @@ using Akka.Event;
 namespace ActorCluster.Events;
 
 /// <summary>Topics, entity streams, consumer groups and webhooks.</summary>
-internal sealed class EventsFeature : Feature
+internal sealed class EventsFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new TopicKinds(), new KafkaKinds()];
 
@@ -38,6 +39,8 @@ internal sealed class EventsFeature : Feature
                     : NextRun.After(TimeSpan.FromSeconds(1))));
         }
     }
+
+    public override void Declare(RouteTable routes) => Http.EventRoutes.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         replica.View.Member.LeaderRules is null ? [] : replica.TopicService.Calls.WebhookTroubles.Warnings();

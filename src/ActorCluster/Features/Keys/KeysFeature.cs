@@ -1,11 +1,12 @@
 using ActorCluster.Background;
+using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Kv;
 
 /// <summary>Keys, leases, watches, locks and elections, as in etcd.</summary>
-internal sealed class KeysFeature : Feature
+internal sealed class KeysFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new KeyKinds()];
 
@@ -19,6 +20,8 @@ internal sealed class KeysFeature : Feature
                 BackgroundTask.Every(KeyCompaction.Interval, "the compaction of keys", TaskRole.Leader, compaction.RunOnceAsync));
         }
     }
+
+    public override void Declare(RouteTable routes) => Grpc.KeyMethods.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 

@@ -2,6 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
@@ -11,7 +12,7 @@ using Akka.Event;
 namespace ActorCluster.ReadModels;
 
 /// <summary>SQL tables that follow topics, keys and sagas. Each replica builds its own from the node's definitions.</summary>
-internal sealed class ReadModelsFeature : Feature, IDataBesideLog
+internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -61,6 +62,8 @@ internal sealed class ReadModelsFeature : Feature, IDataBesideLog
             }));
         }
     }
+
+    public override void Declare(RouteTable routes) => Http.ReadModelsApi.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => ModelMonitoring.Warnings(replica, withCauses);
 

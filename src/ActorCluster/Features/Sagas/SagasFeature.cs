@@ -1,6 +1,7 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Client;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
 using ActorCluster.Settings;
@@ -10,7 +11,7 @@ using Akka.Event;
 namespace ActorCluster.Sagas;
 
 /// <summary>Sagas. All replicas of a node have the same definitions, and share the memory and connections for their calls.</summary>
-internal sealed class SagasFeature : Feature
+internal sealed class SagasFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new SagaKinds()];
 
@@ -65,6 +66,8 @@ internal sealed class SagasFeature : Feature
             }
         }
     }
+
+    public override void Declare(RouteTable routes) => Http.SagaRoutes.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => SagaMonitoring.Warnings(replica, withCauses);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using ActorCluster.Auth;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Workflows;
@@ -58,7 +59,7 @@ internal sealed class ScheduleActions(IReplica replica, SagaService sagas, Workf
             return await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), changed, effect), cancellation);
         }
 
-        SagaRights.RequestUser.Value = user.Length == 0 ? null : user;
+        Caller.RequestUser.Value = user.Length == 0 ? null : user;
         var start = new Sagas.Wire.StartSaga
         {
             Id = run.Detail,

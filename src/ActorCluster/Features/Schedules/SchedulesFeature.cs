@@ -1,5 +1,6 @@
 using ActorCluster.Background;
 using ActorCluster.Core.Schedules;
+using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
 using ActorCluster.Sagas;
 using ActorCluster.Telemetry;
@@ -9,7 +10,7 @@ using Akka.Event;
 namespace ActorCluster.Schedules;
 
 /// <summary>Schedules, which publish events and start sagas and workflows at given times.</summary>
-internal sealed class SchedulesFeature : Feature
+internal sealed class SchedulesFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new ScheduleKinds()];
 
@@ -28,6 +29,8 @@ internal sealed class SchedulesFeature : Feature
         });
         replica.Background.On<SchedulesTouched>(_ => task.Wake());
     }
+
+    public override void Declare(RouteTable routes) => Http.Schedules.SchedulesApi.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 

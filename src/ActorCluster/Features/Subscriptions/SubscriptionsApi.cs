@@ -6,7 +6,6 @@ using ActorCluster.Machine;
 using ActorCluster.Modules;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 
 namespace ActorCluster.Http.Workflows;
 
@@ -15,20 +14,21 @@ internal sealed class SubscriptionsApi(Replica replica)
 {
     private const string One = "/v1/topics/{topic}/groups/{group}/workflow";
 
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        web.Strict("PUT", One, PutAsync, AccessRule.Request(CheckPutAsync),
+        var web = routes.Http(RouteScope.Space, replica => new SubscriptionsApi(replica));
+        web.Strict("PUT", One, api => api.PutAsync, AccessRule.Request(CheckPutAsync),
             new("subscribeWorkflow", "Starts or signals a workflow for each event", typeof(SubscriptionReply), typeof(SubscriptionBody)));
-        web.Strict("DELETE", One, DeleteAsync, RouteChecks.OfGroup,
+        web.Strict("DELETE", One, api => api.DeleteAsync, EventRoutes.OfGroup,
             new("unsubscribeWorkflow", "Deletes a subscription with its group", typeof(SubscriptionDeleted)));
-        web.Strict("GET", "/v1/workflow-subscriptions", ListAsync, RouteChecks.Needs(KeyAccess.Read, "+workflows/*"),
+        web.Strict("GET", "/v1/workflow-subscriptions", api => api.ListAsync, AccessRule.Needs(KeyAccess.Read, "+workflows/*"),
             new("listWorkflowSubscriptions", "Lists the subscriptions of workflows", typeof(SubscriptionList)) { IsRead = true });
     }
 
     private static async ValueTask CheckPutAsync(Caller caller, HttpContext context)
     {
         await NamedPermissions.CheckGroupAsync(caller, context.NameInPath("topic"), context.NameInPath("group"));
-        var body = await RouteChecks.PeekAsync(context, TypedBodies.BodyAsync<SubscriptionBody>);
+        var body = await AccessRule.PeekAsync(context, TypedBodies.BodyAsync<SubscriptionBody>);
         caller.Require(KeyAccess.Write, WorkflowPermissions.Of(body.Workflow));
     }
 

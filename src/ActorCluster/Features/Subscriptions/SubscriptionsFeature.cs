@@ -1,11 +1,12 @@
 using ActorCluster.Events;
+using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Subscriptions;
 
 /// <summary>Topics that start or signal workflows.</summary>
-internal sealed class SubscriptionsFeature : Feature
+internal sealed class SubscriptionsFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new SubscriptionKinds()];
 
@@ -15,6 +16,8 @@ internal sealed class SubscriptionsFeature : Feature
             replica.TopicService.Calls, replica.WorkflowService.CheckPayload, () => replica.View.Auth.Current.State);
         member.Start(replica.Background);
     }
+
+    public override void Declare(RouteTable routes) => Http.Workflows.SubscriptionsApi.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

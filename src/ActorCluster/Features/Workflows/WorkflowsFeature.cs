@@ -1,12 +1,13 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
+using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Workflows;
 
 /// <summary>Durable Task workflows and entities.</summary>
-internal sealed class WorkflowsFeature : Feature
+internal sealed class WorkflowsFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new WorkflowKinds()];
 
@@ -24,6 +25,12 @@ internal sealed class WorkflowsFeature : Feature
             replica.Background.Add(
                 BackgroundTask.Every(TimeSpan.FromSeconds(2), "the search for problems of workflows", TaskRole.Replica, health.PollAsync));
         }
+    }
+
+    public override void Declare(RouteTable routes)
+    {
+        Http.Workflows.WorkflowRoutes.Declare(routes);
+        Grpc.DurableTask.WorkflowMethods.Declare(routes);
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>

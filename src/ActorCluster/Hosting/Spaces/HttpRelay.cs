@@ -20,10 +20,8 @@ internal static class HttpRelay
 {
     private const int PieceBytes = 32 << 10;
 
-    public static void Offer(Replica node) => node.Spaces?.Access.Offer(RelayProtocol.Http, ServeAsync);
-
     /// <summary>Has another node answer a client's request, and disposes of the call.</summary>
-    public static async Task SendAsync(HttpContext context, RelayCall call, string? path, X509Certificate2? certificate)
+    public static async Task SendAsync(HttpContext context, RelayCall call, string path, X509Certificate2? certificate)
     {
         // The serving node applies the limit of the request's own route.
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
@@ -101,13 +99,14 @@ internal static class HttpRelay
         }
     }
 
-    private static async Task ServeAsync(Replica replica, RelayCall call)
+    /// <summary>Answers a request that another node has relayed.</summary>
+    public static async Task ServeAsync(ClientPipeline pipeline, Replica replica, RelayCall call)
     {
-        var (body, limit) = (new Pipe(new(useSynchronizationContext: false)), new BodyLimit(ClientPipeline.MaxBodyBytes(replica)));
+        var (body, limit) = (new Pipe(new(useSynchronizationContext: false)), new BodyLimit(replica.Served.MaxBodyBytes));
         var inner = RelayedHead.Read(await call.RequireAsync(), body.Reader);
         inner.Context.Features.Set<IHttpMaxRequestBodySizeFeature>(limit);
         _ = ReceiveBodyAsync(call, body.Writer, limit);
-        var answering = InProcessServer.Of(replica).AnswerAsync(inner, call.Aborted);
+        var answering = new InProcessServer(() => pipeline, replica).AnswerAsync(inner, call.Aborted);
         try
         {
             using var response = await inner.Response ?? throw new IOException($"{replica.Name} has aborted the request");

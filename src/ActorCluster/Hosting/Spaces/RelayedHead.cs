@@ -4,7 +4,6 @@ using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Hosting.InProcess;
-using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -13,7 +12,7 @@ namespace ActorCluster.Hosting.Spaces;
 /// <summary>A relayed request without its body. It includes what the first node knows of the caller, which members trust.</summary>
 internal static class RelayedHead
 {
-    public static ReadOnlyMemory<byte> Write(HttpContext context, string? path, X509Certificate2? certificate)
+    public static ReadOnlyMemory<byte> Write(HttpContext context, string path, X509Certificate2? certificate)
     {
         var (request, writer) = (context.Request, new RecordWriter());
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
@@ -23,7 +22,7 @@ internal static class RelayedHead
 
         writer.Text(request.Method);
         writer.Text(request.Scheme);
-        writer.Text(path ?? request.Path.Value ?? "");
+        writer.Text(path);
         writer.Text(request.QueryString.Value ?? "");
         writer.Octet(OwnCaller.HasSent(context) ? (byte)1 : (byte)0);
         writer.Octet(SpaceChoice.IsByUser(context) ? (byte)1 : (byte)0);

@@ -3,13 +3,12 @@ using ActorCluster.Auth;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Grpc;
-using ActorCluster.Hosting.InProcess;
 using ActorCluster.Http;
+using ActorCluster.Http.Routing;
 using ActorCluster.Spaces;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Routing;
+using Route = ActorCluster.Http.Routing.Route;
 
 namespace ActorCluster.Hosting.Spaces;
 
@@ -17,67 +16,41 @@ namespace ActorCluster.Hosting.Spaces;
 /// Sends a request to its space: to this node's replica, or by a relay to another node's. The space is that of the request's header, else
 /// that of its task hub, else its user's default. The replica checks the login and the permissions.
 /// </summary>
-internal sealed class SpaceRouter(NodeSpaces spaces)
+/// <param name="spaces">The node's spaces.</param>
+/// <param name="answer">Answers a request at a replica of this node.</param>
+internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, RequestTarget, Task> answer)
 {
     private Replica Root => spaces.Root;
 
-    public Task PassAsync(HttpContext context, RequestDelegate next) => PassAsync(context, next, pathInside: null);
-
-    /// <summary>Does the same for the node's routes under a path of an application's.</summary>
-    public void Route(IEndpointConventionBuilder routes)
-    {
-        int? depth = null;
-        routes.Finally(endpoint =>
-        {
-            // The application may have nested groups. The first route, /livez, shows how many segments their prefixes have.
-            var skipped = depth ??= ((RouteEndpointBuilder)endpoint).RoutePattern.PathSegments.Count - 1;
-            var answer = endpoint.RequestDelegate!;
-            endpoint.RequestDelegate = context =>
-                PassAsync(context, answer, "/" + string.Join('/', context.Request.Path.Value!.Split('/').Skip(1 + skipped)));
-        });
-    }
-
-    private Task PassAsync(HttpContext context, RequestDelegate next, string? pathInside)
+    public Task PassAsync(HttpContext context, Route route, RequestTarget target)
     {
         var request = context.Request;
-        if (Root.Gate.IsOpen && !request.Headers.ContainsKey(SpaceHeader.Name) && SpaceSelection.TaskHubOf(request) is null
-            && JsonGateway.RouteOf(request) is null)
-        {
-            return next(context);
-        }
-
-        return RouteAsync(context, next, pathInside);
+        var mayNameSpace = route is GatewayRoute || request.Headers.ContainsKey(SpaceHeader.Name)
+            || SpaceSelection.TaskHubOf(request, route.Scope) is not null;
+        return Root.Gate.IsOpen && !mayNameSpace ? answer(context, route, target) : RouteAsync(context, route, target);
     }
 
-    private async Task RouteAsync(HttpContext context, RequestDelegate next, string? pathInside)
+    private async Task RouteAsync(HttpContext context, Route route, RequestTarget target)
     {
-        var certificate = pathInside is null ? context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate : null;
+        Task answering;
         try
         {
-            var name = await ChooseAsync(context, pathInside ?? context.Request.Path.Value ?? "", certificate);
+            var name = await ChooseAsync(context, route.Scope, target.CertificateOf(context));
             var space = name == Space.Default ? null : await spaces.Plan.FindServedAsync(name, context.RequestAborted)
                 ?? throw new FormatException($"there is no space '{PlainText.OneLine(name)}'");
-            if (space is not null && pathInside is null && spaces.Access.LocalOf(space) is { } replica)
-            {
-                var use = await replica.UseAsync();
-                next = routed => AnswerAsync(routed, use);
-            }
-            else if (space is not null)
-            {
-                var call = spaces.Access.Open(space, RelayProtocol.Http);
-                next = routed => RelayAsync(routed, call, pathInside, certificate);
-            }
+            answering = space is null ? answer(context, route, target)
+                : spaces.Access.LocalOf(space) is { } replica ? AnswerAsync(context, route, target, await replica.UseAsync())
+                : RelayAsync(context, route, target, spaces.Access.Open(space, RelayProtocol.Http));
         }
         catch (Exception cause) when (cause is FormatException or ReadUnavailableException)
         {
-            await RefuseAsync(context, cause);
-            return;
+            answering = RefuseAsync(context, route, cause);
         }
 
-        await next(context);
+        await answering;
     }
 
-    private async ValueTask<string> ChooseAsync(HttpContext context, string path, X509Certificate2? certificate)
+    private async ValueTask<string> ChooseAsync(HttpContext context, RouteScope scope, X509Certificate2? certificate)
     {
         var named = SpaceSelection.NamedBy(context.Request);
         if (named is not null)
@@ -86,13 +59,13 @@ internal sealed class SpaceRouter(NodeSpaces spaces)
         }
 
         // Any other task hub is served by the default space, as all were before there were spaces.
-        if (SpaceSelection.TaskHubOf(context.Request) is { } hub && await PlanAsync(context.RequestAborted) is var plan
+        if (SpaceSelection.TaskHubOf(context.Request, scope) is { } hub && await PlanAsync(context.RequestAborted) is var plan
             && (plan.Find(hub) is not null || (named is null && plan.Deleted.Contains(hub))))
         {
             return named is null || named == hub ? hub : throw SpaceSelection.Spanning(named, hub);
         }
 
-        if (named == Space.Default || !SpaceSelection.IsForSpace(path, named))
+        if (named == Space.Default || !SpaceSelection.IsForSpace(scope, named))
         {
             return Space.Default;
         }
@@ -113,23 +86,33 @@ internal sealed class SpaceRouter(NodeSpaces spaces)
     private async ValueTask<SpacePlan> PlanAsync(CancellationToken cancellation) =>
         spaces.Plan.IsConfirmed ? spaces.Plan.Current : await spaces.Plan.ReadAsync(Consistency.Lease, cancellation);
 
-    private static async Task AnswerAsync(HttpContext context, ReplicaUse use)
+    private async Task AnswerAsync(HttpContext context, Route route, RequestTarget arrival, ReplicaUse use)
     {
         using (use)
         {
-            await InProcessServer.Of(use.Node).AnswerAsync(context);
+            var target = arrival.At(use.Node);
+            using var atStop = target.Served.Stopped.UnsafeRegister(static context => ((HttpContext)context!).Abort(), context);
+            await answer(context, route, target);
         }
     }
 
-    private static async Task RelayAsync(HttpContext context, RelayCall call, string? path, X509Certificate2? certificate)
+    /// <summary>The other node knows nothing of the prefixes under which an application has mapped a route.</summary>
+    private static string PathToRelay(HttpContext context, Route route)
+    {
+        var path = context.Request.Path.Value ?? "";
+        var prefixes = context.GetEndpoint() is RouteEndpoint mapped ? mapped.RoutePattern.PathSegments.Count - route.Path.Count('/') : 0;
+        return "/" + string.Join('/', path.Split('/').Skip(1 + prefixes));
+    }
+
+    private static async Task RelayAsync(HttpContext context, Route route, RequestTarget target, RelayCall call)
     {
         try
         {
-            await HttpRelay.SendAsync(context, call, path, certificate);
+            await HttpRelay.SendAsync(context, call, PathToRelay(context, route), target.CertificateOf(context));
         }
         catch (RelayException cause) when (!context.Response.HasStarted && !context.RequestAborted.IsCancellationRequested)
         {
-            await RefuseAsync(context, cause);
+            await RefuseAsync(context, route, cause);
         }
         catch (Exception cause) when (cause is IOException or OperationCanceledException)
         {
@@ -138,7 +121,7 @@ internal sealed class SpaceRouter(NodeSpaces spaces)
     }
 
     /// <summary>A missing space is an invalid request. Clients would take "not found" for a missing key or topic.</summary>
-    private static Task RefuseAsync(HttpContext context, Exception cause)
+    private static Task RefuseAsync(HttpContext context, Route route, Exception cause)
     {
         var (status, code, refusal) = cause switch
         {
@@ -148,17 +131,16 @@ internal sealed class SpaceRouter(NodeSpaces spaces)
             _ => (StatusCodes.Status503ServiceUnavailable, "unavailable", Unavailable(GrpcException.NoLeaderText)),
         };
         context.Response.Clear();
-        if (JsonGateway.RouteOf(context.Request) is not null)
+        if (route is GatewayRoute)
         {
             return JsonGateway.FailAsync(context.Response, refusal);
         }
 
-        if (!GrpcEndpoint.IsGrpc(context.Request))
+        if (route is HttpRoute)
         {
             return HttpReplies.FailAsync(context, status, code, cause.Message);
         }
 
-        context.Response.ContentType = "application/grpc";
         GrpcEndpoint.Refuse(context, refusal);
         return Task.CompletedTask;
 

@@ -5,10 +5,8 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
 using ActorCluster.Registers;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using static ActorCluster.Http.RouteShapes;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Http.Routing.RouteChecks;
 
 namespace ActorCluster.Http;
 
@@ -18,18 +16,19 @@ internal sealed class RegistersApi(Replica replica)
     private static readonly QueryParameter Version = new("version", typeof(long));
 
     /// <summary>A change responds with the value, so it also needs permission to read.</summary>
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        web.Route("GET", "/v1/registers/{key}", GetAsync, Local(Needs(KeyAccess.Read, "+registers/{key}")),
+        var web = routes.Http(RouteScope.BesideSpaces, replica => new RegistersApi(replica));
+        web.Route("GET", "/v1/registers/{key}", api => api.GetAsync, Local(Needs(KeyAccess.Read, "+registers/{key}")),
             new("getRegister", "Reads a register", typeof(RegisterReply)) { Failure = typeof(RegisterError) });
-        web.Route("PUT", "/v1/registers/{key}", SetAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
+        web.Route("PUT", "/v1/registers/{key}", api => api.SetAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
             new("setRegister", "Writes a register; the body is its value", typeof(RegisterReply), typeof(byte[]))
             {
                 Query = [Version],
                 IsBodyOptional = true,
                 Failure = typeof(RegisterError),
             });
-        web.Route("DELETE", "/v1/registers/{key}", DeleteAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
+        web.Route("DELETE", "/v1/registers/{key}", api => api.DeleteAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
             new("deleteRegister", "Deletes a register", typeof(RegisterReply)) { Query = [Version], Failure = typeof(RegisterError) });
     }
 

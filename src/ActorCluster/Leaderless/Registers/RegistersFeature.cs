@@ -1,6 +1,7 @@
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using Akka.Actor;
 
@@ -9,7 +10,7 @@ namespace ActorCluster.Registers;
 /// <summary>
 /// Single keys that Paxos replicates. They bypass the log, but take their members from the default space's configuration.
 /// </summary>
-internal sealed class RegistersFeature : Feature, IDataBesideLog
+internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -37,6 +38,8 @@ internal sealed class RegistersFeature : Feature, IDataBesideLog
         replica.Scope.Events.Subscribe(actor, typeof(LeadershipChanged));
         replica.Scope.OnStop(registers.Close);
     }
+
+    public override void Declare(RouteTable routes) => Http.RegistersApi.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 

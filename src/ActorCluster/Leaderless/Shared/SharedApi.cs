@@ -4,10 +4,8 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Shared;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using static ActorCluster.Http.RouteShapes;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Http.Routing.RouteChecks;
 
 namespace ActorCluster.Http;
 
@@ -17,25 +15,26 @@ internal sealed class SharedApi(Replica replica)
     private static readonly QueryParameter[] Level = [QueryParameter.OneOf("level", "one", "majority", "all"), "within"];
 
     /// <summary>A change responds with the value, so it also needs permission to read.</summary>
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        web.Route("GET", "/v1/shared", NamesAsync, Local(Needs(KeyAccess.Read, "+shared/*")),
+        var web = routes.Http(RouteScope.BesideSpaces, replica => new SharedApi(replica));
+        web.Route("GET", "/v1/shared", api => api.NamesAsync, Local(Needs(KeyAccess.Read, "+shared/*")),
             new("listShared", "Lists the shared data", typeof(SharedNames)));
-        web.Route("GET", "/v1/shared/counters/{name}", CounterAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+        web.Route("GET", "/v1/shared/counters/{name}", api => api.CounterAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
             new("getCounter", "Reads a counter", typeof(CounterReply)) { Query = Level });
-        web.Route("POST", "/v1/shared/counters/{name}", ChangeCounterAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+        web.Route("POST", "/v1/shared/counters/{name}", api => api.ChangeCounterAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
             new("changeCounter", "Changes a counter", typeof(CounterReply), typeof(CounterBody)) { Query = Level, Statuses = [200, 202] });
-        web.Route("GET", "/v1/shared/flags/{name}", FlagAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+        web.Route("GET", "/v1/shared/flags/{name}", api => api.FlagAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
             new("getFlag", "Reads a flag", typeof(FlagReply)) { Query = Level });
-        web.Route("POST", "/v1/shared/flags/{name}", EnableFlagAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+        web.Route("POST", "/v1/shared/flags/{name}", api => api.EnableFlagAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
             new("enableFlag", "Enables a flag", typeof(FlagReply)) { Query = Level, Statuses = [200, 202] });
-        web.Route("GET", "/v1/shared/sets/{name}", SetAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+        web.Route("GET", "/v1/shared/sets/{name}", api => api.SetAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
             new("getSet", "Reads a set", typeof(SetReply)) { Query = Level });
-        web.Route("POST", "/v1/shared/sets/{name}", ChangeSetAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+        web.Route("POST", "/v1/shared/sets/{name}", api => api.ChangeSetAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
             new("changeSet", "Changes a set", typeof(SetReply), typeof(SetBody)) { Query = Level, Statuses = [200, 202] });
-        web.Route("GET", "/v1/shared/maps/{name}", MapAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+        web.Route("GET", "/v1/shared/maps/{name}", api => api.MapAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
             new("getMap", "Reads a map", typeof(MapReply)) { Query = Level });
-        web.Route("POST", "/v1/shared/maps/{name}", ChangeMapAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+        web.Route("POST", "/v1/shared/maps/{name}", api => api.ChangeMapAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
             new("changeMap", "Changes a map", typeof(MapReply), typeof(MapBody)) { Query = Level, Statuses = [200, 202] });
     }
 

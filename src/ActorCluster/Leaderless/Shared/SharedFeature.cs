@@ -1,13 +1,14 @@
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Http.Routing;
 using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Shared;
 
 /// <summary>Counters, flags, sets and maps (CRDTs). They are not part of a log, and need remoting and gossip.</summary>
-internal sealed class SharedFeature : Feature, IDataBesideLog
+internal sealed class SharedFeature : ServedFeature, IDataBesideLog
 {
     public override IEnumerable<IOperationSet> Operations => [];
 
@@ -21,6 +22,8 @@ internal sealed class SharedFeature : Feature, IDataBesideLog
             data.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblem;
         }
     }
+
+    public override void Declare(RouteTable routes) => Http.SharedApi.Declare(routes);
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.SharedParts switch
     {

@@ -7,10 +7,23 @@ using ActorCluster.Core.Kv.Rows;
 
 namespace ActorCluster.Auth;
 
+/// <summary>A proof of who a caller is. It ends with the user, with the password, and when authentication is switched off.</summary>
+internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> TokenKey)
+{
+    public static Login? Of(string name, AuthState state) =>
+        state.Users.TryGetValue(name, out var user) ? new Login(name, user.Stamp, state.TokenKey) : null;
+
+    public bool HoldsIn(AuthState state) =>
+        state.Users.TryGetValue(User, out var user) && user.Stamp == Stamp && state.TokenKey.Span.SequenceEqual(TokenKey.Span);
+}
+
 /// <summary>A user who sends a request. Each check throws <see cref="AccessRefusedException"/> if the user's roles fall short.</summary>
 internal sealed class Caller(Login login, AppliedAuth auth, Replica replica, CancellationToken cancellation)
 {
     private const int ShownKeyBytes = 256;
+
+    /// <summary>The logged-in user of the current request.</summary>
+    public static AsyncLocal<string?> RequestUser { get; } = new();
 
     public Login Login => login;
 

@@ -40,6 +40,9 @@ internal sealed class AccessGate
 
     public Logins Logins { get; }
 
+    /// <summary>Waits until all spaces know of a change that has taken access away. Returns why one may not; null if all do.</summary>
+    public Func<CancellationToken, Task<string?>> SpreadRevocation { get; set; } = _ => Task.FromResult<string?>(null);
+
     /// <summary>
     /// Whether requests pass unchecked. A node that has just started cannot know that authentication is off. Nor can a node without a
     /// leader, once the user root exists.
@@ -76,7 +79,7 @@ internal sealed class AccessGate
         await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
         {
             var caller = new Caller(await Logins.OfAsync(context, certificate, auth.State), auth, _replica, context.RequestAborted);
-            Spaces.SpaceChoice.Confirm(context, auth, caller.Login.User, _replica.Scope.Space);
+            SpaceChoice.Confirm(context, auth, caller.Login.User, _replica.Scope.Space);
             await (caller.Grants.IsRoot ? default : check(caller));
             context.Features.Set(caller);
         });

@@ -14,15 +14,13 @@ internal sealed class CrossSiteGuard(IReadOnlyList<string> trustedOrigins)
 {
     private const string Reason = "a page of another origin may change nothing here, unless actorcluster.auth.trusted-origins names it";
 
-    public Task PassAsync(HttpContext context, RequestDelegate next) =>
-        IsCrossSite(context.Request)
-        && MayChange(context.Request)
-        && !trustedOrigins.Contains(context.Request.Headers.Origin.ToString(), StringComparer.OrdinalIgnoreCase)
-            ? RefuseAsync(context)
-            : next(context);
+    public bool Refuses(HttpRequest request) =>
+        IsCrossSite(request)
+        && MayChange(request)
+        && !trustedOrigins.Contains(request.Headers.Origin.ToString(), StringComparer.OrdinalIgnoreCase);
 
     /// <summary>An application's own prefix may be /v3 too. Its requests have been routed by now, and the gateway's have not.</summary>
-    private static Task RefuseAsync(HttpContext context) => context.GetEndpoint() is null && JsonGateway.RouteOf(context.Request) != null
+    public static Task RefuseAsync(HttpContext context) => context.GetEndpoint() is null && JsonGateway.PathOf(context.Request) != null
         ? JsonGateway.FailAsync(context.Response, new GrpcException(GrpcStatusCode.PermissionDenied, Reason))
         : HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, Reason);
 

@@ -5,47 +5,43 @@ using ActorCluster.Auth;
 using ActorCluster.Client.Wire;
 using ActorCluster.Grpc;
 using ActorCluster.Http.Routing;
-using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Access;
 
-/// <summary>Holds every gRPC call against the <see cref="AccessTable"/>, before a service sees it.</summary>
-internal sealed class GrpcGuard(Replica replica, int maxRequestBytes)
+/// <summary>Checks every gRPC call against its method's <see cref="AccessRule"/>, before <paramref name="next"/> sees it.</summary>
+internal sealed class GrpcGuard(Func<HttpContext, GrpcRoute, RequestTarget, Task> next)
 {
-    public static bool Guards(HttpRequest request) => GrpcServices.Has(request.Path) || GrpcEndpoint.Takes(request);
-
-    public Task PassAsync(HttpContext context, RequestDelegate next)
+    public Task PassAsync(HttpContext context, GrpcRoute method, RequestTarget target)
     {
-        if (LeaderLoss.RefusalOf(replica, context.Request) is { } refusal && Guards(context.Request))
+        if (LeaderLoss.RefusalOf(target.Replica, context.Request) is { } refusal)
         {
-            Refuse(context, refusal, TimeSpan.Zero);
+            Refuse(context, refusal, target.Replica, TimeSpan.Zero);
             return Task.CompletedTask;
         }
 
-        return replica.Gate.IsOpenTo(context) || !Guards(context.Request) ? next(context) : CheckAsync(context, next);
+        return target.Replica.Gate.IsOpenTo(context) ? next(context, method, target) : CheckAsync(context, method, target);
     }
 
-    private void Refuse(HttpContext context, GrpcException refusal, TimeSpan after)
+    private static void Refuse(HttpContext context, GrpcException refusal, Replica replica, TimeSpan after)
     {
-        context.Response.ContentType = "application/grpc";
         GrpcEndpoint.Refuse(context, refusal);
         replica.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(after);
     }
 
-    private async Task CheckAsync(HttpContext context, RequestDelegate next)
+    private async Task CheckAsync(HttpContext context, GrpcRoute method, RequestTarget target)
     {
         var began = Stopwatch.GetTimestamp();
-        var rule = AccessTable.Of(context.Request.Path.Value ?? "");
-        switch (rule.NeedsLogin ? await RefusalAsync(context, rule) : null)
+        var rule = method.Access;
+        switch (rule.NeedsLogin ? await RefusalAsync(context, rule, target) : null)
         {
             case AccessRefusedException refusal when rule.RefusesMessages:
                 context.Features.Set(refusal);
                 break;
             case { } refusal:
-                Refuse(context, refusal, Stopwatch.GetElapsedTime(began));
+                Refuse(context, refusal, target.Replica, Stopwatch.GetElapsedTime(began));
                 return;
             case null when !rule.NeedsLogin:
                 // Tells the guard of streams that this call was seen, and has no permissions to lose.
@@ -53,55 +49,40 @@ internal sealed class GrpcGuard(Replica replica, int maxRequestBytes)
                 break;
         }
 
-        await next(context);
+        await next(context, method, target);
     }
 
-    private async ValueTask<GrpcException?> RefusalAsync(HttpContext context, AccessRule rule)
+    private static async ValueTask<GrpcException?> RefusalAsync(HttpContext context, AccessRule rule, RequestTarget target)
     {
         try
         {
-            var certificate = context.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
+            var certificate = target.CertificateOf(context);
             if (rule.Parser is not null && context.Request.Headers.GrpcEncoding == "gzip")
             {
                 // A few bytes can unpack to megabytes: only for a caller who is logged in.
-                await replica.Gate.AdmitAsync(context, certificate, Consistency.Local, _ => default);
+                await target.Replica.Gate.AdmitAsync(context, certificate, Consistency.Local, _ => default);
             }
 
-            var message = rule.Parser is null ? null : await PeekAsync(context, rule.Parser);
-            var level = message switch
-            {
-                RangeRequest range => AccessRule.LevelOfRead(context, range.Serializable ? Consistency.Local : Consistency.Linearizable),
-                TxnRequest txn when KvService.IsSerializable(txn) => AccessRule.LevelOfRead(context, Consistency.Local),
-                TxnRequest txn when KvService.IsReadOnly(txn) => AccessRule.LevelOfRead(context, Consistency.Linearizable),
-                AlarmRequest { Action: not AlarmRequest.Types.AlarmAction.Get } => Consistency.Linearizable,
-                _ => rule.IsLocal ? Consistency.Local : Consistency.Linearizable,
-            };
-            await replica.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));
+            var message = rule.Parser is null ? null : await PeekAsync(context, rule.Parser, target);
+            var level = rule.Level?.Invoke(context, message!) ?? (rule.IsLocal ? Consistency.Local : Consistency.Linearizable);
+            await target.Replica.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));
             return null;
-        }
-        catch (GrpcException refusal)
-        {
-            return refusal;
         }
         catch (ReadUnavailableException e)
         {
             return new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText) { Detail = e.Message };
         }
-        catch (InvalidProtocolBufferException e)
+        catch (Exception cause) when (GrpcErrors.OfExpected(cause) is { } refusal)
         {
-            return new GrpcException(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {e.Message}");
-        }
-        catch (BadHttpRequestException e) when (e.StatusCode == StatusCodes.Status413PayloadTooLarge)
-        {
-            return GrpcFrame.TooLarge(maxRequestBytes);
+            return refusal;
         }
     }
 
     /// <summary>The service gets the message written anew, so that its parser cannot find something else in it than was checked.</summary>
-    private async ValueTask<IMessage> PeekAsync(HttpContext context, MessageParser parser)
+    private static async ValueTask<IMessage> PeekAsync(HttpContext context, MessageParser parser, RequestTarget target)
     {
         var reader = context.Request.BodyReader;
-        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context, maxRequestBytes, replica.Node.Uploads);
+        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context, target.Served.MaxBodyBytes, target.Replica.Node.Uploads);
         var message = parser.ParseFrom(bytes);
         var frame = new ArrayBufferWriter<byte>((int)bytes.Length + GrpcClient.FrameHeaderSize);
         reader.AdvanceTo(end);

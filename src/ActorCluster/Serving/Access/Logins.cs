@@ -9,16 +9,6 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Auth;
 
-/// <summary>A proof of who a caller is. It ends with the user, with the password, and when authentication is switched off.</summary>
-internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> TokenKey)
-{
-    public static Login? Of(string name, AuthState state) =>
-        state.Users.TryGetValue(name, out var user) ? new Login(name, user.Stamp, state.TokenKey) : null;
-
-    public bool HoldsIn(AuthState state) =>
-        state.Users.TryGetValue(User, out var user) && user.Stamp == Stamp && state.TokenKey.Span.SequenceEqual(TokenKey.Span);
-}
-
 /// <summary>Finds out who sends a request: by a token, else by a password, else by the common name of a client certificate.</summary>
 internal sealed class Logins(Passwords passwords, Tokens tokens)
 {

@@ -1,27 +1,26 @@
 using System.Buffers;
+using System.Net.Mime;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Access;
 
-/// <summary>Ends HTTP streams and waiting requests with a reason when their caller loses a permission or their server stops.</summary>
-internal sealed class LongRequests(Replica replica)
+/// <summary>Ends HTTP streams and waits with a reason when their caller loses a permission, or their server or replica stops.</summary>
+internal static class LongRequests
 {
     /// <summary>A request that is just being answered can finish in this time.</summary>
     private static readonly TimeSpan GraceAtStop = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Such requests are many and mostly short, so permissions are looked at only after <paramref name="authChanged"/>.</summary>
-    public async Task AnswerAsync(HttpContext context, AccessRule rule, Task authChanged, RequestDelegate next)
+    public static async Task AnswerAsync(HttpContext context, AccessRule rule, Task authChanged, RequestDelegate next)
     {
         var aborted = context.RequestAborted;
-        var stopping = rule.AnswersAtStop
-            ? CancellationToken.None
-            : context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
+        var target = RequestTarget.Of(context);
+        using var stop = target.LinkToStop(CancellationToken.None);
+        var stopping = rule.AnswersAtStop ? CancellationToken.None : stop.Token;
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         using var atStop = stopping.UnsafeRegister(static ended => ((CancellationTokenSource)ended!).CancelAfter(GraceAtStop), ended);
         context.RequestAborted = ended.Token;
@@ -30,7 +29,7 @@ internal sealed class LongRequests(Replica replica)
             var answer = next(context);
             if (await Task.WhenAny(answer, authChanged) != answer)
             {
-                await Task.WhenAny(answer, replica.Gate.GuardStreamAsync(context, ended.Token));
+                await Task.WhenAny(answer, target.Replica.Gate.GuardStreamAsync(context, ended.Token));
                 await ended.CancelAsync();
             }
 
@@ -50,13 +49,13 @@ internal sealed class LongRequests(Replica replica)
 
     private static Task EndAsync(HttpContext context, AccessRule rule, string reason)
     {
-        if (!context.Response.HasStarted && !rule.IsStream)
+        if (!context.Response.HasStarted && rule.IsStream is null)
         {
             var message = $"{reason}; the request may have taken effect: ask again";
             return HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, ErrorCodes.OutcomeUnknown, message);
         }
 
-        if (context.Response.HasStarted && context.Response.ContentType == EventStream.MediaType)
+        if (context.Response.HasStarted && context.Response.ContentType == MediaTypeNames.Text.EventStream)
         {
             // Not flushed here: the client may not be reading.
             Encoding.UTF8.GetBytes($": {reason}\n\n", context.Response.BodyWriter);

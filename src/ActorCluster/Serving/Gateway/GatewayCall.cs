@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -9,11 +10,11 @@ namespace ActorCluster.Grpc;
 internal sealed class GatewayCall
 {
     private readonly HttpContext _context;
-    private readonly GatewayRoute _route;
+    private readonly GrpcRoute _route;
     private readonly RequestDelegate _server;
     private readonly long _maxRequestBytes;
 
-    public GatewayCall(HttpContext context, GatewayRoute route, RequestDelegate server)
+    public GatewayCall(HttpContext context, GrpcRoute route, RequestDelegate server)
     {
         (_context, _route, _server) = (context, route, server);
 
@@ -33,7 +34,7 @@ internal sealed class GatewayCall
     public async Task RunAsync(Stream requests, Func<string, Task> respond, CancellationToken aborted)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted);
-        var call = new InnerGrpcCall(_context, _route.Method, ended.Token);
+        var call = new InnerGrpcCall(_context, _route.Path, ended.Token);
         var (serving, sending) = (call.RunAsync(_server), SendRequestsAsync(requests, call, ended));
         var answering = WriteResponsesAsync(call, respond);
         await Task.WhenAny(answering);

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using ActorCluster.Http.Routing;
 using Google.Protobuf;
 using Microsoft.AspNetCore.WebUtilities;
 
@@ -18,7 +19,7 @@ internal static class GatewayResponses
 
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default.WithPreserveProtoFieldNames(true));
 
-    public static string Of(IMessage response, GatewayRoute route)
+    public static string Of(IMessage response, GrpcRoute route)
     {
         var json = JsonSerializer.Serialize(JsonElement.Parse(Formatter.Format(response), new() { MaxDepth = Json.MaxDepth }), Json);
         return route.GivesMany ? $"{{\"result\":{json}}}" : json;

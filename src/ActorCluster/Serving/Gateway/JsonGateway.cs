@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Client.Wire;
+using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
@@ -9,20 +10,15 @@ namespace ActorCluster.Grpc;
 /// </summary>
 internal static class JsonGateway
 {
-    public static Task AnswerAsync(HttpContext context, RequestDelegate next) =>
-        RouteOf(context.Request) is { } route ? AnswerAsync(context, route, next) : next(context);
-
     /// <summary>The path after the version; null if the request is not for the gateway.</summary>
-    public static string? RouteOf(HttpRequest request) =>
+    public static string? PathOf(HttpRequest request) =>
         request.Path.Value is ['/', 'v', '3', ..] path && path.Split('/', 3) is [_, "v3" or "v3beta" or "v3alpha", var rest] ? rest : null;
 
-    private static async Task AnswerAsync(HttpContext context, string path, RequestDelegate next)
+    public static async Task AnswerAsync(HttpContext context, GrpcRoute route, RequestDelegate next)
     {
         context.Response.ContentType = "application/json";
         try
         {
-            var route = GatewayRoutes.All.GetValueOrDefault(path)
-                ?? throw new GrpcException(GrpcStatusCode.NotFound, $"there is no route {context.Request.Path}");
             var call = new GatewayCall(context, route, next);
             if (route.GivesMany)
             {

@@ -35,7 +35,7 @@ internal sealed class AnswerLimit(long jsonBytes)
             return;
         }
 
-        throw response is RangeResponse || (response is TxnResponse txn && !KvService.Changes(txn))
+        throw response is RangeResponse || (response is TxnResponse txn && !txn.HasChanges())
             ? RefusalOfRead(problem)
             : new GrpcException(GrpcStatusCode.Internal, $"the request was applied, but {problem}");
     }
@@ -69,4 +69,12 @@ internal sealed class AnswerLimit(long jsonBytes)
 
         return bytes;
     }
+}
+
+/// <summary>Tells whether a transaction has changed keys.</summary>
+internal static class TxnChanges
+{
+    public static bool HasChanges(this TxnResponse txn) => txn.Responses.Any(inner => inner.ResponseTxn?.HasChanges() ?? inner.IsChange());
+
+    public static bool IsChange(this ResponseOp inner) => inner.ResponsePut is not null || inner.ResponseDeleteRange is { Deleted: > 0 };
 }

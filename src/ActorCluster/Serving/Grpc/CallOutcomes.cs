@@ -1,22 +1,23 @@
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
+using ActorCluster.Http;
+using ActorCluster.Http.Routing;
 using ActorCluster.Telemetry;
 using Akka.Event;
-using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
-using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Grpc;
 
 /// <summary>Turns the failures of the <see cref="GrpcServices"/> into etcd's codes and texts, and measures their short calls.</summary>
-internal sealed class CallOutcomes(Replica replica) : Interceptor
+internal sealed class CallOutcomes : Interceptor
 {
     public override async Task<TResponse> UnaryServerHandler<TRequest, TResponse>(
         TRequest request, ServerCallContext context, UnaryServerMethod<TRequest, TResponse> continuation)
     {
         var (began, status) = (Stopwatch.GetTimestamp(), GrpcStatusCode.Ok);
-        using var span = RequestSpans.BeginGrpc(context.GetHttpContext(), context.Method);
+        var http = context.GetHttpContext();
+        using var span = RequestSpans.BeginGrpc(http, context.Method);
         try
         {
             return await continuation(request, context);
@@ -29,20 +30,13 @@ internal sealed class CallOutcomes(Replica replica) : Interceptor
         }
         finally
         {
-            var outcome = status switch
-            {
-                GrpcStatusCode.Ok => RequestOutcome.Ok,
-                GrpcStatusCode.Cancelled => RequestOutcome.Canceled,
-                _ => GrpcErrors.OutcomeOf(status),
-            };
+            var outcome = status == GrpcStatusCode.Ok ? RequestOutcome.Ok : GrpcErrors.OutcomeOf(status);
             RequestSpans.EndGrpc(span, outcome, (int)status);
 
-            // These take as long as another client holds the lock or writes nothing, or as a workflow runs.
-            if (request is not (Wire.LockRequest or Wire.CampaignRequest or ActorStores.Wire.PageRequest { Waits: true })
-                && request is not Client.Wire.Topics.ReceiveRequest { WaitMs: > 0 }
-                && !context.Method.StartsWith($"{DurableTask.ResponseEndpoint.Service}WaitFor", StringComparison.Ordinal))
+            // A wait takes as long as another client holds a lock or writes nothing, or as a workflow runs.
+            if (http.Features.Get<AskedWait>() is null)
             {
-                replica.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));
+                RequestTarget.Of(http).Replica.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));
             }
         }
     }
@@ -61,7 +55,7 @@ internal sealed class CallOutcomes(Replica replica) : Interceptor
         DuplexStreamingServerMethod<TRequest, TResponse> continuation) =>
         StreamAsync(() => continuation(requestStream, responseStream, context), context);
 
-    private async Task StreamAsync(Func<Task> call, ServerCallContext context)
+    private static async Task StreamAsync(Func<Task> call, ServerCallContext context)
     {
         try
         {
@@ -73,26 +67,20 @@ internal sealed class CallOutcomes(Replica replica) : Interceptor
         }
     }
 
-    private RpcException Explain(Exception cause, ServerCallContext context)
+    private static RpcException Explain(Exception cause, ServerCallContext context)
     {
         if (cause is RpcException explained)
         {
             return explained;
         }
 
-        var refusal = cause switch
-        {
-            GrpcException known => known,
-            CommandFailedException failed => GrpcErrors.Of(new Failure { Code = failed.Code, Message = failed.Message }),
-            ReadUnavailableException unavailable => GrpcErrors.OfRead(unavailable),
-            InvalidProtocolBufferException => new(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {cause.Message}"),
-            _ when cause is IOException or OperationCanceledException || context.CancellationToken.IsCancellationRequested =>
-                new(GrpcStatusCode.Cancelled, cause.Message),
-            _ => new(GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {cause.Message}"),
-        };
+        var isCanceled = cause is IOException or OperationCanceledException || context.CancellationToken.IsCancellationRequested;
+        var refusal = GrpcErrors.OfExpected(cause) ?? (isCanceled
+            ? new GrpcException(GrpcStatusCode.Cancelled, cause.Message)
+            : new GrpcException(GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {cause.Message}"));
         if (refusal.Code == GrpcStatusCode.Internal)
         {
-            replica.System.Log.Error(cause, "{0} failed", context.Method);
+            RequestTarget.Of(context.GetHttpContext()).Replica.System.Log.Error(cause, "{0} failed", context.Method);
         }
 
         Metadata trailers = refusal.Detail is { } detail ? [new(GrpcException.DetailHeader, GrpcEndpoint.Escaped(detail))] : [];

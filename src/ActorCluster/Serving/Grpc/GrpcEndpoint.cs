@@ -3,141 +3,86 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using ActorCluster.Client.Wire;
+using ActorCluster.Http.Routing;
 using ActorCluster.Telemetry;
 using Akka.Event;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Grpc;
 
 /// <summary>A unary method: the request's protobuf bytes in, the response out. The bytes are only good until the first await.</summary>
-internal delegate ValueTask<IMessage> GrpcMethod(ReadOnlySequence<byte> request, CancellationToken cancellation);
-
-/// <summary>A unary method that reads: its level is in the request's metadata, its proof goes into the response's.</summary>
 /// <returns>Null if it has written the response itself.</returns>
-internal delegate ValueTask<IMessage?> GrpcRead(ReadOnlySequence<byte> request, HttpContext context);
+internal delegate ValueTask<IMessage?> GrpcMethod(ReadOnlySequence<byte> request, HttpContext context);
 
-/// <summary>Serves unary gRPC methods on HTTP/2 (grpc/grpc, PROTOCOL-HTTP2.md); what is not served is answered UNIMPLEMENTED.</summary>
-/// <param name="methods">The methods by path, for example "/etcdserverpb.KV/Put".</param>
-/// <param name="reads">Those that read.</param>
-/// <param name="maxRequestBytes">The largest request that is taken.</param>
-/// <param name="uploads">Gives large requests room.</param>
-/// <param name="answers">Refuses answers that are too large.</param>
-/// <param name="log">Told of mistakes of the node.</param>
-/// <param name="durations">Told how long each call took.</param>
-internal sealed class GrpcEndpoint(
-    IReadOnlyDictionary<string, GrpcMethod> methods,
-    IReadOnlyDictionary<string, GrpcRead> reads,
-    int maxRequestBytes,
-    Uploads uploads,
-    AnswerLimit answers,
-    ILoggingAdapter log,
-    RequestDurations durations)
+/// <summary>Serves the direct gRPC methods on HTTP/2 (grpc/grpc, PROTOCOL-HTTP2.md), and answers unknown ones UNIMPLEMENTED.</summary>
+internal sealed class GrpcEndpoint(LocalNode node)
 {
-    private static readonly string[] Trailers = ["grpc-status", "grpc-message"];
+    private const string MediaType = "application/grpc";
 
-    /// <summary>The request is gRPC, and for none of the <see cref="GrpcServices"/>: this endpoint must answer it.</summary>
-    public static bool Takes(HttpRequest request) => IsGrpc(request) && !GrpcServices.Has(request.Path);
+    private readonly AnswerLimit _answers = new(node.Settings.Memory.JsonBytes);
+    private readonly RequestDurations _durations = node.Default.Metrics.Grpc;
 
-    public static bool IsGrpc(HttpRequest request) => request.ContentType?.StartsWith("application/grpc", StringComparison.Ordinal) == true;
+    public static bool IsGrpc(HttpRequest request) => request.ContentType?.StartsWith(MediaType, StringComparison.OrdinalIgnoreCase) == true;
 
-    /// <summary>Answers one call.</summary>
-    public async Task AnswerAsync(HttpContext context)
+    /// <summary>A call that ends before a message was written has its status in the leading headers ("trailers only").</summary>
+    public static void Refuse(HttpContext context, GrpcException refusal)
     {
-        context.Response.ContentType = "application/grpc";
+        var response = context.Response;
+        if (response.HasStarted)
+        {
+            context.Abort();
+            return;
+        }
+
+        response.ContentType = MediaType;
+        response.Headers.GrpcStatus = ((int)refusal.Code).ToString(CultureInfo.InvariantCulture);
+        response.Headers.GrpcMessage = Escaped(refusal.Message);
+        if (refusal.Detail is { Length: > 0 } detail)
+        {
+            response.Headers[GrpcException.DetailHeader] = Escaped(detail);
+        }
+    }
+
+    public async Task AnswerAsync(HttpContext context, GrpcRoute route, RequestTarget target)
+    {
+        context.Response.ContentType = MediaType;
         var began = Stopwatch.GetTimestamp();
-        var outcome = RequestOutcome.Ok;
+        var status = GrpcStatusCode.Ok;
         Activity? span = null;
         try
         {
-            var path = context.Request.Path.Value ?? "";
-            GrpcMethod? method = null;
-            if (!reads.TryGetValue(path, out var read) && !methods.TryGetValue(path, out method))
-                throw new GrpcException(GrpcStatusCode.Unimplemented, $"{path} is not served");
-            if (!context.Response.SupportsTrailers())
-                throw new GrpcException(GrpcStatusCode.Unimplemented, "gRPC needs HTTP/2 all the way: in nginx, use grpc_pass");
-            span = RequestSpans.BeginGrpc(context, path);
+            var method = MethodOf(context, route, target);
+            span = RequestSpans.BeginGrpc(context, route.Path);
+            var maxBytes = RaiseLimit(context, route) ?? target.Served.MaxBodyBytes;
             var reader = context.Request.BodyReader;
-            var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxRequestBytes, uploads);
-            var call = read is not null ? read(request, context) : (ValueTask<IMessage?>)method!(request, context.RequestAborted)!;
+            var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxBytes, node.Uploads);
+            var call = method(request, context);
             reader.AdvanceTo(end);
             if (await call is { } response)
             {
-                answers.Check(response, context);
+                _answers.Check(response, context);
                 GrpcFrame.Write(context.Response.BodyWriter, response);
             }
 
             context.Response.AppendTrailer("grpc-status", "0");
             await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
         }
-        catch (GrpcException e)
+        catch (Exception cause)
         {
-            outcome = GrpcErrors.OutcomeOf(e.Code);
-            Refuse(context, e);
-        }
-        catch (ReadUnavailableException e)
-        {
-            outcome = RequestOutcome.Failed;
-            Refuse(context, GrpcErrors.OfRead(e));
-        }
-        catch (BadHttpRequestException e) when (e.StatusCode == StatusCodes.Status413PayloadTooLarge)
-        {
-            outcome = RequestOutcome.Refused;
-            Refuse(context, GrpcFrame.TooLarge(maxRequestBytes));
-        }
-        catch (InvalidProtocolBufferException e)
-        {
-            outcome = RequestOutcome.Refused;
-            Refuse(context, GrpcStatusCode.InvalidArgument, $"{context.Request.Path}: the request is not valid protobuf: {e.Message}");
-        }
-        catch (OperationCanceledException e)
-            when (context.RequestAborted.IsCancellationRequested || e.GetBaseException() is ConnectionAbortedException)
-        {
-            // The client has gone: nobody waits for an answer.
-            outcome = RequestOutcome.Canceled;
-        }
-        catch (Exception e) when (!context.RequestAborted.IsCancellationRequested)
-        {
-            outcome = RequestOutcome.Failed;
-            log.Error(e, "{0} failed", context.Request.Path);
-            Refuse(context, GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {e.GetType().Name}: {e.Message}");
+            status = Fail(context, cause);
         }
 
-        durations[outcome].Record(Stopwatch.GetElapsedTime(began));
-        if (span is not null)
-        {
-            RequestSpans.EndGrpc(span, outcome, StatusOf(context, outcome));
-            span.Dispose();
-        }
+        var outcome = status == GrpcStatusCode.Ok ? RequestOutcome.Ok : GrpcErrors.OutcomeOf(status);
+        _durations[outcome].Record(Stopwatch.GetElapsedTime(began));
+        RequestSpans.EndGrpc(span, outcome, (int)status);
+        span?.Dispose();
     }
 
-    private static int StatusOf(HttpContext context, RequestOutcome outcome) =>
-        outcome == RequestOutcome.Ok ? 0
-        : int.TryParse(context.Response.Headers[Trailers[0]], out var refused) ? refused
-        : (int)(outcome == RequestOutcome.Canceled ? GrpcStatusCode.Cancelled : GrpcStatusCode.Unknown);
-
-    internal static void Refuse(HttpContext context, GrpcException refusal)
-    {
-        if (refusal.Detail is { Length: > 0 } detail && !context.Response.HasStarted) context.Response.Headers[GrpcException.DetailHeader] = Escaped(detail);
-        Refuse(context, refusal.Code, refusal.Message);
-    }
-
-    // A call that ends before a message was written has its status in the leading headers ("trailers only").
-    private static void Refuse(HttpContext context, GrpcStatusCode code, string message)
-    {
-        if (context.Response.HasStarted)
-        {
-            context.Abort();
-            return;
-        }
-
-        context.Response.Headers[Trailers[0]] = ((int)code).ToString();
-        context.Response.Headers[Trailers[1]] = Escaped(message);
-    }
-
-    /// <summary>As gRPC has it (PROTOCOL-HTTP2.md, Percent-Encoded): only what is no printable ASCII, and the percent sign itself. Clients compare what they decode.</summary>
-    internal static string Escaped(string message)
+    /// <summary>Escapes the percent sign and all but printable ASCII (PROTOCOL-HTTP2.md). Clients compare what they decode.</summary>
+    public static string Escaped(string message)
     {
         var escaped = new StringBuilder(message.Length);
         foreach (var octet in Encoding.UTF8.GetBytes(message))
@@ -153,5 +98,46 @@ internal sealed class GrpcEndpoint(
         }
 
         return escaped.ToString();
+    }
+
+    private static GrpcMethod MethodOf(HttpContext context, GrpcRoute route, RequestTarget target)
+    {
+        var bind = route.Direct ?? throw new GrpcException(GrpcStatusCode.Unimplemented, $"{context.Request.Path.Value} is not served");
+        return context.Response.SupportsTrailers()
+            ? target.Served.Get(bind)
+            : throw new GrpcException(GrpcStatusCode.Unimplemented, "gRPC needs HTTP/2 all the way: in nginx, use grpc_pass");
+    }
+
+    /// <returns>The method's own limit for a request; null if it has none.</returns>
+    private int? RaiseLimit(HttpContext context, GrpcRoute route)
+    {
+        var maxBytes = route.MaxBytes?.Invoke(node.Settings);
+        if (maxBytes is not null && context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
+        {
+            body.MaxRequestBodySize = maxBytes + GrpcClient.FrameHeaderSize;
+        }
+
+        return maxBytes;
+    }
+
+    private GrpcStatusCode Fail(HttpContext context, Exception cause)
+    {
+        var refusal = cause is InvalidProtocolBufferException
+            ? new(GrpcStatusCode.InvalidArgument, $"{context.Request.Path}: the request is not valid protobuf: {cause.Message}")
+            : GrpcErrors.OfExpected(cause);
+        if (refusal is null && (context.RequestAborted.IsCancellationRequested || cause.GetBaseException() is ConnectionAbortedException))
+        {
+            return GrpcStatusCode.Cancelled; // The client has gone, and reads no status.
+        }
+
+        if (refusal is null)
+        {
+            node.System.Log.Error(cause, "{0} failed", context.Request.Path);
+            var what = $"{cause.GetType().Name}: {cause.Message}";
+            refusal = new(GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {what}");
+        }
+
+        Refuse(context, refusal);
+        return refusal.Code;
     }
 }

@@ -2,6 +2,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Telemetry;
+using Google.Protobuf;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Grpc;
@@ -30,7 +31,15 @@ internal static class GrpcErrors
         _ => new(GrpcStatusCode.Unknown, failure.Message),
     };
 
-    public static GrpcException OfRead(ReadUnavailableException failure) => TimedOut(failure.Message);
+    /// <summary>The status for an exception that a method may throw; null for any other.</summary>
+    public static GrpcException? OfExpected(Exception cause) => cause switch
+    {
+        GrpcException known => known,
+        CommandFailedException failed => Of(new Failure { Code = failed.Code, Message = failed.Message }),
+        ReadUnavailableException => TimedOut(cause.Message),
+        InvalidProtocolBufferException => new(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {cause.Message}"),
+        _ => null,
+    };
 
     /// <summary>How metrics and traces count a call that ended with an error.</summary>
     public static RequestOutcome OutcomeOf(GrpcStatusCode code) => code switch

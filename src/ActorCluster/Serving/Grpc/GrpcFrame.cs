@@ -30,7 +30,11 @@ internal static class GrpcFrame
             {
                 read = await reader.ReadAsync(context.RequestAborted);
             }
-            catch (IOException cause) when (cause is not BadHttpRequestException { StatusCode: StatusCodes.Status413PayloadTooLarge })
+            catch (BadHttpRequestException cause) when (cause.StatusCode == StatusCodes.Status413PayloadTooLarge)
+            {
+                throw TooLarge(maxBytes);
+            }
+            catch (IOException cause)
             {
                 throw new GrpcException(GrpcStatusCode.Cancelled, $"the request broke off: {cause.Message}");
             }
@@ -69,7 +73,7 @@ internal static class GrpcFrame
     }
 
     /// <summary>The refusal of a message that is larger than a node takes.</summary>
-    internal static GrpcException TooLarge(int maxBytes) => new(GrpcStatusCode.InvalidArgument, GrpcException.TooLargeText)
+    private static GrpcException TooLarge(int maxBytes) => new(GrpcStatusCode.InvalidArgument, GrpcException.TooLargeText)
     {
         Detail = $"the request has more than {maxBytes} bytes; actorcluster.requests.max-bytes sets the limit",
     };

@@ -20,7 +20,7 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
 
     public InnerGrpcCall(HttpContext outer, string method, CancellationToken aborted)
     {
-        _context = new DefaultHttpContext { RequestServices = outer.RequestServices, RequestAborted = aborted };
+        _context = new DefaultHttpContext { RequestAborted = aborted };
         _context.Features.Set(outer.Features.Get<ITlsConnectionFeature>());
         _context.Features.Set(outer.Features.Get<IHttpConnectionFeature>());
         _context.Features.Set<IHttpResponseTrailersFeature>(this);

@@ -1,31 +1,35 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Http;
+using ActorCluster.Http.Routing;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Grpc;
 
 /// <summary>
 /// Runs calls that last as long as their clients like, and ends them with UNAVAILABLE when another node would serve better.
 /// </summary>
-internal sealed class LongCalls(Replica replica, IHostApplicationLifetime lifetime)
+internal static class LongCalls
 {
     /// <summary>Whether the call has the metadata of etcd's <c>WithRequireLeader</c>.</summary>
     public static bool NeedsLeader(ServerCallContext context) => LeaderLoss.EndsCall(context.GetHttpContext().Request);
 
-    /// <summary>Ends the call when the node stops, or has lost a leader that the call needs.</summary>
+    /// <summary>Ends the call when its server or its replica stops, or a leader that it needs is lost.</summary>
     /// <param name="context">The call.</param>
     /// <param name="parts">They run side by side. When one fails the others are canceled, and all have ended before this returns.</param>
-    public async Task RunAsync(ServerCallContext context, params Func<CancellationToken, Task>[] parts)
+    public static async Task RunAsync(ServerCallContext context, params Func<CancellationToken, Task>[] parts)
     {
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
+        var http = context.GetHttpContext();
+        var target = RequestTarget.Of(http);
+        AskedWait.Note(http);
+        using var ended = target.LinkToStop(context.CancellationToken);
         var guard = Task.WhenAll(
-            RunPartAsync(cancellationToken => replica.Gate.GuardStreamAsync(context.GetHttpContext(), cancellationToken)),
-            NeedsLeader(context) ? RunPartAsync(RequireLeaderAsync) : Task.CompletedTask);
+            RunPartAsync(cancellationToken => target.Replica.Gate.GuardStreamAsync(http, cancellationToken)),
+            NeedsLeader(context) ? RunPartAsync(token => RequireLeaderAsync(target.Replica, token)) : Task.CompletedTask);
         var work = Task.WhenAll(parts.Select(RunPartAsync));
         await Task.WhenAny(work);
         await ended.CancelAsync();
         await Task.WhenAny(guard);
-        if (!work.IsCompletedSuccessfully && lifetime.ApplicationStopping.IsCancellationRequested)
+        if (!work.IsCompletedSuccessfully && target.IsStopping)
         {
             throw new GrpcException(GrpcStatusCode.Unavailable, "etcdserver: server stopped");
         }
@@ -46,7 +50,7 @@ internal sealed class LongCalls(Replica replica, IHostApplicationLifetime lifeti
         }
     }
 
-    private async Task RequireLeaderAsync(CancellationToken cancellationToken)
+    private static async Task RequireLeaderAsync(Replica replica, CancellationToken cancellationToken)
     {
         await LeaderLoss.WaitAsync(replica, cancellationToken);
         throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText);

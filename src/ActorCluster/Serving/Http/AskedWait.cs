@@ -7,11 +7,13 @@ internal sealed class AskedWait
 {
     private static readonly AskedWait s_mark = new();
 
+    public static void Note(HttpContext context) => context.Features.Set(s_mark);
+
     public static TimeSpan Note(HttpContext context, TimeSpan wait)
     {
         if (wait > TimeSpan.Zero)
         {
-            context.Features.Set(s_mark);
+            Note(context);
         }
 
         return wait;

@@ -2,6 +2,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Core;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
 using Microsoft.AspNetCore.Http;
 
@@ -32,7 +33,7 @@ internal static class HttpReplies
             context.Response.Headers.RetryAfter = "1";
         }
 
-        var isNamed = context.GetEndpoint()?.Metadata.GetMetadata<RouteDescription>() is { IsStrict: true }
+        var isNamed = context.GetEndpoint()?.Metadata.GetMetadata<HttpRoute>() is { About.IsStrict: true }
             || context.Request.Headers.Accept.ToString().Contains(Problem.MediaType, StringComparison.OrdinalIgnoreCase);
         return isNamed || problem.FirstOffset is not null
             ? WriteAsync(context, problem, problem.Status, Problem.MediaType)

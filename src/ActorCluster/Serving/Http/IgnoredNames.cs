@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
@@ -19,7 +20,7 @@ internal static class IgnoredNames
 
     /// <summary>The query parameters that the route's description does not have; null if there are none.</summary>
     public static string[]? InDescribedQuery(HttpContext context) =>
-        context.Request.QueryString.HasValue && context.GetEndpoint()?.Metadata.GetMetadata<RouteDescription>() is { } route
+        context.Request.QueryString.HasValue && context.GetEndpoint()?.Metadata.GetMetadata<HttpRoute>() is { About: { } route }
             ? InQuery(context, [.. route.Query.Select(parameter => parameter.Name)]).ForReply()
             : null;
 

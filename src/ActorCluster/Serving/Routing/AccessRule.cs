@@ -1,4 +1,6 @@
 using ActorCluster.Auth;
+using ActorCluster.Core.Auth;
+using ActorCluster.Modules;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
@@ -22,11 +24,11 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
     /// <summary>Whether a node answers it without a leader, so that the check must not wait for one.</summary>
     public bool IsLocal { get; init; }
 
-    /// <summary>Whether it takes the level of a read although it is no GET.</summary>
-    public bool IsRead { get; init; }
+    /// <summary>How fresh the users must be for a gRPC call, if that depends on the message that <see cref="Parser"/> has read.</summary>
+    public Func<HttpContext, IMessage, ReadDemand>? Level { get; init; }
 
-    /// <summary>Whether it is a stream over HTTP, which ends when its caller loses a permission.</summary>
-    public bool IsStream { get; init; }
+    /// <summary>Whether a request asks for a stream over HTTP, which ends when its caller loses a permission.</summary>
+    public Func<HttpRequest, bool>? IsStream { get; init; }
 
     /// <summary>Whether it may wait for data that do not exist yet. It then fails when its caller loses a permission.</summary>
     public bool MayWait { get; init; }
@@ -49,6 +51,22 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
         check(caller, context);
         return default;
     });
+
+    /// <summary>
+    /// Needs the permission for a name. Topics, sagas and the rest have names among the keys, such as <c>+topics/orders</c>, so that etcd's
+    /// roles and tools serve them too.
+    /// </summary>
+    /// <param name="access">What the route does.</param>
+    /// <param name="name">To what. <c>{x}</c> stands for a value of the route, a last <c>*</c> for every ending.</param>
+    public static AccessRule Needs(KeyAccess access, string name)
+    {
+        var parts = name.TrimEnd('*').Split('{', '}');
+        return Request((caller, context) =>
+        {
+            var filled = string.Concat(parts.Select((part, i) => i % 2 == 0 ? part : context.RouteValue(part)));
+            caller.Require(access, name.EndsWith('*') ? NamedPermissions.AllUnder(filled) : NamedPermissions.Named(filled));
+        });
+    }
 
     public static AccessRule Call<T>(Func<Caller, T, ValueTask> check)
         where T : IMessage<T>, new() =>
@@ -75,5 +93,14 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
         {
             return otherwise;
         }
+    }
+
+    /// <summary>Reads a body as its route will, and leaves it for the route.</summary>
+    public static async Task<T> PeekAsync<T>(HttpContext context, Func<HttpContext, Task<T>> read)
+    {
+        context.Request.EnableBuffering(bufferThreshold: int.MaxValue);
+        var body = await read(context);
+        context.Request.Body.Position = 0;
+        return body;
     }
 }

@@ -1,23 +1,22 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using ActorCluster.Grpc;
 using ActorCluster.Http.Routing;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.AspNetCore.WebUtilities;
 
 namespace ActorCluster.Http;
 
 /// <summary>
-/// <c>GET /v1/openapi.json</c>: OpenAPI 3.1, made from the routes that are mapped. A dependency on Microsoft.AspNetCore.OpenApi would
+/// <c>GET /v1/openapi.json</c>: OpenAPI 3.1, made from the routes that are declared. A dependency on Microsoft.AspNetCore.OpenApi would
 /// break applications that embed a node: it forces Microsoft.OpenApi 2 on them, with which Swashbuckle 9 throws a TypeLoadException at
 /// their start, and those that reference an earlier patch of the package fail to restore (NU1605).
 /// </summary>
 internal sealed class OpenApiDocument
 {
-    private const string Path = "/v1/openapi.json";
+    public const string Path = "/v1/openapi.json";
+
     private const string Json = "application/json";
 
     private static readonly QueryParameter[] LevelHeaders =
@@ -31,23 +30,13 @@ internal sealed class OpenApiDocument
 
     private readonly OpenApiSchemas _schemas = new();
 
-    /// <param name="web">Has the routes.</param>
-    /// <param name="hasGateway">Whether etcd's JSON gateway is served beside them.</param>
-    public static void Map(IEndpointRouteBuilder web, bool hasGateway) => web.MapGet(Path, context =>
+    public static Task WriteAsync(HttpContext context, RouteTable routes)
     {
         var own = (context.Request.PathBase + context.Request.Path).ToString();
         var prefix = own[..own.LastIndexOf(Path, StringComparison.OrdinalIgnoreCase)];
-        var endpoints = web.DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>();
-        var document = new OpenApiDocument().Of(endpoints, prefix, hasGateway);
+        var document = new OpenApiDocument().Of(routes, prefix, isOwnServer: !RequestTarget.Of(context).IsInApplication);
         return HttpReplies.WriteAsync(context, JsonSerializer.SerializeToElement(document, WithoutNulls));
-    }).WithMetadata(AccessRule.Anyone, new RouteDescription("getOpenApi", "This document", typeof(JsonElement)));
-
-    /// <summary>
-    /// The page's routes are its own. The path of a gRPC method begins with PACKAGE.SERVICE or a placeholder; Durable Task has no package.
-    /// </summary>
-    private static bool IsForClients(string path) =>
-        path.TrimStart('/').Split('/')[0] is not ("" or "ui" or "TaskHubSidecarService") and var first
-        && !first.AsSpan().ContainsAny('.', '{');
+    }
 
     private static string MediaTypeOf(Type type) =>
         type == typeof(string) ? "text/plain" : type == typeof(byte[]) ? "application/octet-stream" : Json;
@@ -63,25 +52,21 @@ internal sealed class OpenApiDocument
     private static object Request(bool required, params IEnumerable<(string MediaType, JsonObject Schema)> forms) =>
         new { required, content = forms.ToDictionary(form => form.MediaType, form => new { schema = form.Schema }) };
 
-    private object Of(IEnumerable<RouteEndpoint> endpoints, string prefix, bool hasGateway)
+    private object Of(RouteTable routes, string prefix, bool isOwnServer)
     {
         var mapped =
-            from endpoint in endpoints
-            let path = endpoint.RoutePattern.RawText!.Replace("*", "", StringComparison.Ordinal)
-            where IsForClients(path)
-            from method in endpoint.Metadata.GetMetadata<HttpMethodMetadata>()?.HttpMethods ?? []
-            where !HttpMethods.IsHead(method)
-            let about = endpoint.Metadata.GetMetadata<RouteDescription>()
-            select (Path: path, Method: method.ToLowerInvariant(), Operation: about is null ? new object() : OperationOf(endpoint, about));
-        var gateway = GatewayRoutes.All.OrderBy(route => route.Key, StringComparer.Ordinal)
-            .Select(route => (Path: $"/v3/{route.Key}", Method: "post", Operation: OperationOf(route.Key, route.Value)));
+            from route in routes.All.OfType<HttpRoute>()
+            where route.About is not null && (isOwnServer || route.Place != RoutePlace.OwnServer)
+            select (route.Path, Method: route.Method.ToLowerInvariant(), Operation: OperationOf(route.Path, route.About!));
+        var gateway = routes.Gateway.OrderBy(route => route.Key, StringComparer.Ordinal)
+            .Select(route => (Path: $"/v3/{route.Key}", Method: "post", Operation: OperationOf(route.Key, route.Value.Method)));
         return new
         {
             openapi = "3.1.0",
             info = new { title = "ActorCluster", version = typeof(OpenApiDocument).Assembly.GetName().Version!.ToString(3) },
             servers = new[] { new { url = prefix.Length > 0 ? prefix : "/" } },
             security = JsonNode.Parse("""[{}, {"password": []}, {"token": []}]"""),
-            paths = (hasGateway ? mapped.Concat(gateway) : mapped).GroupBy(route => route.Path)
+            paths = (isOwnServer ? mapped.Concat(gateway) : mapped).GroupBy(route => route.Path)
                 .ToDictionary(path => path.Key, path => path.ToDictionary(route => route.Method, route => route.Operation)),
             components = new
             {
@@ -95,7 +80,7 @@ internal sealed class OpenApiDocument
         };
     }
 
-    private object OperationOf(RouteEndpoint endpoint, RouteDescription about)
+    private object OperationOf(string path, RouteDescription about)
     {
         var reply = about.IsRead ? _schemas.WithProof(about.Reply) : _schemas.Of(about.Reply);
         (string?, JsonNode)[] forms = [(about.MediaType ?? MediaTypeOf(about.Reply), reply), (about.AlsoAs, _schemas.Of(typeof(string)))];
@@ -104,7 +89,7 @@ internal sealed class OpenApiDocument
             "A failure", (about.IsStrict ? null : Json, _schemas.Of(about.Failure)), (Problem.MediaType, _schemas.Of(typeof(Problem))));
         object[] parameters =
         [
-            .. endpoint.RoutePattern.Parameters.Select(each => ParameterOf(each.Name, "path")),
+            .. RoutePatternFactory.Parse(path).Parameters.Select(each => ParameterOf(each.Name, "path")),
             .. about.Query.Select(each => ParameterOf(each, "query")),
             .. about.Headers.Concat(about.IsRead ? LevelHeaders : []).Select(each => ParameterOf(each, "header")),
         ];
@@ -115,13 +100,13 @@ internal sealed class OpenApiDocument
         return new { operationId = about.Id, summary = about.Summary, parameters, requestBody, responses };
     }
 
-    private object OperationOf(string path, GatewayRoute route)
+    private object OperationOf(string path, GrpcRoute route)
     {
         var (response, failure) = (_schemas.Of(route.Response, isGateway: true), _schemas.Of(typeof(RouteShapes.GatewayError)));
         return new
         {
             operationId = $"etcd{string.Concat(path.Split('/', '-').Select(word => char.ToUpperInvariant(word[0]) + word[1..]))}",
-            summary = $"Calls {route.Method}",
+            summary = $"Calls {route.Path}",
             tags = new[] { "etcd" },
             parameters = Array.Empty<object>(),
             requestBody = Request(required: false, (Json, _schemas.Of(route.Request, isGateway: true))),

@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -40,7 +41,7 @@ internal sealed class OpenApiSchemas
     {
         _ when Nullable.GetUnderlyingType(type) is { } inner => Of(inner),
         _ when Scalars.TryGetValue(type, out var scalar) => Scalar(scalar.Type, scalar.Format),
-        _ when type == typeof(EventReply) => Of(typeof(RouteShapes.Event)),
+        _ when type.GetCustomAttribute<DescribedAsAttribute>() is { } described => Of(described.Shape),
         _ when type == typeof(RouteShapes.SagaDefinition) => Named(type.Name, () => SagaDefinition(type.Name)),
         _ when type.IsAssignableTo(typeof(IMessage)) => Of(((IMessage)Activator.CreateInstance(type)!).Descriptor, isGateway: false),
         { IsGenericType: true } when type.GetGenericTypeDefinition() == typeof(RouteShapes.Either<,>) =>

@@ -55,3 +55,10 @@ internal sealed record QueryParameter(string Name, Type Type)
 
     public static implicit operator QueryParameter(string name) => new(name, typeof(string));
 }
+
+/// <summary>Names the record by which the OpenAPI document describes a type that writes its own JSON.</summary>
+[AttributeUsage(AttributeTargets.Class)]
+internal sealed class DescribedAsAttribute(Type shape) : Attribute
+{
+    public Type Shape => shape;
+}

@@ -7,5 +7,8 @@ internal static class RouteNames
 {
     /// <summary>The name as the caller wrote it. Routing decodes every escape but that of a slash.</summary>
     public static string NameInPath(this HttpContext context, string part) =>
-        ((string)context.Request.RouteValues[part]!).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+        context.RouteValue(part).Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
+
+    public static string RouteValue(this HttpContext context, string part) =>
+        context.Request.RouteValues[part] as string ?? throw new InvalidOperationException($"the route has no value {part}");
 }

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorCluster.Registers;
+using RegisterProof = ActorCluster.Client.RegisterProof;
 
 namespace ActorCluster.Http;
 

@@ -1,18 +1,17 @@
 using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
-using ActorCluster.Grpc;
+using ActorCluster.Hosting;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Workflows;
 using Google.Protobuf;
-using Microsoft.AspNetCore.Routing;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Access;
@@ -21,6 +20,7 @@ namespace ActorCluster.MultiNode.Tests.Access;
 public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<GuardedNode>
 {
     private readonly ClusterNode _node = guarded.Node;
+    private readonly RouteTable _routes = new(FeatureList.All);
 
     private enum Outcome
     {
@@ -32,18 +32,13 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
     public static IEnumerable<object[]> Cases => AccessCase.All.Select(one => new object[] { one.Way, one.Needs, one.Body });
 
     [Fact]
-    public void Every_method_and_route_has_a_case_and_the_table_lists_no_other()
+    public void Every_method_and_route_has_a_case_and_no_case_is_left_over()
     {
-        var routes =
-            from route in guarded.Listener.Routes.OfType<RouteEndpoint>()
-            let pattern = route.RoutePattern.RawText!
-            from method in route.Metadata.GetMetadata<IHttpMethodMetadata>()?.HttpMethods ?? ["ANY"]
-            select GrpcServices.Has(pattern) ? pattern : $"{method} {pattern}";
-        string[] served = [.. routes, .. KvService.Of(_node.Replica).Keys, .. KvService.ReadsOf(_node.Replica).Keys];
+        string[] served = [.. _routes.All.Select(route => route.Name)];
         string[] tried = [.. AccessCase.All.Select(one => one.Way.Split('?')[0])];
 
         Assert.True(!served.Except(tried).Any(), $"AccessCase.All lacks:\n{string.Join('\n', served.Except(tried))}");
-        Assert.Empty(tried.Concat(AccessTable.Listed).Except(served));
+        Assert.Empty(tried.Except(served));
     }
 
     [Theory]
@@ -115,10 +110,10 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
             yield break;
         }
 
-        var gateways = GatewayRoutes.All.Where(gateway => gateway.Value.Method == way).ToList();
-        var request = JsonParser.Default.Parse(json, GrpcServices.Methods.GetValueOrDefault(way)?.InputType ?? gateways[0].Value.Request);
+        var declared = _routes.Methods[way];
+        var request = JsonParser.Default.Parse(json, declared.Request);
         yield return ("gRPC", async token => OutcomeOf(await guarded.CallAsync(way, request, token)));
-        foreach (var (path, _) in gateways)
+        foreach (var path in declared.GatewayPaths)
         {
             yield return (path, token => OverGatewayAsync(path, json, token));
         }

@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using ActorCluster.Grpc;
+using ActorCluster.Hosting;
+using ActorCluster.Http.Routing;
 using Grpc.Health.V1;
 using Xunit;
 
@@ -42,7 +44,7 @@ public sealed class GatewayTests(SteadyCluster shared) : IDisposable
     [Fact]
     public async Task Every_route_refuses_a_body_that_is_no_JSON()
     {
-        foreach (var route in GatewayRoutes.All.Keys)
+        foreach (var route in new RouteTable(FeatureList.All).Gateway.Keys)
         {
             using var answer = await _http.PostAsync($"/v3/{route}", new StringContent("{TTL: 5}"));
             Assert.Equal((route, HttpStatusCode.BadRequest), (route, answer.StatusCode));

@@ -1,4 +1,6 @@
+using ActorCluster.Hosting;
 using ActorCluster.Hosting.Spaces;
+using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 
@@ -10,13 +12,13 @@ public sealed class TaskHubSelectionTests
     [Theory]
     [InlineData("/TaskHubSidecarService/GetWorkItems", "shop")]
     [InlineData("/actorcluster.workflows.Workers/ReportWork", "shop")]
-    [InlineData("/v1/workflows", null)]
-    public void A_task_hub_selects_the_same_space_for_reports_as_for_work(string path, string? space)
+    [InlineData("GET /v1/workflows", null)]
+    public void A_task_hub_selects_the_same_space_for_reports_as_for_work(string name, string? space)
     {
+        var route = new RouteTable(FeatureList.All).All.Single(each => each.Name == name);
         var request = new DefaultHttpContext().Request;
-        request.Path = path;
         request.Headers["taskhub"] = "Shop";
 
-        Assert.Equal(space, SpaceSelection.TaskHubOf(request));
+        Assert.Equal(space, SpaceSelection.TaskHubOf(request, route.Scope));
     }
 }

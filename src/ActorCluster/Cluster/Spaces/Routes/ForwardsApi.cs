@@ -5,7 +5,6 @@ using ActorCluster.Machine;
 using ActorCluster.Modules;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using static ActorCluster.Http.Routing.AccessRule;
 
 namespace ActorCluster.Http.Spaces;
@@ -19,16 +18,17 @@ internal sealed class ForwardsApi(Replica node)
 
     private string OwnSpace => node.Scope.Space ?? Space.Default;
 
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        web.Strict("GET", "/v1/forwards", ListAsync, Root,
+        var web = routes.Http(RouteScope.Space, replica => new ForwardsApi(replica));
+        web.Strict("GET", "/v1/forwards", api => api.ListAsync, Root,
             new("listForwards", "Lists the rules that forward events into this space", typeof(ForwardList)) { IsRead = true });
-        web.Strict("PUT", One, PutAsync, Root,
+        web.Strict("PUT", One, api => api.PutAsync, Root,
             new("addForward", "Copies each event of another space's topic once", typeof(ForwardReply), typeof(ForwardBody))
             {
                 IsBodyOptional = true,
             });
-        web.Strict("DELETE", One, DeleteAsync, Root, new("deleteForward", "Ends a forwarding", typeof(ForwardReply)));
+        web.Strict("DELETE", One, api => api.DeleteAsync, Root, new("deleteForward", "Ends a forwarding", typeof(ForwardReply)));
     }
 
     private static ForwardRule RuleOf(HttpContext context) =>

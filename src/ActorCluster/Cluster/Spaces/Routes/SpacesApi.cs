@@ -3,7 +3,6 @@ using ActorCluster.Core.Spaces;
 using ActorCluster.Http.Routing;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using static ActorCluster.Http.Routing.AccessRule;
 
 namespace ActorCluster.Http.Spaces;
@@ -16,24 +15,25 @@ internal sealed class SpacesApi(Replica node)
 
     private NodeSpaces Spaces => node.Node.Default.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
 
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        web.Strict("GET", "/v1/spaces", ListAsync, Local(Root),
+        var web = routes.Http(RouteScope.Cluster, replica => new SpacesApi(replica));
+        web.Strict("GET", "/v1/spaces", api => api.ListAsync, Local(Root),
             new("listSpaces", "Lists the spaces, their replicas and the nodes", typeof(SpaceList)));
-        web.Strict("PUT", "/v1/spaces/{space}", CreateAsync, Root,
+        web.Strict("PUT", "/v1/spaces/{space}", api => api.CreateAsync, Root,
             new("createSpace", "Creates a space, and waits until it serves", typeof(SpaceReply), typeof(NewSpaceBody))
             {
                 IsBodyOptional = true,
             });
-        web.Strict("PUT", "/v1/spaces/{space}/quota", SetQuotaAsync, Root,
+        web.Strict("PUT", "/v1/spaces/{space}/quota", api => api.SetQuotaAsync, Root,
             new("setSpaceQuota", "Changes a space's quota", typeof(SpaceReply), typeof(QuotaBody)));
-        web.Strict("DELETE", "/v1/spaces/{space}", DeleteAsync, Root,
+        web.Strict("DELETE", "/v1/spaces/{space}", api => api.DeleteAsync, Root,
             new("deleteSpace", "Deletes a space with all its data", typeof(SpaceDeleted)));
-        web.Strict("PUT", "/v1/topics/{topic}/spread", SpreadAsync, Root,
+        (web with { Scope = RouteScope.Space }).Strict("PUT", "/v1/topics/{topic}/spread", api => api.SpreadAsync, Root,
             new("spreadTopic", "Creates a topic whose partitions are in several spaces", typeof(SpreadBody), typeof(SpreadBody)));
-        web.Strict("PUT", "/v1/members/{member}/drain", context => DrainAsync(context, isDraining: true), Root,
+        web.Strict("PUT", "/v1/members/{member}/drain", api => context => api.DrainAsync(context, isDraining: true), Root,
             new("drainMember", "Begins to move a member's replicas to the others", typeof(DrainReply)));
-        web.Strict("DELETE", "/v1/members/{member}/drain", context => DrainAsync(context, isDraining: false), Root,
+        web.Strict("DELETE", "/v1/members/{member}/drain", api => context => api.DrainAsync(context, isDraining: false), Root,
             new("cancelDrain", "Lets a member hold replicas again", typeof(DrainReply)));
     }
 

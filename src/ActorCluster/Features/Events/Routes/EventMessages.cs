@@ -111,6 +111,7 @@ internal sealed record GroupReply(
 
 /// <summary>An event on its way out; as a CloudEvent if its topic is given.</summary>
 [JsonConverter(typeof(Converter))]
+[DescribedAs(typeof(RouteShapes.Event))]
 internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEventOf = null, long Version = 0)
 {
     public void WriteTo(Utf8JsonWriter writer)

@@ -1,14 +1,15 @@
 using System.Text.Json;
+using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
-using ActorCluster.Http.Commits;
+using ActorCluster.Grpc;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Http.Routing.RouteChecks;
+using static ActorCluster.Modules.NamedPermissions;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Http;
 
@@ -27,7 +28,7 @@ internal static class EventRoutes
         ("release", Settlement.Release, "Gives received events back without using an attempt"),
     ];
 
-    private static readonly QueryParameter IdempotencyKey =
+    public static readonly QueryParameter IdempotencyKey =
         new("Idempotency-Key", typeof(string)) { Description = "Gives message IDs to events that have none" };
 
     private static readonly QueryParameter From = new("from", typeof(string)) { Description = "first, last, now, an offset or a time" };
@@ -51,41 +52,60 @@ internal static class EventRoutes
         QueryParameter.OneOf("format", "cloudevents"),
     ];
 
-    public static void Map(IEndpointRouteBuilder web, Replica replica)
+    /// <summary>For a member of the route's consumer group.</summary>
+    public static AccessRule OfGroup { get; } =
+        Request(ValueTask (caller, context) => CheckGroupAsync(caller, context.RouteValue("topic"), context.RouteValue("group")));
+
+    /// <summary>For a list of the topics that have the query's prefix.</summary>
+    public static AccessRule OfPrefix { get; } =
+        Request((caller, context) => caller.Require(KeyAccess.Read, AllUnder($"+topics/{context.Request.Query["prefix"]}")));
+
+    public static void Declare(RouteTable routes)
     {
-        MapTopics(web, new EventsApi(replica));
-        MapGroups(web, new GroupsApi(replica));
-        new StreamsApi(replica).Map(web);
-        web.Strict("POST", "/v1/commit", new CommitApi(replica).CommitAsync, Request(CheckCommitAsync),
-            new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
-            {
-                Headers = [IdempotencyKey],
-            });
+        DeclareTopics(routes.Http(RouteScope.Space, replica => new EventsApi(replica)));
+        DeclareGroups(routes.Http(RouteScope.Space, replica => new GroupsApi(replica)));
+        DeclareMethods(routes);
+        StreamsApi.Declare(routes);
     }
 
-    private static void MapTopics(IEndpointRouteBuilder web, EventsApi api)
+    private static void DeclareMethods(RouteTable routes)
     {
-        web.Route("GET", "/v1/topics", api.TopicsAsync, Request(CheckTopicPrefix),
+        var topics = routes.Grpc(
+            RouteScope.Space, Client.Wire.TopicMethods.Service, replica => new TopicsService(replica),
+            () => P.TopicsReflection.Descriptor.Services[0]);
+
+        // This parser keeps unknown fields, so that they are refused.
+        var writes = Call<P.PublishRequest>((caller, call) => caller.Require(KeyAccess.Write, Named($"+topics/{call.Topic}")));
+        topics.Direct("Publish", service => service.PublishAsync, writes with { Parser = P.PublishRequest.Parser });
+        topics.Method(
+            "Subscribe", Local(Call<P.SubscribeRequest>((caller, call) => caller.Require(KeyAccess.Read, Named($"+topics/{call.Topic}")))));
+        topics.Method("Receive", Call<P.ReceiveRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)));
+        topics.Method("Acknowledge", Call<P.AcknowledgeRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)));
+    }
+
+    private static void DeclareTopics(HttpRoutes<EventsApi> web)
+    {
+        web.Route("GET", "/v1/topics", api => api.TopicsAsync, OfPrefix,
             new("listTopics", "Lists the topics", typeof(TopicsReply)) { Query = NamePage.Parameters, IsRead = true });
-        web.Strict("GET", Topic, api.TopicAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        web.Strict("GET", Topic, api => api.TopicAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("getTopic", "Shows a topic", typeof(TopicStatus)) { IsRead = true });
-        web.Strict("PUT", Topic, api.ConfigureAsync, Root,
+        web.Strict("PUT", Topic, api => api.ConfigureAsync, Root,
             new("configureTopic", "Creates a topic or replaces its options", typeof(ConfiguredReply), typeof(TopicOptions))
             {
                 IsBodyOptional = true,
                 Statuses = [200, 201],
             });
-        web.Strict("PATCH", Topic, api.ConfigureAsync, Root,
+        web.Strict("PATCH", Topic, api => api.ConfigureAsync, Root,
             new("updateTopic", "Creates a topic or changes some of its options", typeof(ConfiguredReply), typeof(Client.TopicSettings))
             {
                 IsBodyOptional = true,
                 Statuses = [200, 201],
             });
-        web.Strict("DELETE", Topic, api.DeleteAsync, Root,
+        web.Strict("DELETE", Topic, api => api.DeleteAsync, Root,
             new("deleteTopic", "Deletes a topic with its events and groups", typeof(DeletedReply)));
-        web.Strict("GET", Topic + "/offset", api.OffsetAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        web.Strict("GET", Topic + "/offset", api => api.OffsetAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("findOffset", "Finds the offset of a start", typeof(OffsetReply)) { Query = [From], IsRead = true });
-        web.Route("POST", Topic + "/events", api.PublishAsync, Needs(KeyAccess.Write, "+topics/{topic}"),
+        web.Route("POST", Topic + "/events", api => api.PublishAsync, Needs(KeyAccess.Write, "+topics/{topic}"),
             new("publish", "Publishes events: all or none", typeof(PublishedReply), typeof(PublishBody))
             {
                 Query = [Envelope, new(EventBodies.Expected, typeof(long))],
@@ -97,7 +117,8 @@ internal static class EventRoutes
                 ],
                 Statuses = [201],
             });
-        web.Route("GET", Topic + "/events", api.ReadAsync, Needs(KeyAccess.Read, "+topics/{topic}") with { IsStream = true },
+        web.Route("GET", Topic + "/events", api => api.ReadAsync,
+            Needs(KeyAccess.Read, "+topics/{topic}") with { IsStream = EventSelection.IsStream },
             new("readEvents", "Reads a page or a stream of events", typeof(RouteShapes.Either<PageReply, RouteShapes.CloudEventPage>))
             {
                 Query = Reading,
@@ -109,7 +130,7 @@ internal static class EventRoutes
                 AlsoAs = "text/event-stream",
                 IsRead = true,
             });
-        web.Strict("POST", "/v1/events", api.PublishAllAsync, Request(CheckBatchesAsync),
+        web.Strict("POST", "/v1/events", api => api.PublishAllAsync, Request(CheckBatchesAsync),
             new("publishAll", "Publishes to several topics: all events or none", typeof(BatchesReply), typeof(BatchesBody))
             {
                 Headers = [IdempotencyKey],
@@ -117,54 +138,62 @@ internal static class EventRoutes
             });
     }
 
-    private static void MapGroups(IEndpointRouteBuilder web, GroupsApi api)
+    private static void DeclareGroups(HttpRoutes<GroupsApi> web)
     {
-        web.Strict("GET", Topic + "/groups", api.ListAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        web.Strict("GET", Topic + "/groups", api => api.ListAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("listGroups", "Lists a topic's consumer groups", typeof(GroupsReply)) { Query = NamePage.Parameters, IsRead = true });
-        web.Route("GET", Group, api.ShowAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        web.Route("GET", Group, api => api.ShowAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("getGroup", "Shows a consumer group", typeof(GroupReply)) { IsRead = true });
-        web.Strict("PUT", Group, api.ConfigureAsync, Root,
+        web.Strict("PUT", Group, api => api.ConfigureAsync, Root,
             new("configureGroup", "Creates a group or replaces its options", typeof(ConfiguredReply), typeof(GroupOptions))
             {
                 IsBodyOptional = true,
                 Query = [From],
                 Statuses = [200, 201],
             });
-        web.Strict("PATCH", Group, api.ConfigureAsync, Root,
+        web.Strict("PATCH", Group, api => api.ConfigureAsync, Root,
             new("updateGroup", "Creates a group or changes some of its options", typeof(ConfiguredReply), typeof(Client.GroupSettings))
             {
                 IsBodyOptional = true,
                 Query = [From],
                 Statuses = [200, 201],
             });
-        web.Strict("DELETE", Group, api.DeleteAsync, Root,
+        web.Strict("DELETE", Group, api => api.DeleteAsync, Root,
             new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
-        web.Strict("POST", Group + "/receive", api.ReceiveAsync, OfGroup with { MayWait = true },
+        web.Strict("POST", Group + "/receive", api => api.ReceiveAsync, OfGroup with { MayWait = true },
             new("receive", "Hands a member the next events of its keys", typeof(ReceivedReply), typeof(ReceiveBody)));
         foreach (var (verb, outcome, summary) in Settlements)
         {
-            web.Strict("POST", $"{Group}/{verb}", context => api.SettleAsync(context, outcome), OfGroup,
+            web.Strict("POST", $"{Group}/{verb}", api => context => api.SettleAsync(context, outcome), OfGroup,
                 new(JsonNamingPolicy.CamelCase.ConvertName($"{outcome}"), summary, typeof(SettledReply), typeof(SettleBody)));
         }
 
-        web.Strict("POST", Group + "/declare", api.DeclareAsync, OfGroup,
+        web.Strict("POST", Group + "/declare", api => api.DeclareAsync, OfGroup,
             new("declareInterest", "Declares which events a member wants", typeof(DeclaredReply), typeof(DeclareBody)));
-        web.Strict("POST", Group + "/leave", api.LeaveAsync, OfGroup,
+        web.Strict("POST", Group + "/leave", api => api.LeaveAsync, OfGroup,
             new("leaveGroup", "Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
-        web.Strict("POST", Group + "/seek", api.SeekAsync, OfGroup,
+        web.Strict("POST", Group + "/seek", api => api.SeekAsync, OfGroup,
             new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
-        web.Strict("POST", Group + "/pause", context => api.PauseAsync(context, isPaused: true), OfGroup,
+        web.Strict("POST", Group + "/pause", api => context => api.PauseAsync(context, isPaused: true), OfGroup,
             new("pauseGroup", "Stops a group's deliveries", typeof(PositionReply)));
-        web.Strict("POST", Group + "/resume", context => api.PauseAsync(context, isPaused: false), OfGroup,
+        web.Strict("POST", Group + "/resume", api => context => api.PauseAsync(context, isPaused: false), OfGroup,
             new("resumeGroup", "Resumes a group's deliveries", typeof(PositionReply)));
-        web.Strict("POST", Group + "/redrive", api.RedriveAsync, OfGroup,
+        web.Strict("POST", Group + "/redrive", api => api.RedriveAsync, OfGroup,
             new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody))
             {
                 IsBodyOptional = true,
             });
-        web.Route("POST", Group + "/fetch", api.FetchAsync, OfGroup with { MayWait = true },
+        web.Route("POST", Group + "/fetch", api => api.FetchAsync, OfGroup with { MayWait = true },
             new("fetchExclusive", "Hands the next events to one member alone", typeof(FetchedReply), typeof(FetchBody)));
-        web.Route("POST", Group + "/ack", api.AcknowledgeAsync, OfGroup,
+        web.Route("POST", Group + "/ack", api => api.AcknowledgeAsync, OfGroup,
             new("acknowledgeExclusive", "Acknowledges all fetched events up to an offset", typeof(PositionReply), typeof(AckBody)));
+    }
+
+    private static async ValueTask CheckBatchesAsync(Caller caller, HttpContext context)
+    {
+        foreach (var batch in await PeekAsync(context, EventBodies.ReadBatchesAsync))
+        {
+            caller.Require(KeyAccess.Write, Named($"+topics/{batch.Topic}"));
+        }
     }
 }

@@ -4,8 +4,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
-using static ActorCluster.Http.Routing.RouteChecks;
+using static ActorCluster.Http.Routing.AccessRule;
 
 namespace ActorCluster.Http;
 
@@ -26,13 +25,14 @@ internal sealed class StreamsApi(Replica replica)
         "tag",
     ];
 
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        web.Strict("GET", Path, ReadAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        var web = routes.Http(RouteScope.Space, replica => new StreamsApi(replica));
+        web.Strict("GET", Path, api => api.ReadAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("readStream", "Reads one key's events and version", typeof(StreamReply)) { Query = Reading, IsRead = true });
-        web.Strict("DELETE", Path, EraseAsync, Needs(KeyAccess.Write, "+erasures/{topic}"),
+        web.Strict("DELETE", Path, api => api.EraseAsync, Needs(KeyAccess.Write, "+erasures/{topic}"),
             new("eraseStream", "Erases one key's events, also from the disks", typeof(ErasedReply)) { Query = [Key] });
-        web.Strict("PUT", Path + "/snapshot", SaveAsync, Needs(KeyAccess.ReadWrite, "+topics/{topic}"),
+        web.Strict("PUT", Path + "/snapshot", api => api.SaveAsync, Needs(KeyAccess.ReadWrite, "+topics/{topic}"),
             new("saveStreamSnapshot", "Stores the state after a key's event", typeof(SavedReply), typeof(SnapshotBody)) { Query = [Key] });
     }
 

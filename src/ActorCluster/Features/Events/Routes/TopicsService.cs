@@ -2,9 +2,11 @@ using System.Buffers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
+using ActorCluster.Http;
+using ActorCluster.Http.Routing;
 using Google.Protobuf;
 using Grpc.Core;
-using Microsoft.Extensions.Hosting;
+using Microsoft.AspNetCore.Http;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Grpc;
@@ -14,7 +16,7 @@ namespace ActorCluster.Grpc;
 /// virtual methods.
 /// </summary>
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
-internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicationLifetime lifetime)
+internal class TopicsService(Replica replica)
 {
     private const long LongestWaitMs = 60_000;
 
@@ -32,12 +34,12 @@ internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicat
             service is null ? null : new UnaryServerMethod<P.AcknowledgeRequest, P.AcknowledgeResponse>(service.Acknowledge));
     }
 
-    public static async ValueTask<IMessage> PublishAsync(Replica replica, ReadOnlySequence<byte> block, CancellationToken cancellation)
+    public async ValueTask<IMessage?> PublishAsync(ReadOnlySequence<byte> block, HttpContext context)
     {
         Task<Machine.Wire.Answer> publishing;
         try
         {
-            publishing = replica.TopicService.PublishAsync(block, cancellation);
+            publishing = replica.TopicService.PublishAsync(block, context.RequestAborted);
         }
         catch (FormatException cause)
         {
@@ -58,7 +60,7 @@ internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicat
 
         try
         {
-            await longCalls.RunAsync(context, cancellation => SendAsync(request, pages, context, cancellation));
+            await LongCalls.RunAsync(context, cancellation => SendAsync(request, pages, context, cancellation));
         }
         catch (EventsRemovedException removed)
         {
@@ -76,13 +78,15 @@ internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicat
         };
 
         // Such calls are many and mostly short, so the caller's permissions are watched only once any have changed.
-        var authChanged = context.GetHttpContext().Features.Get<Auth.Caller>()?.WhenOutdated ?? replica.View.Auth.Current.WhenReplaced;
-        using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, lifetime.ApplicationStopping);
-        var wait = TimeSpan.FromMilliseconds(Math.Clamp(request.WaitMs, 0, LongestWaitMs));
+        var http = context.GetHttpContext();
+        var authChanged = http.Features.Get<Auth.Caller>()?.WhenOutdated ?? replica.View.Auth.Current.WhenReplaced;
+        var target = RequestTarget.Of(http);
+        using var ended = target.LinkToStop(context.CancellationToken);
+        var wait = AskedWait.Note(http, TimeSpan.FromMilliseconds(Math.Clamp(request.WaitMs, 0, LongestWaitMs)));
         var receiving = replica.TopicService.Calls.ReceiveAsync(receive, wait, ended.Token);
         if (await Task.WhenAny(receiving, authChanged) != receiving)
         {
-            await Task.WhenAny(replica.Gate.GuardStreamAsync(context.GetHttpContext(), ended.Token), receiving);
+            await Task.WhenAny(replica.Gate.GuardStreamAsync(http, ended.Token), receiving);
             await ended.CancelAsync();
         }
 
@@ -94,7 +98,7 @@ internal class TopicsService(Replica replica, LongCalls longCalls, IHostApplicat
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
-            var reason = lifetime.ApplicationStopping.IsCancellationRequested ? "this node stops" : "the caller's permissions changed";
+            var reason = target.IsStopping ? "this node stops" : "the caller's permissions changed";
             throw GrpcErrors.Of(new() { Code = Machine.Wire.Failure.Types.Code.OutcomeUnknown, Message = $"{reason}: ask again" });
         }
     }

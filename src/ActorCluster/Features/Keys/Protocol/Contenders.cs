@@ -8,7 +8,7 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>Lets a call of Lock or Campaign wait in a <see cref="KeyQueue"/>.</summary>
-internal sealed class Contenders(Replica replica, LongCalls calls)
+internal sealed class Contenders(Replica replica)
 {
     /// <summary>A call that names no lease gets one of this length, as in etcd. Nothing renews it.</summary>
     private const long DefaultTtlSeconds = 60;
@@ -31,7 +31,7 @@ internal sealed class Contenders(Replica replica, LongCalls calls)
         ReadAnswer? confirmed = null;
         try
         {
-            await calls.RunAsync(
+            await LongCalls.RunAsync(
                 context, async cancellationToken => confirmed = await WaitAsync(queue.WhenFirstAsync(own, cancellationToken), context));
         }
         finally

@@ -11,11 +11,13 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Election service: a lock whose holder publishes a value. It has nothing to do with the leader of the cluster.</summary>
-internal sealed class ElectionService(Replica replica, Contenders contenders, LongCalls calls) : Election.ElectionBase
+internal sealed class ElectionService(Replica replica) : Election.ElectionBase
 {
+    private readonly Contenders _contenders = new(replica);
+
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
     {
-        var (own, header) = await contenders.WinAsync(request.Name, request.Lease, request.Value, context);
+        var (own, header) = await _contenders.WinAsync(request.Name, request.Lease, request.Value, context);
         var leader = new LeaderKey { Name = request.Name, Key = own.Key, Rev = own.CreateRevision, Lease = own.Lease };
         return new CampaignResponse { Header = header, Leader = leader };
     }
@@ -37,15 +39,15 @@ internal sealed class ElectionService(Replica replica, Contenders contenders, Lo
 
     public override async Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context)
     {
-        var (first, revision) = await contenders.QueueOf(request.Name).FirstAsync(Revision.Newest, context.CancellationToken);
+        var (first, revision) = await _contenders.QueueOf(request.Name).FirstAsync(Revision.Newest, context.CancellationToken);
         return Response(first ?? throw new GrpcException(GrpcStatusCode.Unknown, "election: no leader"), revision);
     }
 
     /// <summary>Tells of every leader and every value in order: it reads the queue at each revision that has changed it.</summary>
     public override Task Observe(LeaderRequest request, IServerStreamWriter<LeaderResponse> responseStream, ServerCallContext context) =>
-        calls.RunAsync(context, async cancellationToken =>
+        LongCalls.RunAsync(context, async cancellationToken =>
         {
-            var queue = contenders.QueueOf(request.Name);
+            var queue = _contenders.QueueOf(request.Name);
             var (first, revision) = await queue.FirstAsync(Revision.Newest, cancellationToken);
             await context.WriteResponseHeadersAsync(Metadata.Empty);
             for (Revision? told = null; ;)

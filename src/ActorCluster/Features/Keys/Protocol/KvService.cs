@@ -3,6 +3,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
@@ -12,40 +13,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
 
-/// <summary>etcd's services KV and Cluster. The others are <see cref="GrpcServices"/>.</summary>
-internal sealed class KvService
+/// <summary>etcd's KV service.</summary>
+internal sealed class KvService(Replica replica)
 {
-    private readonly Replica replica;
-    private KvService(Replica replica)
-    {
-        this.replica = replica;
-    }
-
-    /// <summary>The methods by their path.</summary>
-    public static IReadOnlyDictionary<string, GrpcMethod> Of(Replica replica)
-    {
-        var services = new KvService(replica);
-        return new Dictionary<string, GrpcMethod>(new ClusterService(replica).Methods, StringComparer.Ordinal)
-        {
-            ["/etcdserverpb.KV/Put"] = services.PutAsync,
-            ["/etcdserverpb.KV/DeleteRange"] = services.DeleteRangeAsync,
-            ["/etcdserverpb.KV/Compact"] = services.CompactAsync,
-            [TopicMethods.Publish] = (block, cancellation) => TopicsService.PublishAsync(replica, block, cancellation),
-        };
-    }
-
-    /// <summary>The methods that can be reads, by their path.</summary>
-    public static IReadOnlyDictionary<string, GrpcRead> ReadsOf(Replica replica)
-    {
-        var services = new KvService(replica);
-        return new Dictionary<string, GrpcRead>(StringComparer.Ordinal)
-        {
-            ["/etcdserverpb.KV/Range"] = services.RangeAsync,
-            ["/etcdserverpb.KV/Txn"] = services.TxnAsync,
-        };
-    }
-
-    private async ValueTask<IMessage?> RangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    public async ValueTask<IMessage?> RangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = RangeRequest.Parser.ParseFrom(bytes);
         Require(KvRequests.Validate(request));
@@ -63,26 +34,26 @@ internal sealed class KvService
         return response;
     }
 
-    private async ValueTask<IMessage> PutAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    public async ValueTask<IMessage?> PutAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = Contiguous(bytes);
         Require(KvRequests.ValidatePut(request));
-        var answer = await ExecuteAsync(CommandBytes.Put(request.Span), cancellation);
+        var answer = await ExecuteAsync(CommandBytes.Put(request.Span), context.RequestAborted);
         var response = answer.Results[0].Put;
         response.Header = Header(answer.Revision, answer.Term);
         return response;
     }
 
-    private async ValueTask<IMessage> DeleteRangeAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    public async ValueTask<IMessage?> DeleteRangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         Require(KvRequests.Validate(DeleteRangeRequest.Parser.ParseFrom(bytes)));
-        var answer = await ExecuteAsync(CommandBytes.DeleteRange(Contiguous(bytes).Span), cancellation);
+        var answer = await ExecuteAsync(CommandBytes.DeleteRange(Contiguous(bytes).Span), context.RequestAborted);
         var response = answer.Results[0].DeleteRange;
         response.Header = Header(answer.Revision, answer.Term);
         return response;
     }
 
-    private async ValueTask<IMessage?> TxnAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    public async ValueTask<IMessage?> TxnAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = TxnRequest.Parser.ParseFrom(bytes);
         var most = replica.Settings.Requests.MaxOperations;
@@ -100,14 +71,14 @@ internal sealed class KvService
     }
 
     /// <summary>Waits for the removal if etcd's <c>physical</c> asks for it, or if the client's next put needs the room.</summary>
-    private async ValueTask<IMessage> CompactAsync(ReadOnlySequence<byte> bytes, CancellationToken cancellation)
+    public async ValueTask<IMessage?> CompactAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = CompactionRequest.Parser.ParseFrom(bytes);
-        var answer = await ExecuteAsync(CommandBytes.Compact(request.Revision), cancellation);
+        var answer = await ExecuteAsync(CommandBytes.Compact(request.Revision), context.RequestAborted);
         if (request.Physical || replica.View.KeySpace.Exceeds(replica.Log.Admission.Capacity.KeyRoom))
         {
-            await replica.CatchUpAsync(Consistency.Local, cancellation);
-            await replica.View.KeySpace.WhenCompacted.WaitAsync(cancellation);
+            await replica.CatchUpAsync(Consistency.Local, context.RequestAborted);
+            await replica.View.KeySpace.WhenCompacted.WaitAsync(context.RequestAborted);
         }
 
         return new CompactionResponse { Header = Header(answer.Revision, answer.Term) };
@@ -123,11 +94,16 @@ internal sealed class KvService
         return response;
     }
 
-    internal static bool IsReadOnly(TxnRequest txn) => txn.Success.Concat(txn.Failure)
+    /// <summary>How fresh the users must be: as fresh as the data, for a transaction that only reads.</summary>
+    public static ReadDemand LevelOf(HttpContext context, TxnRequest txn) => IsReadOnly(txn)
+        ? AccessRule.LevelOfRead(context, IsSerializable(txn) ? Consistency.Local : Consistency.Linearizable)
+        : Consistency.Linearizable;
+
+    private static bool IsReadOnly(TxnRequest txn) => txn.Success.Concat(txn.Failure)
         .All(operation => operation.RequestRange is not null || (operation.RequestTxn is { } inner && IsReadOnly(inner)));
 
     /// <summary>A transaction is serializable where it reads something, and all that it reads is.</summary>
-    internal static bool IsSerializable(TxnRequest txn) => txn.Success.Count + txn.Failure.Count > 0 && txn.Success.Concat(txn.Failure).All(operation => operation.RequestCase switch
+    private static bool IsSerializable(TxnRequest txn) => txn.Success.Count + txn.Failure.Count > 0 && txn.Success.Concat(txn.Failure).All(operation => operation.RequestCase switch
     {
         RequestOp.RequestOneofCase.RequestRange => operation.RequestRange.Serializable,
         RequestOp.RequestOneofCase.RequestTxn => IsSerializable(operation.RequestTxn),
@@ -138,13 +114,13 @@ internal sealed class KvService
     /// The answers inside a transaction have headers of their own, in which etcd says the revision alone: up to the first change the one
     /// before the transaction, from there on <paramref name="latest"/>.
     /// </summary>
-    private static void FillHeaders(TxnResponse txn, long latest) => FillHeaders(txn, Changes(txn) ? latest - 1 : latest, latest);
+    private static void FillHeaders(TxnResponse txn, long latest) => FillHeaders(txn, txn.HasChanges() ? latest - 1 : latest, latest);
 
     private static long FillHeaders(TxnResponse txn, long revision, long latest)
     {
         foreach (var inner in txn.Responses)
         {
-            revision = Changes(inner) ? latest : revision;
+            revision = inner.IsChange() ? latest : revision;
             switch (inner.ResponseCase)
             {
                 case ResponseOp.ResponseOneofCase.ResponseRange:
@@ -165,12 +141,6 @@ internal sealed class KvService
 
         return revision;
     }
-
-    internal static bool Changes(TxnResponse txn) => txn.Responses.Any(
-        inner => inner.ResponseCase == ResponseOp.ResponseOneofCase.ResponseTxn ? Changes(inner.ResponseTxn) : Changes(inner));
-
-    private static bool Changes(ResponseOp inner) =>
-        inner.ResponseCase == ResponseOp.ResponseOneofCase.ResponsePut || inner.ResponseDeleteRange is { Deleted: > 0 };
 
     private async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {

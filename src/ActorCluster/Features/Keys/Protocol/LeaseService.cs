@@ -8,7 +8,7 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Lease service.</summary>
-internal sealed class LeaseService(Replica replica, LongCalls calls) : Lease.LeaseBase
+internal sealed class LeaseService(Replica replica) : Lease.LeaseBase
 {
     private const int MaxUnansweredRenewals = 8192;
 
@@ -29,7 +29,7 @@ internal sealed class LeaseService(Replica replica, LongCalls calls) : Lease.Lea
     {
         var writer = await BatchedWriter.OpenAsync(context);
         var renewals = Channel.CreateBounded<(long Id, Task<long> Ttl)>(MaxUnansweredRenewals);
-        await calls.RunAsync(context, ReceiveAsync, AnswerAsync);
+        await LongCalls.RunAsync(context, ReceiveAsync, AnswerAsync);
 
         async Task ReceiveAsync(CancellationToken cancellationToken)
         {

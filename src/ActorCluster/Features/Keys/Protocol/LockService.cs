@@ -7,11 +7,13 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Lock service. The create revision of the holder's key is its fencing token.</summary>
-internal sealed class LockService(Replica replica, Contenders contenders) : Wire.Lock.LockBase
+internal sealed class LockService(Replica replica) : Wire.Lock.LockBase
 {
+    private readonly Contenders _contenders = new(replica);
+
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
     {
-        var (own, header) = await contenders.WinAsync(request.Name, request.Lease, ByteString.Empty, context);
+        var (own, header) = await _contenders.WinAsync(request.Name, request.Lease, ByteString.Empty, context);
         return new LockResponse { Header = header, Key = own.Key };
     }
 

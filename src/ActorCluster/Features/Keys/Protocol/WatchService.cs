@@ -4,13 +4,13 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Watch service. Each node serves watches from its own state.</summary>
-internal sealed class WatchService(Replica replica, LongCalls calls) : Watch.WatchBase
+internal sealed class WatchService(Replica replica) : Watch.WatchBase
 {
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
         using var stream = new WatchStream(replica, await BatchedWriter.OpenAsync(context));
-        await calls.RunAsync(
+        await LongCalls.RunAsync(
             context, ReceiveAsync, stream.SendChangesAsync, stream.SendProgressByTimeAsync, stream.SendProgressAfterCompactionsAsync);
 
         // The watches go on after the client has sent its last request.

@@ -1,11 +1,12 @@
+using ActorCluster.Auth;
 using ActorCluster.Client;
+using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
 using ActorCluster.ReadModels;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using static ActorCluster.Http.RouteShapes;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Http.Routing.RouteChecks;
+using static ActorCluster.Modules.NamedPermissions;
 
 namespace ActorCluster.Http;
 
@@ -14,34 +15,35 @@ internal sealed class ReadModelsApi(Replica replica)
 {
     private static readonly QueryParameter Format = QueryParameter.OneOf("format", "json", "csv");
 
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        var queries = new QueryApi(replica);
-        web.Route("GET", "/v1/query", queries.GetAsync, Request(CheckQuery),
+        var web = routes.Http(RouteScope.Space, replica => new ReadModelsApi(replica));
+        var queries = routes.Http(RouteScope.Space, replica => new QueryApi(replica));
+        queries.Route("GET", "/v1/query", api => api.GetAsync, Request(CheckQuery),
             new("query", "Runs one SELECT", typeof(QueryReply))
             {
                 Query = [QueryParameter.Required("sql"), new("maxRows", typeof(int)), Format],
                 AlsoAs = "text/csv",
                 IsRead = true,
             });
-        web.Route("POST", "/v1/query", queries.PostAsync, Request(CheckQuery) with { IsRead = true },
+        queries.Route("POST", "/v1/query", api => api.PostAsync, Request(CheckQuery),
             new("queryWithParameters", "Runs one SELECT with parameters", typeof(QueryReply), typeof(QueryBody))
             {
                 Query = [Format],
                 AlsoAs = "text/csv",
                 IsRead = true,
             });
-        web.Route("GET", "/v1/read-models", context => AnswerAsync(context, ModelMove.None), Local(AnyUser),
+        web.Route("GET", "/v1/read-models", api => context => api.AnswerAsync(context, ModelMove.None), Local(AnyUser),
             new("listReadModels", "Shows the read models of all members", typeof(Client.ReadModelReports)));
-        web.Route("GET", "/v1/read-models/{name}", context => AnswerAsync(context, ModelMove.None), Local(AnyUser),
+        web.Route("GET", "/v1/read-models/{name}", api => context => api.AnswerAsync(context, ModelMove.None), Local(AnyUser),
             new("getReadModel", "Shows a read model at all members", typeof(Client.ReadModelReports)));
-        web.Route("POST", "/v1/read-models/{name}/pause", context => AnswerAsync(context, ModelMove.Pause), Root,
+        web.Route("POST", "/v1/read-models/{name}/pause", api => context => api.AnswerAsync(context, ModelMove.Pause), Root,
             new("pauseReadModel", "Pauses a read model", typeof(Client.ReadModelReports)));
-        web.Route("POST", "/v1/read-models/{name}/resume", context => AnswerAsync(context, ModelMove.Resume), Root,
+        web.Route("POST", "/v1/read-models/{name}/resume", api => context => api.AnswerAsync(context, ModelMove.Resume), Root,
             new("resumeReadModel", "Resumes a read model", typeof(Client.ReadModelReports)));
-        web.Route("POST", "/v1/read-models/{name}/skip", context => AnswerAsync(context, ModelMove.Skip), Root,
+        web.Route("POST", "/v1/read-models/{name}/skip", api => context => api.AnswerAsync(context, ModelMove.Skip), Root,
             new("skipReadModelEvent", "Skips the event at which it has failed", typeof(Client.ReadModelReports)));
-        web.Route("POST", "/v1/read-models/{name}/rebuild", context => AnswerAsync(context, RebuildOf(context), "force"), Root,
+        web.Route("POST", "/v1/read-models/{name}/rebuild", api => context => api.AnswerAsync(context, RebuildOf(context), "force"), Root,
             new("rebuildReadModel", "Builds new tables", typeof(Client.ReadModelReports)) { Query = [new("force", typeof(bool))] });
     }
 
@@ -81,6 +83,15 @@ internal sealed class ReadModelsApi(Replica replica)
                 _ => StatusCodes.Status503ServiceUnavailable,
             };
             await HttpReplies.FailAsync(context, status, refusal.Code, refusal.Message);
+        }
+    }
+
+    /// <summary>The query itself checks the permissions for single tables.</summary>
+    private static void CheckQuery(Caller caller, HttpContext context)
+    {
+        if (!caller.Grants.AllowReadingAny(AllUnder("+queries/")))
+        {
+            caller.Require(KeyAccess.Read, Named("+queries"));
         }
     }
 }

@@ -1,10 +1,11 @@
 using System.Text.Json;
+using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
-using Microsoft.AspNetCore.Routing;
+using Microsoft.AspNetCore.Http;
 using static ActorCluster.Http.RouteShapes;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Http.Routing.RouteChecks;
+using static ActorCluster.Modules.NamedPermissions;
 
 namespace ActorCluster.Http;
 
@@ -16,16 +17,17 @@ internal static class SagaRoutes
     private static readonly QueryParameter OfAction =
         new("action", typeof(bool)) { Description = "true: refuse if the saga is being undone by now" };
 
-    public static void Map(IEndpointRouteBuilder web, SagasApi api)
+    public static void Declare(RouteTable routes)
     {
-        web.Route("POST", "/v1/sagas", api.StartAsync, Request(CheckSagaStartAsync) with { MayWait = true, AnswersAtStop = true },
+        var web = routes.Http(RouteScope.Space, replica => new SagasApi(replica));
+        web.Route("POST", "/v1/sagas", api => api.StartAsync, Request(CheckSagaStartAsync) with { MayWait = true, AnswersAtStop = true },
             new("startSaga", "Starts a saga; with wait, returns all of it", typeof(Either<Saga, SagaStarted>), typeof(StartSagaBody))
             {
                 Query = [Wait],
                 Headers = [new("Idempotency-Key", typeof(string)) { Description = "Without an id, the same key is the same saga" }],
                 Statuses = [201],
             });
-        web.Route("GET", "/v1/sagas", api.ListAsync, Request(CheckSagaList),
+        web.Route("GET", "/v1/sagas", api => api.ListAsync, Request(CheckSagaList),
             new("listSagas", "Lists sagas, the newest first", typeof(SagaPage))
             {
                 Query =
@@ -37,29 +39,59 @@ internal static class SagaRoutes
                 ],
                 IsRead = true,
             });
-        web.Route("GET", "/v1/sagas/{id}", api.ShowAsync, OfSaga(KeyAccess.Read) with { MayWait = true, AnswersAtStop = true },
+        web.Route("GET", "/v1/sagas/{id}", api => api.ShowAsync, OfSaga(KeyAccess.Read) with { MayWait = true, AnswersAtStop = true },
             new("getSaga", "Shows a saga", typeof(Saga)) { Query = [Wait], IsRead = true });
-        web.Route("DELETE", "/v1/sagas/{id}", api.DeleteAsync, Root,
+        web.Route("DELETE", "/v1/sagas/{id}", api => api.DeleteAsync, Root,
             new("deleteSaga", "Deletes a saga that has ended", typeof(SagaMoved)));
-        web.Route("POST", "/v1/sagas/{id}/retry", api.RetryAsync, OfSaga(KeyAccess.Write),
+        web.Route("POST", "/v1/sagas/{id}/retry", api => api.RetryAsync, OfSaga(KeyAccess.Write),
             new("retrySaga", "Makes the next attempt now", typeof(SagaMoved)) { Query = ["undone"] });
-        web.Route("POST", "/v1/sagas/{id}/skip", api.SkipAsync, OfSaga(KeyAccess.Write),
+        web.Route("POST", "/v1/sagas/{id}/skip", api => api.SkipAsync, OfSaga(KeyAccess.Write),
             new("skipSagaStep", "Skips a step; the body is its output", typeof(SagaMoved), typeof(JsonElement))
             {
                 Query = [QueryParameter.Required("step"), OfAction],
                 IsBodyOptional = true,
             });
-        web.Route("POST", "/v1/sagas/{id}/cancel", api.CancelAsync, OfSaga(KeyAccess.Write),
+        web.Route("POST", "/v1/sagas/{id}/cancel", api => api.CancelAsync, OfSaga(KeyAccess.Write),
             new("cancelSaga", "Undoes a saga", typeof(SagaMoved)) { Query = ["reason"] });
-        web.Route("POST", "/v1/sagas/{id}/signal", api.SignalAsync, OfSaga(KeyAccess.Write),
+        web.Route("POST", "/v1/sagas/{id}/signal", api => api.SignalAsync, OfSaga(KeyAccess.Write),
             new("signalSaga", "Sends a signal; the body is its data", typeof(SagaMoved), typeof(JsonElement))
             {
                 Query = [QueryParameter.Required("name")],
                 IsBodyOptional = true,
             });
-        web.Route("POST", "/v1/sagas/{id}/mend", api.MendAsync, Root,
+        web.Route("POST", "/v1/sagas/{id}/mend", api => api.MendAsync, Root,
             new("mendSaga", "Replaces the input or the URL of a step", typeof(SagaMoved), typeof(MendSagaBody)));
-        web.Route("GET", "/v1/schemas/saga.json", SagasApi.SchemaAsync, Anyone,
+        web.Route("GET", "/v1/schemas/saga.json", _ => SagasApi.SchemaAsync, Anyone,
             new("getSagaSchema", "The schema of definitions", typeof(JsonElement)) { MediaType = "application/schema+json" });
+    }
+
+    /// <summary>By the definition of the saga <c>{id}</c>. A missing one may get any definition before the route runs.</summary>
+    private static AccessRule OfSaga(KeyAccess access) => Request(async ValueTask (caller, context) =>
+    {
+        var found = await caller.AskAsync(new Core.Sagas.SagaQuery(context.RouteValue("id"))) as Core.Sagas.SagaQueryResult;
+        if (found is null && !caller.Grants.Allow(access, SagasOf(null)))
+        {
+            throw AccessRefusedException.NotFound($"there is no saga '{context.RouteValue("id")}'");
+        }
+
+        caller.Require(access, SagasOf(found?.Saga.Definition));
+    });
+
+    private static void CheckSagaList(Caller caller, HttpContext context) =>
+        caller.Require(KeyAccess.Read, SagasOf(context.Request.Query["definition"].ToString()));
+
+    /// <summary>Steps act in the cluster's name, so only root may say more than which known definition gets which input.</summary>
+    private static async ValueTask CheckSagaStartAsync(Caller caller, HttpContext context)
+    {
+        var body = await PeekAsync(context, JsonBodies.ReadAsync);
+        if (JsonBodies.Optional(body, "definition") is { ValueKind: JsonValueKind.String } && JsonBodies.Optional(body, "like") is null)
+        {
+            var access = context.Request.Query.ContainsKey("wait") ? KeyAccess.ReadWrite : KeyAccess.Write;
+            caller.Require(access, SagasOf(JsonBodies.Text(body, "definition")));
+        }
+        else
+        {
+            caller.RequireRoot();
+        }
     }
 }

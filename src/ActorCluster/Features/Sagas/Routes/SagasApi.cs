@@ -3,11 +3,10 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.Http;
 
@@ -248,8 +247,8 @@ internal sealed class SagasApi(Replica replica)
         Uploads.End(context);
         using var over = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted);
         over.CancelAfter(AskedWait.Note(context, wait));
-        using var stopping = context.RequestServices.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping
-            .Register(() => over.CancelAfter(s_waitAtStop));
+        using var stopping = RequestTarget.Of(context).LinkToStop(CancellationToken.None);
+        using var atStop = stopping.Token.Register(() => over.CancelAfter(s_waitAtStop));
         try
         {
             try

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
@@ -18,9 +19,6 @@ internal readonly record struct SagaRights(string? RunAs, string? Starter)
     private const string OfCluster = "cluster";
     private const string RolePrefix = "role:";
 
-    /// <summary>The logged-in user of the current request.</summary>
-    public static AsyncLocal<string?> RequestUser { get; } = new();
-
     public bool IsLimited => RunAs is not (null or OfCluster);
 
     /// <exception cref="FormatException">The value is not one that runAs can have.</exception>
@@ -34,7 +32,7 @@ internal readonly record struct SagaRights(string? RunAs, string? Starter)
 
     public static SagaRights OfNew(SagaDefinition definition, SagaState? parent) => parent is not null && Of(parent) is var inherited
         ? inherited with { RunAs = definition.RunAs ?? inherited.RunAs }
-        : new(definition.RunAs, RequestUser.Value);
+        : new(definition.RunAs, Caller.RequestUser.Value);
 
     public void AddTo(JsonObject baseline)
     {

@@ -4,9 +4,8 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
 using ActorCluster.Schedules;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Routing;
 using static ActorCluster.Core.Auth.KeyAccess;
-using static ActorCluster.Http.Routing.RouteChecks;
+using static ActorCluster.Http.Routing.AccessRule;
 using static ActorCluster.Http.Schedules.ScheduleTranslation;
 
 namespace ActorCluster.Http.Schedules;
@@ -19,29 +18,30 @@ internal sealed class SchedulesApi(Replica replica)
     private const int NextShown = 5;
     private const int LargestPage = 200;
 
-    public void Map(IEndpointRouteBuilder web)
+    public static void Declare(RouteTable routes)
     {
-        web.Strict("GET", "/v1/schedules", ListAsync, AccessRule.Request(CheckList),
+        var web = routes.Http(RouteScope.Space, replica => new SchedulesApi(replica));
+        web.Strict("GET", "/v1/schedules", api => api.ListAsync, Request(CheckList),
             new("listSchedules", "Lists schedules by name", typeof(SchedulePage))
             {
                 Query = ["prefix", "after", new("limit", typeof(int))],
                 IsRead = true,
             });
-        web.Strict("PUT", One, PutAsync, AccessRule.Request(CheckPutAsync),
+        web.Strict("PUT", One, api => api.PutAsync, Request(CheckPutAsync),
             new("putSchedule", "Creates or replaces a schedule", typeof(ScheduleReply), typeof(ScheduleBody)));
-        web.Strict("GET", One, ShowAsync, Needs(Read, Permission),
+        web.Strict("GET", One, api => api.ShowAsync, Needs(Read, Permission),
             new("getSchedule", "Shows a schedule with its next and its latest runs", typeof(ScheduleReply))
             {
                 Query = [new("next", typeof(int)) { Description = "How many occurrences to list" }],
                 IsRead = true,
             });
-        web.Strict("DELETE", One, DeleteAsync, Needs(Write, Permission),
+        web.Strict("DELETE", One, api => api.DeleteAsync, Needs(Write, Permission),
             new("deleteSchedule", "Deletes a schedule; its runs go on", typeof(ScheduleDeleted)));
-        web.Strict("POST", $"{One}/pause", context => PauseAsync(context, isPaused: true), Needs(ReadWrite, Permission),
+        web.Strict("POST", $"{One}/pause", api => context => api.PauseAsync(context, isPaused: true), Needs(ReadWrite, Permission),
             new("pauseSchedule", "Stops a schedule from firing", typeof(ScheduleReply)));
-        web.Strict("POST", $"{One}/resume", context => PauseAsync(context, isPaused: false), Needs(ReadWrite, Permission),
+        web.Strict("POST", $"{One}/resume", api => context => api.PauseAsync(context, isPaused: false), Needs(ReadWrite, Permission),
             new("resumeSchedule", "Lets a schedule fire again from now on", typeof(ScheduleReply)));
-        web.Strict("POST", $"{One}/trigger", TriggerAsync, Needs(ReadWrite, Permission),
+        web.Strict("POST", $"{One}/trigger", api => api.TriggerAsync, Needs(ReadWrite, Permission),
             new("triggerSchedule", "Fires a schedule now", typeof(ScheduleTriggered)));
     }
 

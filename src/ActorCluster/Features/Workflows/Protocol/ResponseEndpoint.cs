@@ -1,11 +1,10 @@
-using System.Buffers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Rules;
+using ActorCluster.Settings;
 using ActorCluster.Workflows;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Grpc.DurableTask;
@@ -14,63 +13,31 @@ namespace ActorCluster.Grpc.DurableTask;
 /// Serves the three methods that complete work items. They accept larger messages than other methods: a fan-out can take several log
 /// entries, and an oversized result must reach the rules to fail its activity.
 /// </summary>
-internal sealed class ResponseEndpoint
+internal sealed class ResponseEndpoint(Replica replica)
 {
-    public const string Service = "/TaskHubSidecarService/";
-
     private const int MinMessageBytes = 64 << 20;
 
     private static readonly P.CompleteTaskResponse Done = new();
 
-    private readonly Replica _replica;
-    private readonly WorkResponses _responses;
-    private readonly CommitActions _commits;
-    private readonly Dictionary<string, GrpcRead> _methods;
-    private readonly GrpcEndpoint _endpoint;
-    private readonly int _maxBytes;
+    private readonly WorkResponses _responses = new(replica.WorkflowService);
+    private readonly CommitActions _commits = new(replica, replica.Services.Get<CommitReader>());
 
-    public ResponseEndpoint(Replica replica, AnswerLimit answers, CommitReader readCommit)
-    {
-        _replica = replica;
-        _responses = new(replica.WorkflowService);
-        _commits = new(replica, readCommit);
-        _maxBytes = (int)Math.Max(MinMessageBytes, 2 * replica.Settings.Workflows.Limits.MaxHistoryBytes);
-        _methods = new()
-        {
-            [$"{Service}CompleteOrchestratorTask"] = Method(() => P.OrchestratorResponse.Parser, CompleteTurnAsync),
-            [$"{Service}CompleteActivityTask"] = Method(() => P.ActivityResponse.Parser, CompleteActivityAsync),
-            [$"{Service}CompleteEntityTask"] = Method(() => P.EntityBatchResult.Parser, CompleteEntityAsync),
-        };
-        _endpoint = new(
-            new Dictionary<string, GrpcMethod>(), _methods, _maxBytes, replica.Node.Uploads, answers, replica.System.Log,
-                replica.Metrics.Grpc);
-    }
+    public GrpcMethod CompleteTurn => Method(P.OrchestratorResponse.Parser, CompleteTurnAsync);
+
+    public GrpcMethod CompleteActivity => Method(P.ActivityResponse.Parser, CompleteActivityAsync);
+
+    public GrpcMethod CompleteEntity => Method(P.EntityBatchResult.Parser, CompleteEntityAsync);
+
+    public static int MaxBytes(NodeSettings settings) => (int)Math.Max(MinMessageBytes, 2 * settings.Workflows.Limits.MaxHistoryBytes);
 
     /// <exception cref="GrpcException">No node has issued this token.</exception>
     public static WorkToken TokenOf(string text) =>
         WorkToken.Parse(text) ?? throw new GrpcException(GrpcStatusCode.InvalidArgument, "the completion token is missing or malformed");
 
-    public Task PassAsync(HttpContext context, RequestDelegate next)
-    {
-        if (!_methods.ContainsKey(context.Request.Path.Value ?? "") || !GrpcEndpoint.IsGrpc(context.Request))
-        {
-            return next(context);
-        }
-
-        if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
-        {
-            body.MaxRequestBodySize = _maxBytes + GrpcClient.FrameHeaderSize;
-        }
-
-        return _endpoint.AnswerAsync(context);
-    }
-
-    /// <summary>The parser is loaded on first use, so that a node without workflows starts faster.</summary>
-    private static GrpcRead Method<T>(Func<MessageParser<T>> parser, Func<T, HttpContext, Task> record)
+    private static GrpcMethod Method<T>(MessageParser<T> parser, Func<T, HttpContext, Task> record)
         where T : IMessage<T>
     {
-        return (ReadOnlySequence<byte> bytes, HttpContext call) =>
-            new(ProtocolValues.ExplainAsync(AnswerAsync(parser().ParseFrom(bytes), call)));
+        return (bytes, call) => new(ProtocolValues.ExplainAsync(AnswerAsync(parser.ParseFrom(bytes), call)));
 
         async Task<IMessage?> AnswerAsync(T response, HttpContext call)
         {
@@ -125,7 +92,7 @@ internal sealed class ResponseEndpoint
     private Task DropTurnAsync(string token, WorkflowFailure mismatch)
     {
         var end = new WorkflowEvent(WorkflowEventKind.Ended) { Status = WorkflowStatus.Failed, Failure = mismatch };
-        return _replica.Log.Admission.AgreedFormat >= WorkflowStore.RevisedFormat
+        return replica.Log.Admission.AgreedFormat >= WorkflowStore.RevisedFormat
             ? _responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]))
             : AbandonAsync(token, WorkKind.Turn, ProtocolValues.ToWire(mismatch)!);
     }

@@ -13,7 +13,7 @@ namespace ActorCluster.Grpc.DurableTask;
 /// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> serves the completions. The base class answers the other methods
 /// that are not here with UNIMPLEMENTED.
 /// </summary>
-internal sealed class TaskHubService(Replica replica, LongCalls longCalls) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
+internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
 {
     private const string Abandoned = "a worker has refused its version, was stopping, or could not run it";
 
@@ -174,13 +174,13 @@ internal sealed class TaskHubService(Replica replica, LongCalls longCalls) : P.T
         return new() { Exists = true, OrchestrationState = ToWire(found) };
     }
 
-    private Task<bool> RunLongAsync(ServerCallContext context, Func<CancellationToken, Task> call)
+    private static Task<bool> RunLongAsync(ServerCallContext context, Func<CancellationToken, Task> call)
     {
         return ExplainAsync(RunAsync());
 
         async Task<bool> RunAsync()
         {
-            await longCalls.RunAsync(context, call);
+            await LongCalls.RunAsync(context, call);
             return true;
         }
     }

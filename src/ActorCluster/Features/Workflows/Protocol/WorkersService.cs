@@ -1,29 +1,17 @@
-using ActorCluster.Client.Wire;
+using System.Buffers;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Workflows;
 using Google.Protobuf;
-using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc.DurableTask;
 
 /// <summary>The service of workers.proto: heartbeats, cancellation and graceful stops.</summary>
-[BindServiceMethod(typeof(WorkersService), nameof(Bind))]
-internal class WorkersService(Replica replica)
+internal sealed class WorkersService(Replica replica)
 {
-    public const string ReportPath = $"/{WorkerProtocol.Service}/{WorkerProtocol.ReportWork}";
-
-    public static void Bind(ServiceBinderBase binder, WorkersService? service) => binder.AddMethod(
-        new Method<WorkReport, WorkReportResponse>(
-            MethodType.Unary,
-            WorkerProtocol.Service,
-            WorkerProtocol.ReportWork,
-            Marshallers.Create(report => report.ToByteArray(), bytes => WorkReport.Parser.ParseFrom(bytes)),
-            Marshallers.Create(response => response.ToByteArray(), bytes => WorkReportResponse.Parser.ParseFrom(bytes))),
-        service is null ? null : new UnaryServerMethod<WorkReport, WorkReportResponse>(service.ReportWork));
-
-    public virtual Task<WorkReportResponse> ReportWork(WorkReport report, ServerCallContext context) =>
-        ProtocolValues.ExplainAsync(ReportAsync(report, context.CancellationToken));
+    public ValueTask<IMessage?> ReportWork(ReadOnlySequence<byte> bytes, HttpContext call) =>
+        new(ProtocolValues.ExplainAsync(ReportAsync(WorkReport.Parser.ParseFrom(bytes), call.RequestAborted)));
 
     private static List<WorkflowOperation> OperationsOf(WorkReport report, List<WorkToken> running)
     {
@@ -45,7 +33,7 @@ internal class WorkersService(Replica replica)
     }
 
     /// <summary>A report on activities whose stream is open and that send no heartbeats costs no log entry.</summary>
-    private async Task<WorkReportResponse> ReportAsync(WorkReport report, CancellationToken cancellation)
+    private async Task<IMessage?> ReportAsync(WorkReport report, CancellationToken cancellation)
     {
         var service = replica.WorkflowService;
         List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
@@ -55,6 +43,6 @@ internal class WorkersService(Replica replica)
         }
 
         var unwanted = await service.AskAsync<UnwantedAttempts>(new UnwantedAttemptsQuery(running), Consistency.Linearizable, cancellation);
-        return new() { Unwanted = { unwanted.Attempts.Select(token => token.ToString()) } };
+        return new WorkReportResponse { Unwanted = { unwanted.Attempts.Select(token => token.ToString()) } };
     }
 }

@@ -1,0 +1,71 @@
+using ActorCluster.Auth;
+using ActorCluster.Grpc.DurableTask;
+using ActorCluster.Http.Routing;
+using ActorCluster.Modules;
+using Microsoft.AspNetCore.Http;
+using static ActorCluster.Core.Auth.KeyAccess;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Modules.NamedPermissions;
+
+namespace ActorCluster.Http.Commits;
+
+/// <summary>Operations of several features in one entry of the log.</summary>
+internal sealed class CommitsFeature : ServedFeature
+{
+    public override IEnumerable<IOperationSet> Operations => [];
+
+    public override void Start(Replica replica) => replica.Services.Add<CommitReader>(WorkflowCommits.Read);
+
+    public override void Declare(RouteTable routes)
+    {
+        routes.Http(RouteScope.Space, replica => new CommitApi(replica)).Strict(
+            "POST", "/v1/commit", api => api.CommitAsync, Request(CheckCommitAsync),
+            new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
+            {
+                Headers = [EventRoutes.IdempotencyKey],
+            });
+        routes.Http(RouteScope.Space, replica => new CommandsApi(replica)).Route(
+            "POST", "/v1/commands", api => api.ExecuteAsync, Request(CheckCommandAsync),
+            new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)));
+    }
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    private static async ValueTask CheckCommandAsync(Caller caller, HttpContext context)
+    {
+        foreach (var operation in CommandsApi.Parse(await PeekAsync(context, JsonBodies.TextAsync)).Operations)
+        {
+            await caller.AuthorizeAsync(operation);
+        }
+    }
+
+    private static async ValueTask CheckCommitAsync(Caller caller, HttpContext context)
+    {
+        var commit = await PeekAsync(context, CommitRequest.ReadAsync);
+        await KeyPermissions.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
+        if (commit.Delivery is { } delivery)
+        {
+            await CheckGroupAsync(caller, delivery.Topic, delivery.Group);
+        }
+
+        foreach (var batch in commit.Batches)
+        {
+            caller.Require(Write, Named($"+topics/{batch.Topic}"));
+        }
+
+        foreach (var condition in commit.StreamConditions)
+        {
+            caller.Require(Read, Named($"+topics/{condition.Topic}"));
+        }
+
+        foreach (var start in commit.Starts)
+        {
+            caller.Require(Write, SagasOf(start.Definition));
+        }
+
+        foreach (var start in commit.WorkflowStarts)
+        {
+            caller.Require(Write, ActorCluster.Workflows.WorkflowPermissions.Of(start.Name));
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using ActorCluster.Auth;
+using ActorCluster.Core.Kv;
+using ActorCluster.Grpc.Wire;
+using ActorCluster.Http.Routing;
+using ActorCluster.Kv.Wire;
+using Google.Protobuf;
+using static ActorCluster.Core.Auth.KeyAccess;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Modules.KeyPermissions;
+
+namespace ActorCluster.Grpc;
+
+/// <summary>The methods of etcd's services for keys, watches, leases, locks and elections.</summary>
+internal static class KeyMethods
+{
+    public static void Declare(RouteTable routes)
+    {
+        var kv = routes.Grpc(RouteScope.Space, "etcdserverpb.KV", replica => new KvService(replica), describe: null);
+        var range = Call<RangeRequest>(CheckRange) with
+        {
+            Level = (call, request) =>
+                LevelOfRead(call, request is RangeRequest { Serializable: true } ? Consistency.Local : Consistency.Linearizable),
+        };
+        var txn = Call<TxnRequest>(CheckTxnAsync) with { Level = (call, request) => KvService.LevelOf(call, (TxnRequest)request) };
+        kv.Direct("Range", service => service.RangeAsync, range, "kv/range");
+        kv.Direct("Put", service => service.PutAsync, Call<PutRequest>(CheckPutAsync), "kv/put");
+        kv.Direct("DeleteRange", service => service.DeleteRangeAsync, Call<DeleteRangeRequest>(CheckDelete), "kv/deleterange");
+        kv.Direct("Txn", service => service.TxnAsync, txn, "kv/txn");
+        kv.Direct("Compact", service => service.CompactAsync, Root, "kv/compaction");
+
+        // StreamAccess checks each message of Watch and of LeaseKeepAlive.
+        routes.Grpc(RouteScope.Space, "etcdserverpb.Watch", replica => new WatchService(replica), () => Watch.Descriptor)
+            .Method("Watch", AnyUser with { IsLocal = true, RefusesMessages = true }, "watch");
+        DeclareLeases(routes);
+        DeclareLocks(routes);
+        DeclareElections(routes);
+    }
+
+    private static void DeclareLeases(RouteTable routes)
+    {
+        var leases = routes.Grpc(RouteScope.Space, "etcdserverpb.Lease", replica => new LeaseService(replica), () => Wire.Lease.Descriptor);
+        var revokes = Call<LeaseRevokeRequest>((caller, lease) => caller.RequireLeaseAsync(Write, lease.ID));
+        var shows = Call<LeaseTimeToLiveRequest>((caller, lease) => lease.Keys ? caller.RequireLeaseAsync(Read, lease.ID) : default);
+        leases.Method("LeaseGrant", AnyUser, "lease/grant");
+        leases.Method("LeaseKeepAlive", AnyUser, "lease/keepalive");
+        leases.Method("LeaseLeases", AnyUser, "lease/leases", "kv/lease/leases");
+        leases.Method("LeaseRevoke", revokes, "lease/revoke", "kv/lease/revoke");
+        leases.Method("LeaseTimeToLive", shows, "lease/timetolive", "kv/lease/timetolive");
+    }
+
+    private static void DeclareLocks(RouteTable routes)
+    {
+        var locks = routes.Grpc(RouteScope.Space, "v3lockpb.Lock", replica => new LockService(replica), () => Wire.Lock.Descriptor);
+        locks.Method("Lock", Call<LockRequest>((caller, request) => CheckContenderAsync(caller, request.Name, request.Lease)), "lock/lock");
+        locks.Method("Unlock", Call<UnlockRequest>((caller, request) => caller.Require(Write, KeysOf(request.Key))), "lock/unlock");
+    }
+
+    private static void DeclareElections(RouteTable routes)
+    {
+        var elections = routes.Grpc(
+            RouteScope.Space, "v3electionpb.Election", replica => new ElectionService(replica), () => Election.Descriptor);
+        var contends = Call<CampaignRequest>((caller, call) => CheckContenderAsync(caller, call.Name, call.Lease));
+        var reads = Call<LeaderRequest>((caller, call) => caller.Require(Read, QueueOf(call.Name)));
+        elections.Method("Campaign", contends, "election/campaign");
+        elections.Method("Proclaim", Call<ProclaimRequest>((caller, call) => CheckLeaderAsync(caller, call.Leader)), "election/proclaim");
+        elections.Method("Resign", Call<ResignRequest>((caller, call) => CheckLeaderAsync(caller, call.Leader)), "election/resign");
+        elections.Method("Leader", reads, "election/leader");
+        elections.Method("Observe", reads, "election/observe");
+    }
+
+    /// <summary>The keys of the contenders for a lock or an election.</summary>
+    private static KeyRange QueueOf(ByteString name) => KeyRange.Prefix((byte[])[.. name.Span, (byte)'/']);
+
+    private static ValueTask CheckContenderAsync(Caller caller, ByteString name, long lease)
+    {
+        caller.Require(ReadWrite, QueueOf(name));
+        return caller.RequireLeaseAsync(Write, lease);
+    }
+
+    /// <summary>The client names the key, which need not belong to the election that it names.</summary>
+    private static ValueTask CheckLeaderAsync(Caller caller, LeaderKey? leader)
+    {
+        caller.Require(ReadWrite, KeysOf(leader?.Key ?? ByteString.Empty));
+        return caller.RequireLeaseAsync(Write, leader?.Lease ?? 0);
+    }
+}
