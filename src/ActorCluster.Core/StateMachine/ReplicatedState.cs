@@ -21,10 +21,14 @@ namespace ActorCluster.Core.Machine;
 /// </summary>
 public sealed partial class ReplicatedState
 {
+    /// <summary>Far more than an alarm's size, because each change copies the list.</summary>
+    internal const int AlarmBytes = 16 << 10;
+
     private readonly KvStore _kv;
     private readonly EventStore _events;
     private readonly SagaStore _sagas;
     private readonly ActorState _actors;
+    private AuthState _auth = AuthState.Empty;
 
     /// <summary>The topics that the entry being applied has changed.</summary>
     private List<TopicInfo>? _topics;
@@ -42,7 +46,7 @@ public sealed partial class ReplicatedState
         _events = new EventStore(store);
         _sagas = new SagaStore(store);
         _actors = new ActorState(store);
-        Counts = new StateCounts(_events, _sagas);
+        Counts = new StateCounts(_events, _sagas, _actors);
         Context = CreateContext(store);
     }
 
@@ -51,12 +55,13 @@ public sealed partial class ReplicatedState
     {
         (_kv, _events, _sagas) = (kv, events, sagas);
         _actors = actors ?? new ActorState(store);
-        Counts = new StateCounts(events, sagas);
+        Counts = new StateCounts(events, sagas, _actors);
         Context = CreateContext(store);
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
         events.Projections.SetMembers(Configuration);
         EventTimes.Restore(events, store);
         TopicPartitions.Restore(events, store);
+        Weigh();
     }
 
     internal RuleContext Context { get; }
@@ -74,7 +79,15 @@ public sealed partial class ReplicatedState
     public KvStore Keys => _kv;
 
     /// <summary>Users and roles.</summary>
-    public AuthState Auth { get; internal set; } = AuthState.Empty;
+    public AuthState Auth
+    {
+        get => _auth;
+        internal set
+        {
+            _auth = value;
+            Context.Heap.Set(HeapKind.UsersAndRoles, AuthWeights.Of(value));
+        }
+    }
 
     /// <summary>Counts that other threads may read.</summary>
     public StateCounts Counts { get; }
@@ -124,6 +137,16 @@ public sealed partial class ReplicatedState
 
     /// <summary>As <see cref="BeginSnapshot()"/>, but the stream refers to the archive's files instead of copying their events.</summary>
     public StateCursor BeginSnapshotBeside(IReadOnlyList<IEventFile> eventFiles) => BeginSnapshot(StateFormat.BlockSize, eventFiles);
+
+    /// <summary>The size of the caches of keys, events and sagas.</summary>
+    internal long CacheBytes => _kv.CacheBytes + _sagas.Table.CacheBytes + _events.Archive.CacheBytes;
+
+    internal void DropCaches()
+    {
+        _kv.DropCaches();
+        _sagas.Table.DropCache();
+        _events.Archive.DropCache();
+    }
 
     /// <summary>Ends a batch of entries: a checkpoint of the store may follow.</summary>
     internal void Commit() => Context.Store.Commit(Applied.Index.Value);
@@ -184,7 +207,7 @@ public sealed partial class ReplicatedState
 
     private RuleContext CreateContext(IStore store)
     {
-        var context = new RuleContext(store) { Format = _events.Format };
+        var context = new RuleContext(store) { Format = _events.Format, Heap = _events.Heap };
         context.Add(_kv);
         context.Add(_events);
         context.Add(_sagas);
@@ -192,6 +215,19 @@ public sealed partial class ReplicatedState
         context.Add<INestedCommands>(new NestedCommands(this));
         Counts.Schedules = context.Open<Schedules.ScheduleTable>().Totals;
         return context;
+    }
+
+    private void Weigh()
+    {
+        _events.Weigh();
+        Context.Heap.Set(HeapKind.Alarms, _kv.Alarms.Count * (long)AlarmBytes);
+        Context.Heap.Set(HeapKind.ActorStores, _actors.HeapBytes);
+        HeapTable[] tables =
+        [
+            Kafka.GroupTable.Groups, Kafka.GroupTable.Members, Subscriptions.SubscriptionTable.Rows, Spaces.ForwardTable.Rules,
+            Workflows.Dispatch.Dispatcher.WorkerRows,
+        ];
+        Array.ForEach(tables, table => table.Load(Context));
     }
 
     private (Operation[] Prepared, Rejection? Rejection) Prepare(IReadOnlyList<Operation> operations)
@@ -297,11 +333,14 @@ public sealed partial class ReplicatedState
             switch (prepared[i])
             {
                 case AuthOperation auth:
-                    Auth = AuthRules.Apply(Auth, auth);
+                    var before = AuthWeights.Of(_auth, auth);
+                    _auth = AuthRules.Apply(_auth, auth);
+                    Context.Heap.Add(HeapKind.UsersAndRoles, AuthWeights.Of(_auth, auth) - before);
                     results[i] = new AuthChanged(Auth.Revision);
                     break;
                 case KvOperation keys:
                     results[i] = _kv.Apply(keys);
+                    Context.Heap.Set(HeapKind.Alarms, _kv.Alarms.Count * (long)AlarmBytes);
                     break;
                 case EventOperation events:
                     results[i] = _events.Apply(events, NowUnixMs);
@@ -317,6 +356,7 @@ public sealed partial class ReplicatedState
                     break;
                 case ChangeActors actors:
                     results[i] = _actors.Apply(actors);
+                    Context.Heap.Set(HeapKind.ActorStores, _actors.HeapBytes);
                     break;
                 case RuleOperation rule:
                     results[i] = rule.Apply(Context);
@@ -327,6 +367,7 @@ public sealed partial class ReplicatedState
                 case AgreeOnFormat agreed:
                     _events.Format = Math.Max(_events.Format, agreed.Format);
                     Context.Format = _events.Format;
+                    _events.AllTopics.ToList().ForEach(_events.Unload);
                     results[i] = new FormatAgreed();
                     break;
             }

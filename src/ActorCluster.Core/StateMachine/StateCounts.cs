@@ -1,3 +1,4 @@
+using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 
@@ -11,8 +12,14 @@ public sealed class StateCounts
 {
     private readonly EventStore _events;
     private readonly SagaStore _sagas;
+    private readonly ActorState _actors;
 
-    internal StateCounts(EventStore events, SagaStore sagas) => (_events, _sagas) = (events, sagas);
+    internal StateCounts(EventStore events, SagaStore sagas, ActorState actors)
+    {
+        _events = events;
+        _sagas = sagas;
+        _actors = actors;
+    }
 
     /// <summary>The highest format of any <see cref="AgreeOnFormat"/> applied; 0 before the first.</summary>
     public int AgreedFormat => _events.Format;
@@ -29,20 +36,26 @@ public sealed class StateCounts
     public int UnfinishedSagas => SagasOf(SagaStatus.Running) + SagasOf(SagaStatus.Compensating) + SagasOf(SagaStatus.Stuck);
 
     /// <summary>Whether a topic exists.</summary>
-    public bool HasTopic(string topic) => _events.TopicOf(topic).Exists;
+    public bool HasTopic(string topic) => _events.Find(topic) is { Exists: true };
 
-    internal IReadOnlyList<string> SpreadOf(string topic) => _events.TopicOf(topic).Spread;
+    internal Topic? FindTopic(string topic) => _events.Find(topic);
 
-    internal bool IsIndexed(string topic) => _events.TopicOf(topic).Options.IndexByKey;
+    internal ConsumerGroup? FindGroup(string topic, string group) => _events.Find(topic)?.Groups.GetValueOrDefault(group);
+
+    internal bool HasActorStore(string name) => _actors.Has(name);
+
+    internal IReadOnlyList<string> SpreadOf(string topic) => _events.Find(topic)?.Spread ?? [];
+
+    internal bool IsIndexed(string topic) => _events.Find(topic) is { Options.IndexByKey: true };
 
     /// <summary>Whether a consumer group exists.</summary>
-    public bool HasGroup(string topic, string group) => _events.TopicOf(topic).Groups.ContainsKey(group);
+    public bool HasGroup(string topic, string group) => FindGroup(topic, group) is not null;
 
     /// <summary>The last offset of each topic.</summary>
     public IReadOnlyDictionary<string, Offset> LastOffsets() => _events.LastOffsets();
 
     /// <summary>The last offset of a topic; 0 if it does not exist.</summary>
-    public Offset LastOffsetOf(string topic) => _events.LastOf(topic);
+    public Offset LastOffsetOf(string topic) => new(_events.Find(topic)?.Log.Last ?? 0);
 
     /// <summary>The position of each consumer group.</summary>
     public IEnumerable<GroupPosition> GroupPositions() => _events.GroupPositions();

@@ -10,6 +10,8 @@ internal sealed class RuleContext(IStore store)
 
     public IStore Store => store;
 
+    public HeapTally Heap { get; init; } = new();
+
     /// <summary>The entry that is being applied; for a query, the last one applied.</summary>
     public EntryId Entry { get; set; } = EntryId.Zero;
 

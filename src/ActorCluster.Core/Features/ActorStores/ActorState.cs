@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.ActorStores;
@@ -12,8 +13,11 @@ namespace ActorCluster.Core.ActorStores;
 /// </summary>
 internal sealed class ActorState
 {
+    public const int StoreBytes = 1024;
+
     private readonly IStore _rows;
-    private readonly SortedDictionary<string, ActorStore> _stores = new(StringComparer.Ordinal);
+    private volatile ImmutableSortedDictionary<string, ActorStore> _stores =
+        ImmutableSortedDictionary.Create<string, ActorStore>(StringComparer.Ordinal);
 
     public ActorState(IStore rows)
     {
@@ -24,7 +28,16 @@ internal sealed class ActorState
         }
     }
 
-    public ActorStore Open(string name) => _stores.GetValueOrDefault(name) ?? (_stores[name] = new ActorStore(_rows, name));
+    public long HeapBytes => _stores.Count * (long)StoreBytes;
+
+    /// <summary>Any thread may ask.</summary>
+    public bool Has(string name) => _stores.ContainsKey(name);
+
+    public ActorStore Open(string name)
+    {
+        _stores = Has(name) ? _stores : _stores.Add(name, new ActorStore(_rows, name));
+        return _stores[name];
+    }
 
     public ActorsChanged Apply(ChangeActors operation) => new([.. operation.Changes.Select(change => Apply(operation, change))]);
 

@@ -14,6 +14,10 @@ internal sealed partial class ConsumerGroup
     public long DueUnixMs =>
         Members.All.Select(SessionEndOf).Append(Math.Min(Interests.DueUnixMs, Backlog.NextDue?.DueUnixMs ?? long.MaxValue)).Min();
 
+    /// <summary>The most events that one receive can open. Any thread may read it.</summary>
+    public long NextScan =>
+        Math.Clamp(Math.Min(topic.Log.Last - Backlog.Scanned, GroupBacklog.MaxOpen - Backlog.Count), 0, MaxScannedAtOnce);
+
     private bool CanScan => Backlog.Scanned < topic.Log.Last && Backlog.Count < GroupBacklog.MaxOpen;
 
     private bool NeedsShortScan => CanScan && topic.Log.IsLargerThan(4 * ShortScanBytes, Backlog.Scanned + 1, MaxScannedAtOnce);

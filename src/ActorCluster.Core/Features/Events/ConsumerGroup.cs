@@ -1,3 +1,5 @@
+using ActorCluster.Core.Storage;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>
@@ -13,6 +15,8 @@ namespace ActorCluster.Core.Events;
 /// </summary>
 internal sealed partial class ConsumerGroup(Topic topic, string name, long position)
 {
+    private (long Own, long Members) _heapBytes;
+
     public string Name => name;
 
     public GroupOptions Options
@@ -28,8 +32,12 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
             }
 
             field = value;
+            OptionBytes = EventWeights.Of(value);
         }
     } = GroupOptions.Default;
+
+    /// <summary>The weight of <see cref="Options"/>. Any thread may read it.</summary>
+    public long OptionBytes { get; private set; }
 
     public GroupBacklog Backlog { get; set; } = new(position, position);
 
@@ -139,6 +147,15 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         }
 
         InterestsChanged();
+    }
+
+    /// <summary>Brings the store's tally up to date.</summary>
+    public void Reweigh(bool isDeleted = false)
+    {
+        var deadLetters = DeadLetters.Count == 0 ? 0 : DeadLetters.Count * EventWeights.OfDeadLetter(DeadLetterTopic);
+        var members = (Members.All.Count * EventWeights.Member) + Interests.HeapBytes + Backlog.HeapBytes + deadLetters;
+        topic.Store.Heap.Update(HeapKind.ConsumerGroups, ref _heapBytes.Own, isDeleted ? 0 : EventWeights.OfGroup(name) + OptionBytes);
+        topic.Store.Heap.Update(HeapKind.GroupMembers, ref _heapBytes.Members, isDeleted ? 0 : members);
     }
 
     public GroupStatus Status() => new(

@@ -5,6 +5,8 @@ namespace ActorCluster.Core.Events;
 /// </summary>
 public sealed class EventArchive
 {
+    internal const long SmallestChunkBytes = SmallestFileBytes / 256;
+
     private const long SmallestFileBytes = 1 << 20;
     private const long MaxRewrittenBytes = 64 << 20;
     private const long MaxCachedBytes = 8 << 20;
@@ -77,6 +79,15 @@ public sealed class EventArchive
         {
             log.Move(byOriginal);
         }
+    }
+
+    internal long CacheBytes => _cachedBytes;
+
+    internal void DropCache()
+    {
+        _cache.Clear();
+        _cached.Clear();
+        _cachedBytes = 0;
     }
 
     internal void Use(EventChunk chunk) => Count(chunk, 1);

@@ -68,8 +68,9 @@ public sealed partial class EventStore
 
     /// <summary>The topics that have more events than they had, or may have members that wait.</summary>
     internal IEnumerable<TopicInfo> AdvancedSince(EventStore earlier) => _topics.Values
-        .Where(topic => topic.Log.Last > earlier.LastOf(topic.Name).Value || topic.Generation > 0
-            || topic.AwaitedAtUnixMs < long.MaxValue || !earlier.TopicOf(topic.Name).Groups.IsEmpty)
+        .Where(topic => topic.Log.Last > (earlier.Find(topic.Name)?.Log.Last ?? 0) || topic.Generation > 0
+            || topic.AwaitedAtUnixMs < long.MaxValue || earlier.Find(topic.Name) is { Groups.IsEmpty: false })
+        .Concat(earlier._topics.Keys.Where(name => Find(name) is null).Select(TopicOf))
         .Select(InfoOf);
 
     private static TopicInfo InfoOf(Topic topic) => new(topic.Name, new(topic.Log.Last));

@@ -9,6 +9,9 @@ public sealed partial class EventStore
     /// <summary>The most data, in bytes, that is handed to a group's member at once; one event comes whatever its size.</summary>
     public const int MaxDeliveryBytes = 1 << 20;
 
+    /// <summary>The first log format in which deleted topics leave the heap.</summary>
+    private const int UnloadingFormat = 7;
+
     private readonly List<Topic> _touched = [];
     private volatile ImmutableSortedDictionary<string, Topic> _topics =
         ImmutableSortedDictionary.Create<string, Topic>(StringComparer.Ordinal);
@@ -24,6 +27,8 @@ public sealed partial class EventStore
     internal IStore Rows { get; }
 
     internal EventArchive Archive { get; }
+
+    internal HeapTally Heap { get; } = new();
 
     /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
     internal int Format { get; set; }
@@ -105,17 +110,40 @@ public sealed partial class EventStore
     }
 
     /// <summary>A topic to read; an empty one that is not kept, if there is none.</summary>
-    internal Topic TopicOf(string name) => _topics.TryGetValue(name, out var topic) ? topic : new Topic(name, this);
+    internal Topic TopicOf(string name) => Find(name) ?? DeletedTopics.Load(name, this, isKept: false);
+
+    /// <summary>A topic in the heap. Any thread may ask.</summary>
+    internal Topic? Find(string name) => _topics.GetValueOrDefault(name);
 
     /// <summary>A topic to change.</summary>
     internal Topic Open(string name)
     {
         if (!_topics.TryGetValue(name, out var topic))
         {
-            _topics = _topics.Add(name, topic = new Topic(name, this));
+            _topics = _topics.Add(name, topic = DeletedTopics.Load(name, this, isKept: true));
         }
 
         return topic;
+    }
+
+    /// <summary>Takes a topic out of the heap if it is deleted. Members of earlier releases expect it in the snapshot.</summary>
+    internal void Unload(Topic topic)
+    {
+        if (Format >= UnloadingFormat && !topic.Exists && topic.Groups.IsEmpty)
+        {
+            DeletedTopics.Save(topic);
+            _topics = _topics.Remove(topic.Name);
+        }
+    }
+
+    /// <summary>Weighs the topics and groups of a state that was loaded.</summary>
+    internal void Weigh()
+    {
+        foreach (var topic in AllTopics)
+        {
+            topic.Reweigh();
+            topic.Groups.Values.ToList().ForEach(group => group.Reweigh());
+        }
     }
 
     internal void Touch(Topic topic)
@@ -197,8 +225,11 @@ public sealed partial class EventStore
     private EventResult Change(Topic topic, TopicChange change, long nowUnixMs)
     {
         var result = change is GroupChange ofGroup ? ChangeGroup(topic, ofGroup, nowUnixMs) : ChangeTopic(topic, change, nowUnixMs);
-        topic.Groups.GetValueOrDefault((change as GroupChange)?.Group ?? "")?.SkipFiltered();
+        var group = topic.Groups.GetValueOrDefault((change as GroupChange)?.Group ?? "");
+        group?.SkipFiltered();
+        group?.Reweigh();
         topic.Retain(nowUnixMs);
+        Unload(topic);
         if (change is not (ReceiveEvents or SettleEvents))
         {
             Touch(topic);
@@ -272,7 +303,8 @@ public sealed partial class EventStore
     private Acknowledged Acknowledge(AcknowledgeGroup acknowledge, long nowUnixMs)
     {
         var acknowledged = GroupOf(acknowledge.Topic, acknowledge.Group).Acknowledge(acknowledge.Offset);
-        TopicOf(acknowledge.Topic).Retain(nowUnixMs);
+        Find(acknowledge.Topic)?.Groups.GetValueOrDefault(acknowledge.Group)?.Reweigh();
+        Find(acknowledge.Topic)?.Retain(nowUnixMs);
         return acknowledged;
     }
 

@@ -35,6 +35,8 @@ internal sealed class GroupBacklog(long position, long scanned)
     /// <summary>The events that go to another member than the owner of their key, by offset.</summary>
     public IReadOnlyDictionary<long, string> Assignments => _assignments;
 
+    public long HeapBytes { get; private set; }
+
     public int HeldCount { get; private set; }
 
     public int ReadyWithoutKey => _readyForAll.Count;
@@ -203,6 +205,8 @@ internal sealed class GroupBacklog(long position, long scanned)
 
     private void Index(OpenEvent open)
     {
+        open.HeapBytes = EventWeights.Of(open);
+        HeapBytes += open.HeapBytes;
         HeldCount += open.Holder?.Held.Add(open.Offset) == true ? 1 : 0;
         if (open.DueUnixMs != 0)
         {
@@ -232,6 +236,7 @@ internal sealed class GroupBacklog(long position, long scanned)
 
     private void Unindex(OpenEvent open)
     {
+        HeapBytes -= open.HeapBytes;
         HeldCount -= open.Holder?.Held.Remove(open.Offset) == true ? 1 : 0;
         if (open.DueUnixMs != 0)
         {

@@ -12,6 +12,8 @@ internal sealed class MemberInterest(GroupFilter? filter, IEnumerable<string> ha
 
     public SortedSet<string> HandledTypes { get; } = new(handledTypes, StringComparer.Ordinal);
 
+    public long HeapBytes { get; } = EventWeights.Of(filter, handledTypes);
+
     /// <summary>When it is forgotten unless its member joins; 0 while the member is in the group.</summary>
     public long UntilUnixMs { get; set; }
 }
@@ -42,6 +44,8 @@ internal sealed class MemberInterests(ConsumerGroup group)
 
     /// <summary>Whether the group's filter is one that a member has declared, and not an operator's.</summary>
     public bool OwnsGroupFilter { get; set; }
+
+    public long HeapBytes => _byMember.Count == 0 ? 0 : _byMember.Values.Sum(interest => interest.HeapBytes);
 
     public bool IsUnused => _byMember.Count == 0 && !OwnsGroupFilter;
 

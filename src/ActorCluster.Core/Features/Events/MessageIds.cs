@@ -27,6 +27,9 @@ internal sealed class MessageIds(IStore store, string topic)
     private long _nextPage;
     private long _newestUnixMs;
     private bool _isChanged;
+    private int _longestId;
+
+    public long HeapBytes => (_oldest.Count + _newest.Count) * (128 + (2 * _longestId));
 
     public int Count => checked((int)(_oldest.Count + ((_nextPage - _firstPage) * PageSize) + _newest.Count));
 
@@ -63,6 +66,7 @@ internal sealed class MessageIds(IStore store, string topic)
         Write(row, seen);
         store.Put(ById, KeyOf(seen.Id), row.Written.Span);
         (_newestUnixMs, _isChanged) = (seen.AtUnixMs, true);
+        _longestId = Math.Max(_longestId, seen.Id.Length);
         (_oldest.Count == 0 ? _oldest : _newest).Enqueue(seen);
         if (_newest.Count == PageSize)
         {
@@ -110,8 +114,12 @@ internal sealed class MessageIds(IStore store, string topic)
             var reader = new CompactReader(row);
             (_firstPage, _nextPage, _newestUnixMs, var oldest) = (reader.Number(), reader.Number(), reader.Number(), (int)reader.Number());
             (_oldest, _newest) = (new(Decode(reader).Take(oldest)), new(Decode(reader).Skip(oldest)));
+            _longestId = _oldest.Concat(_newest).Max(seen => (int?)seen.Id.Length) ?? 0;
         }
     }
+
+    /// <summary>The topic leaves the heap, so no later checkpoint will correct its row.</summary>
+    public void DeleteEnds() => store.Delete(Ends, _prefix);
 
     private static void Write(RecordWriter row, SeenId seen) =>
         row.Numbers(seen.Offset, seen.AtUnixMs, (long)seen.Digest.Content, (long)seen.Digest.Command);

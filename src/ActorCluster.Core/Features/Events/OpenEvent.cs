@@ -33,6 +33,9 @@ internal sealed class OpenEvent(long offset, ulong key)
     /// <summary>The set of ready offsets that lists it.</summary>
     public SortedSet<long>? ReadyIn { get; set; }
 
+    /// <summary>Its part of <see cref="GroupBacklog.HeapBytes"/>.</summary>
+    public int HeapBytes { get; set; }
+
     public bool IsFree => Holder is null && DueUnixMs == 0 && !IsBlocking;
 
     private DateTimeOffset? RetryAt => Holder is null && DueUnixMs > 0

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;
 
-/// <summary>A topic's events, options and groups. It stays after its deletion, so that no offset or generation is used twice.</summary>
+/// <summary>A topic's events, options and groups. Its counters outlive it, so that no offset or generation is used twice.</summary>
 internal sealed class Topic(string name, EventStore store)
 {
     private volatile ImmutableSortedDictionary<string, ConsumerGroup> _groups =
@@ -12,6 +13,7 @@ internal sealed class Topic(string name, EventStore store)
     private Stack<ConsumerGroup>? _slowest;
     private ConsumerGroup[]? _filtered;
     private TopicPartitions? _partitions;
+    private (long Own, long Partitions, long Events) _heapBytes;
 
     public string Name => name;
 
@@ -29,6 +31,9 @@ internal sealed class Topic(string name, EventStore store)
 
     /// <summary>For other threads, which must not create <see cref="Partitions"/>.</summary>
     public TopicCommits? CommitsIfAny => _partitions?.Commits;
+
+    /// <inheritdoc cref="CommitsIfAny"/>
+    public int PartitionCount => _partitions?.Count ?? 1;
 
     /// <inheritdoc cref="TopicPartitions.Spread"/>
     public IReadOnlyList<string> Spread => _partitions?.Spread ?? [];
@@ -78,10 +83,25 @@ internal sealed class Topic(string name, EventStore store)
     public ConsumerGroup AddGroup(string group, long position)
     {
         Groups = _groups.SetItem(group, new ConsumerGroup(this, group, position));
+        _groups[group].Reweigh();
         return _groups[group];
     }
 
-    public void RemoveGroup(string group) => (Groups, _slowest) = (_groups.Remove(group), null);
+    public void RemoveGroup(string group)
+    {
+        _groups[group].Reweigh(isDeleted: true);
+        Groups = _groups.Remove(group);
+        _slowest = null;
+    }
+
+    /// <summary>Brings the store's tally up to date. Each group weighs itself.</summary>
+    public void Reweigh()
+    {
+        var isKept = Exists || !_groups.IsEmpty;
+        store.Heap.Update(HeapKind.Topics, ref _heapBytes.Own, isKept ? EventWeights.OfTopic(name) : 0);
+        store.Heap.Update(HeapKind.Partitions, ref _heapBytes.Partitions, (PartitionCount - 1) * EventWeights.Partition);
+        store.Heap.Update(HeapKind.Events, ref _heapBytes.Events, isKept ? Log.HeapBytes + Ids.HeapBytes : 0);
+    }
 
     public void FiltersChanged() => _filtered = null;
 
@@ -209,6 +229,7 @@ internal sealed class Topic(string name, EventStore store)
         }
 
         Remove(through);
+        Reweigh();
     }
 
     /// <summary>Removes the events through an offset, and more while the topic is too large.</summary>
@@ -225,6 +246,7 @@ internal sealed class Topic(string name, EventStore store)
         foreach (var group in _groups.Values)
         {
             group.PassRemoved();
+            group.Reweigh();
         }
     }
 
@@ -244,6 +266,7 @@ internal sealed class Topic(string name, EventStore store)
         foreach (var group in _groups.Values)
         {
             group.Expire(nowUnixMs);
+            group.Reweigh();
         }
 
         Keys.CatchUp();
@@ -262,7 +285,9 @@ internal sealed class Topic(string name, EventStore store)
         Keys.Clear();
         Delayed.Clear();
         Partitions.Clear();
-        (Exists, Options, Groups, _slowest) = (false, TopicOptions.Default, _groups.Clear(), null);
+        _groups.Keys.ToList().ForEach(RemoveGroup);
+        Exists = false;
+        Options = TopicOptions.Default;
     }
 
     public TopicStatus Status() => new(name, Log.First, Log.Last, Log.Bytes, [.. GroupNames()], Options)

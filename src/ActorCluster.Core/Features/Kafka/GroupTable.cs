@@ -9,19 +9,19 @@ internal sealed record KafkaGroupChanged(string Group);
 /// <summary>Kafka's groups in the store. Each member has its own row, so that a heartbeat writes little.</summary>
 internal sealed class GroupTable(RuleContext context) : IStatePart<GroupTable>
 {
-    private const int MaxCached = 1000;
-
     /// <summary>Group → state, generation, not before, deadline, protocol type, protocol, leader.</summary>
-    private static readonly Table Groups = new(184);
+    public static readonly HeapTable Groups = new(new(184), HeapKind.KafkaGroups, RowBytes: 256, Factor: 2);
 
     /// <summary>Group, member → member, heard, has joined, assignment.</summary>
-    private static readonly Table Members = new(185);
+    public static readonly HeapTable Members = new(new(185), HeapKind.KafkaGroups, RowBytes: 512, Factor: 2);
+
+    private const int MaxCached = 1000;
 
     private readonly Dictionary<string, KafkaGroup> _cached = [];
 
     public static GroupTable Open(RuleContext context) => new(context);
 
-    public IEnumerable<(string Group, string ProtocolType)> List() => context.Store.Rows(Groups, [], [])
+    public IEnumerable<(string Group, string ProtocolType)> List() => context.Store.Rows(Groups.Table, [], [])
         .Select(row => Read(new StoreKeyReader(row.Key).Text(), new(row.Value))).Select(group => (group.Name, group.ProtocolType));
 
     /// <summary>A group that does not exist is dead.</summary>
@@ -32,8 +32,8 @@ internal sealed class GroupTable(RuleContext context) : IStatePart<GroupTable>
             return group;
         }
 
-        var members = context.Store.RowsWithPrefix(Members, KeyOf(name)).Select(ReadMember);
-        return context.Store.Get(Groups, KeyOf(name)) is { } row
+        var members = context.Store.RowsWithPrefix(Members.Table, KeyOf(name)).Select(ReadMember);
+        return context.Store.Get(Groups.Table, KeyOf(name)) is { } row
             ? Cache(members.Aggregate(Read(name, new(row)), (read, member) => read.With(member)))
             : new(name);
     }
@@ -42,7 +42,7 @@ internal sealed class GroupTable(RuleContext context) : IStatePart<GroupTable>
     {
         foreach (var id in before.Members.Keys.Where(id => !group.Members.ContainsKey(id)))
         {
-            context.Store.Delete(Members, KeyOf(group.Name).Text(id));
+            Members.Delete(context, KeyOf(group.Name).Text(id));
         }
 
         foreach (var member in group.Members.Values.Where(member => member != before.Members.GetValueOrDefault(member.Id)))
@@ -51,20 +51,20 @@ internal sealed class GroupTable(RuleContext context) : IStatePart<GroupTable>
             KafkaCoding.Write(row, member);
             row.Numbers(member.HeardUnixMs, member.HasJoined ? 1 : 0);
             row.Bytes(member.Assignment);
-            context.Store.Put(Members, KeyOf(group.Name).Text(member.Id), row.Written.Span);
+            Members.Put(context, KeyOf(group.Name).Text(member.Id), row.Written.Span);
         }
 
         if (group.State == GroupState.Dead)
         {
             _cached.Remove(group.Name);
-            context.Store.Delete(Groups, KeyOf(group.Name));
+            Groups.Delete(context, KeyOf(group.Name));
         }
         else if (Cache(group) != before with { Members = group.Members })
         {
             var row = new RecordWriter();
             row.Numbers((int)group.State, group.Generation, group.NotBeforeUnixMs, group.DeadlineUnixMs);
             Array.ForEach([group.ProtocolType, group.Protocol, group.Leader], row.Text);
-            context.Store.Put(Groups, KeyOf(group.Name), row.Written.Span);
+            Groups.Put(context, KeyOf(group.Name), row.Written.Span);
             context.Notify(new KafkaGroupChanged(group.Name));
         }
     }

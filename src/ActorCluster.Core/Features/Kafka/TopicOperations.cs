@@ -19,6 +19,7 @@ internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = n
         {
             Nested(context, configure);
             context.Topic(Topic).Partitions.Grow((int)(Partitions ?? 1));
+            context.Topic(Topic).Reweigh();
         }
 
         return problem;

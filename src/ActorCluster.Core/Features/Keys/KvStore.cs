@@ -78,6 +78,8 @@ public sealed class KvStore
 
     internal HotKeys Hot { get; } = new();
 
+    internal long CacheBytes => Hot.Bytes + _recent.Bytes;
+
     internal LeaseTable Leases { get; }
 
     internal AnswerRoom AnswerRoom => _writer.Room;
@@ -197,6 +199,12 @@ public sealed class KvStore
         _compaction.Bytes += version.Bytes;
         _changesSinceSlice++;
         _lastUnsealed = version;
+    }
+
+    internal void DropCaches()
+    {
+        Hot.Clear();
+        _recent.Shrink();
     }
 
     internal AlarmResult Set(SetAlarm set)

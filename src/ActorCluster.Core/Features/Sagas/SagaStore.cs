@@ -34,6 +34,8 @@ public sealed class SagaStore
         (_limits, _followers) = (new(store, _table), new(_table));
     }
 
+    internal SagaTable Table => _table;
+
     /// <summary>How many sagas are stuck.</summary>
     public int Stuck => CountOf(SagaStatus.Stuck);
 

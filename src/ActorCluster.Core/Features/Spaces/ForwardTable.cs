@@ -11,15 +11,16 @@ internal static class ForwardTable
     private const byte AdvanceVerb = 3;
 
     /// <summary>Topic, source space, source topic → <see cref="ForwardRule"/>.</summary>
-    private static readonly Table Rules = new(210);
+    public static readonly HeapTable Rules = new(new(210), HeapKind.Forwards, RowBytes: 32 << 10, Factor: 4);
 
-    public static ForwardRule? Find(IStoreReader store, ForwardRule like) => store.Get(Rules, KeyOf(like)) is { } row ? Read(row) : null;
+    public static ForwardRule? Find(IStoreReader store, ForwardRule like) =>
+        store.Get(Rules.Table, KeyOf(like)) is { } row ? Read(row) : null;
 
-    public static IEnumerable<ForwardRule> All(IStoreReader store) => store.Rows(Rules, [], []).Select(row => Read(row.Value));
+    public static IEnumerable<ForwardRule> All(IStoreReader store) => store.Rows(Rules.Table, [], []).Select(row => Read(row.Value));
 
-    public static void Put(IStore store, ForwardRule rule) => store.Put(Rules, KeyOf(rule), Write(rule).Written.Span);
+    public static void Put(RuleContext context, ForwardRule rule) => Rules.Put(context, KeyOf(rule), Write(rule).Written.Span);
 
-    public static void Delete(IStore store, ForwardRule rule) => store.Delete(Rules, KeyOf(rule));
+    public static void Delete(RuleContext context, ForwardRule rule) => Rules.Delete(context, KeyOf(rule));
 
     public static ReadOnlyMemory<byte> Encode(ForwardOperation operation)
     {

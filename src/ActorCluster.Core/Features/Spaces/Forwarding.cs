@@ -32,7 +32,7 @@ internal sealed record PutForward(ForwardRule Rule) : ForwardOperation(Rule)
 
     public override OperationResult Apply(RuleContext context)
     {
-        ForwardTable.Put(context.Store, ForwardTable.Find(context.Store, Rule) ?? Rule);
+        ForwardTable.Put(context, ForwardTable.Find(context.Store, Rule) ?? Rule);
         return ForwardsChanged.Notify(context);
     }
 }
@@ -44,7 +44,7 @@ internal sealed record DeleteForward(ForwardRule Rule) : ForwardOperation(Rule)
 
     public override OperationResult Apply(RuleContext context)
     {
-        ForwardTable.Delete(context.Store, Rule);
+        ForwardTable.Delete(context, Rule);
         return ForwardsChanged.Notify(context);
     }
 }
@@ -64,7 +64,7 @@ internal sealed record AdvanceForward(ForwardRule Rule, long From) : ForwardOper
 
     public override OperationResult Apply(RuleContext context)
     {
-        ForwardTable.Put(context.Store, Rule);
+        ForwardTable.Put(context, Rule);
         return new ForwardsChanged();
     }
 }

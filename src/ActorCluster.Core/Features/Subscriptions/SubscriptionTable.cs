@@ -7,33 +7,33 @@ namespace ActorCluster.Core.Subscriptions;
 internal static class SubscriptionTable
 {
     /// <summary>Topic, group → <see cref="Subscription"/>.</summary>
-    private static readonly Table Rows = new(164);
+    public static readonly HeapTable Rows = new(new(164), HeapKind.Subscriptions, RowBytes: 8 << 10, Factor: 4);
 
     public static Subscription? Find(IStoreReader store, string topic, string group) =>
-        store.Get(Rows, KeyOf(topic, group)) is { } row ? SubscriptionCoding.ReadRow(row) : null;
+        store.Get(Rows.Table, KeyOf(topic, group)) is { } row ? SubscriptionCoding.ReadRow(row) : null;
 
     public static IEnumerable<Subscription> All(IStoreReader store) =>
-        store.Rows(Rows, [], []).Select(row => SubscriptionCoding.ReadRow(row.Value));
+        store.Rows(Rows.Table, [], []).Select(row => SubscriptionCoding.ReadRow(row.Value));
 
     public static bool HasGroup(RuleContext context, string topic, string group) =>
         context.Get<EventStore>().TopicOf(topic).Groups.ContainsKey(group);
 
     public static void Put(RuleContext context, Subscription subscription)
     {
-        context.Store.Put(Rows, KeyOf(subscription.Topic, subscription.Group), SubscriptionCoding.Row(subscription).Span);
+        Rows.Put(context, KeyOf(subscription.Topic, subscription.Group), SubscriptionCoding.Row(subscription).Span);
         context.Notify(SubscriptionsTouched.Instance);
     }
 
     public static void Delete(RuleContext context, string topic, string group)
     {
-        context.Store.Delete(Rows, KeyOf(topic, group));
+        Rows.Delete(context, KeyOf(topic, group));
         context.Notify(SubscriptionsTouched.Instance);
     }
 
     private static StoreKey KeyOf(string topic, string group) => new StoreKey().Text(topic).Text(group);
 }
 
-/// <summary>Asks for all subscriptions. Each has a group, so the limit on groups bounds their number.</summary>
+/// <summary>Asks for all subscriptions.</summary>
 internal sealed record SubscriptionsQuery : RuleQuery
 {
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>

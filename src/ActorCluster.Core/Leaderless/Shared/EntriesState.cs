@@ -51,6 +51,8 @@ public sealed class EntriesState : SharedState
     /// <summary>Removes an entry; what other nodes set meanwhile stays.</summary>
     public EntriesState Remove(string key) => new(_entries.Remove(key), _seen);
 
+    internal override long HeapBytes => base.HeapBytes + (200L * _entries.Count);
+
     /// <inheritdoc />
     public override SharedState Merge(SharedState other)
     {

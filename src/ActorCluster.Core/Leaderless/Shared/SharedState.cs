@@ -29,6 +29,9 @@ public abstract class SharedState : IEquatable<SharedState>
         return counting.Length;
     }
 
+    /// <summary>The estimated size in a node's heap.</summary>
+    internal virtual long HeapBytes => 1024 + (2L * Size());
+
     /// <summary>Reads what <see cref="ToBytes"/> has written.</summary>
     /// <exception cref="FormatException">The bytes are no state.</exception>
     public static SharedState Read(ReadOnlyMemory<byte> bytes)

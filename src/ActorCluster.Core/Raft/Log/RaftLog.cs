@@ -25,6 +25,9 @@ public sealed class RaftLog
     /// <summary>The last entry, or the base if the log has no entries.</summary>
     public EntryId Last => _entries.Count == 0 ? Base : _entries[^1].Id;
 
+    /// <summary>The sum of the entries' weights.</summary>
+    internal long Weight { get; private set; }
+
     /// <summary>The latest configuration in the log, committed or not (§6).</summary>
     public Configuration Configuration => _configurations.Count == 0 ? _baseConfiguration : _configurations[^1].Configuration;
 
@@ -214,6 +217,7 @@ public sealed class RaftLog
             }
 
             _entries.Add(entry);
+            Weight += entry.Weight;
             if (entry.Kind == EntryKind.Configuration)
             {
                 _configurations.Add((entry.Index, Configuration.Decode(entry.Payload.Span)));
@@ -232,7 +236,7 @@ public sealed class RaftLog
     {
         if (!Holds(appended.Previous) && (Last == EntryId.Zero || _isEndUnknown || (!IsFounded && appended.Previous.Index <= Base.Index)))
         {
-            _entries.Clear();
+            RemoveEntries(0, _entries.Count);
             _configurations.Clear();
             Base = appended.Previous;
             IsFounded = false;
@@ -266,7 +270,7 @@ public sealed class RaftLog
             _isEndUnknown = true;
         }
 
-        _entries.RemoveRange(0, (int)(compacted.Base.Index - Base.Index));
+        RemoveEntries(0, (int)(compacted.Base.Index - Base.Index));
         SetBase(compacted.Base, compacted.At);
     }
 
@@ -279,7 +283,7 @@ public sealed class RaftLog
         var last = installed.Snapshot.Last;
         if (Holds(last))
         {
-            _entries.RemoveRange(0, (int)(last.Index - Base.Index));
+            RemoveEntries(0, (int)(last.Index - Base.Index));
         }
         else if (last.Index <= Base.Index && IsFounded)
         {
@@ -287,7 +291,7 @@ public sealed class RaftLog
         }
         else
         {
-            _entries.Clear();
+            RemoveEntries(0, _entries.Count);
         }
 
         SetBase(last, installed.At);
@@ -306,6 +310,16 @@ public sealed class RaftLog
         _configurations.RemoveAll(item => item.Index <= newBase.Index);
     }
 
+    private void RemoveEntries(int index, int count)
+    {
+        for (var i = index; i < index + count; i++)
+        {
+            Weight -= _entries[i].Weight;
+        }
+
+        _entries.RemoveRange(index, count);
+    }
+
     private void RemoveAfter(LogIndex previous)
     {
         var keep = (int)(previous - Base.Index);
@@ -314,7 +328,7 @@ public sealed class RaftLog
             return;
         }
 
-        _entries.RemoveRange(keep, _entries.Count - keep);
+        RemoveEntries(keep, _entries.Count - keep);
         _configurations.RemoveAll(item => item.Index > previous);
     }
 

@@ -23,7 +23,8 @@ internal static class SpaceHealth
     public static IEnumerable<string> Warnings(NodeSpaces spaces, bool withCauses)
     {
         var own = spaces.Replicas.All.SelectMany(
-            replica => replica.Report?.Warnings ?? [], (replica, text) => $"space {replica.Space.Name}: {text}");
+            replica => replica.Shortage is { } shortage ? [shortage] : replica.Report?.Warnings ?? [],
+            (replica, text) => $"space {replica.Space.Name}: {text}");
         var down = spaces.Plan.Current.Spaces.Where(space => StateOf(spaces, space) == "unavailable")
             .Select(space => $"space {space.Name} has no majority of {string.Join(", ", space.Layout.Replicas.Select(each => each.Node))}");
         var all = down.Concat(own.Order(StringComparer.Ordinal)).ToList();

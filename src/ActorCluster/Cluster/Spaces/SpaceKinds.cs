@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
 using static ActorCluster.Modules.Declaring.OperationCost;
@@ -28,7 +29,8 @@ internal sealed class SpaceKinds : IOperationSet
 
     private static OperationCost CostOf(SpaceOperation operation) => operation switch
     {
-        CreateSpace or SpreadTopic => Data,
+        CreateSpace => Data,
+        SpreadTopic spread => Data with { Topic = spread.Name, Heap = KafkaKinds.PartitionsOf(spread.Name, spread.Partitions) },
         SetSpaceQuota or PlaceSpace or SetDraining => StoresNothing,
         DeleteSpace => FreesSpace,
         _ => throw Undeclared(operation),
@@ -36,7 +38,7 @@ internal sealed class SpaceKinds : IOperationSet
 
     private static OperationCost CostOf(ForwardOperation operation) => operation switch
     {
-        PutForward => Data,
+        PutForward => Data with { Heap = new(HeapKind.Forwards, ForwardTable.Rules.RowBytes) },
         AdvanceForward => StoresNothing,
         DeleteForward => FreesSpace,
         _ => throw Undeclared(operation),

@@ -1,6 +1,7 @@
 using ActorCluster.ActorStores;
 using ActorCluster.Core;
 using ActorCluster.Core.ActorStores;
+using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
 using static ActorCluster.Modules.Declaring.OperationCost;
@@ -33,5 +34,5 @@ internal sealed class ActorStoreKinds : IOperationSet
     private static OperationCost CostOf(ChangeActors operation) =>
         operation.Limits.QuotaBytes == NoRoom || operation.Changes.All(change => change is DeleteEvents or DeleteSnapshots)
             ? FreesSpace
-            : Data;
+            : Data with { Heap = new(HeapKind.ActorStores, counts => counts.HasActorStore(operation.Store) ? 0 : ActorState.StoreBytes) };
 }

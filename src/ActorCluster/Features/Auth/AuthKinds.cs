@@ -1,6 +1,7 @@
 using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
+using ActorCluster.Core.Storage;
 using ActorCluster.Modules.Declaring;
 using static ActorCluster.Core.Auth.AuthOperation;
 using static ActorCluster.Modules.Declaring.OperationCost;
@@ -23,10 +24,12 @@ internal sealed class AuthKinds : IOperationSet
         _ => null,
     };
 
+    private static HeapGrowth GrowthBy(AuthOperation operation) => new(HeapKind.UsersAndRoles, AuthWeights.GrowthBy(operation));
+
     private static OperationCost CostOf(AuthOperation operation) => operation switch
     {
-        AddUser or AddRole or GrantRole or GrantPermission => Data,
-        Enable or Disable or ChangePassword => SteersWork,
+        AddUser or AddRole or GrantRole or GrantPermission => Data with { Heap = GrowthBy(operation) },
+        Enable or Disable or ChangePassword => SteersWork with { Heap = GrowthBy(operation) },
         DeleteUser or DeleteRole or RevokeRole or RevokePermission => FreesSpace,
         _ => throw Undeclared(operation),
     };

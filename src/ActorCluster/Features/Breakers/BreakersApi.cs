@@ -27,7 +27,9 @@ internal sealed class BreakersApi(Replica replica)
     public Task ListAsync(HttpContext context) => AnswerAsync(context, BreakerMove.None, "");
 
     /// <summary><c>POST /v1/breakers/{name}/isolate</c>; also before the first call, which may come at any time.</summary>
-    public Task IsolateAsync(HttpContext context) => AnswerAsync(context, BreakerMove.Isolate, NameOf(context));
+    public Task IsolateAsync(HttpContext context) => replica.Breakers.MakeRoomFor(NameOf(context)) is { } problem
+        ? HttpReplies.FailAsync(context, StatusCodes.Status507InsufficientStorage, Client.ErrorCodes.NoSpace, problem)
+        : AnswerAsync(context, BreakerMove.Isolate, NameOf(context));
 
     /// <summary><c>POST /v1/breakers/{name}/reset</c></summary>
     public Task ResetAsync(HttpContext context) => AnswerAsync(context, BreakerMove.Reset, NameOf(context));

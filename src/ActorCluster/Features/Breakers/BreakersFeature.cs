@@ -12,6 +12,7 @@ internal sealed class BreakersFeature : ServedFeature
     {
         if (replica.IsDefault)
         {
+            replica.Breakers.View = replica.View;
             replica.Breakers.Start(replica.System, replica.Settings.Breakers);
         }
     }

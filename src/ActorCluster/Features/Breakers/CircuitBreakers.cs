@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Core.Storage;
 using ActorCluster.Settings;
 using Akka.Actor;
 
@@ -7,6 +8,8 @@ namespace ActorCluster.Breakers;
 /// <summary>The circuit breakers of this node. Safe for use by many threads at once.</summary>
 public sealed class CircuitBreakers : ICircuitBreakers
 {
+    private const int BreakerBytes = 4 << 10;
+
     private readonly ConcurrentDictionary<string, Breaker> _breakers = new(StringComparer.Ordinal);
     private Func<string, Breaker> _make = _ => throw new InvalidOperationException("the node is not started yet");
     private IActorRef _supervisor = ActorRefs.Nobody;
@@ -15,6 +18,9 @@ public sealed class CircuitBreakers : ICircuitBreakers
     internal CircuitBreakers()
     {
     }
+
+    /// <summary>The default space's view, in which the breakers count.</summary>
+    internal NodeView? View { get; set; }
 
     /// <summary>All breakers that were called or isolated, ordered by name.</summary>
     public IReadOnlyList<BreakerStatus> Status() =>
@@ -49,6 +55,8 @@ public sealed class CircuitBreakers : ICircuitBreakers
     Task<T> ICallGuard.CallUnlimitedAsync<T>(
         string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
+        // Sagas can name services without end. Their calls are not refused, so the result does not matter.
+        _ = MakeRoomFor(dependency);
         var breaker = Of(dependency);
         breaker.IsOfLeader = true;
         return breaker.CallAsync(call, isLimited: false, cancellationToken);
@@ -73,6 +81,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
         {
             _breakers.TryRemove(dependency, out _);
             _supervisor.Tell(new BreakersActor.Forget(breaker));
+            Reweigh();
         }
     }
 
@@ -93,9 +102,41 @@ public sealed class CircuitBreakers : ICircuitBreakers
         }
     }
 
+    /// <summary>Forgets idle breakers if a new one does not fit. Returns why it still does not; null if it does.</summary>
+    internal string? MakeRoomFor(string dependency)
+    {
+        if (_breakers.ContainsKey(dependency) || View?.HeapBudget.HasRoomFor(HeapKind.Breakers, BreakerBytes) != false)
+        {
+            return null;
+        }
+
+        foreach (var (name, breaker) in _breakers)
+        {
+            if (breaker.Status() is { Active: 0 } status && (breaker.IsOfLeader || status.State == BreakerState.Closed))
+            {
+                ((ICallGuard)this).Forget(name);
+            }
+        }
+
+        return View.HeapBudget.ProblemOf(HeapKind.Breakers, BreakerBytes);
+    }
+
+    private void Reweigh()
+    {
+        lock (_breakers)
+        {
+            View?.Heap.Set(HeapKind.Breakers, _breakers.Count * (long)BreakerBytes);
+        }
+    }
+
     private Breaker Of(string dependency)
     {
-        var breaker = _breakers.TryGetValue(dependency, out var known) ? known : _breakers.GetOrAdd(dependency, Volatile.Read(ref _make));
+        if (!_breakers.TryGetValue(dependency, out var breaker))
+        {
+            breaker = _breakers.GetOrAdd(dependency, Volatile.Read(ref _make));
+            Reweigh();
+        }
+
         if (!_isStopped)
         {
             return breaker;

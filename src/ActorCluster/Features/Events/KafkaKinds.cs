@@ -1,5 +1,8 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
 using static ActorCluster.Modules.Declaring.OperationCost;
@@ -28,13 +31,27 @@ internal sealed class KafkaKinds : IOperationSet
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
 
+    /// <summary>The cost of giving a topic so many partitions.</summary>
+    public static HeapGrowth PartitionsOf(string topic, long count) => new(HeapKind.Partitions, counts =>
+        (Math.Clamp(count, 1, TopicPartitions.MaxCount) - (counts.FindTopic(topic)?.PartitionCount ?? 1)) * EventWeights.Partition);
+
+    private static HeapGrowth Members(long bytes) => new(HeapKind.KafkaGroups, GroupTable.Members.WeightOf(bytes));
+
+    private static long NewOffsetsOf(CommitOffsets commit, StateCounts counts) =>
+        commit.Commits.Count(each => counts.FindTopic(each.Topic)?.CommitsIfAny?.Find(commit.Group, each.Partition) is null);
+
     private static OperationCost CostOf(KafkaOperation operation) => operation switch
     {
         ProduceBatches => BulkData,
-        ShapeTopic { IsNew: true } shape => Data with { Topic = shape.Topic },
-        ShapeTopic shape => shape.Partitions is null ? SteersWork : Data,
-        NewProducer or JoinMember or HearMember => ContinuesWork,
-        CommitOffsets commit => commit.Commits.Sum(each => each.Metadata.Length) > SmallBytes ? Data : FreesSpace,
+        ShapeTopic { IsNew: true } shape => Data with { Topic = shape.Topic, Heap = PartitionsOf(shape.Topic, shape.Partitions ?? 1) },
+        ShapeTopic shape => shape.Partitions is { } count ? Data with { Heap = PartitionsOf(shape.Topic, count) } : SteersWork,
+        JoinMember join => ContinuesWork with { Heap = Members(join.Member.Protocols.Sum(each => each.Metadata.Length)) },
+        HearMember { Assignments: { } all } => ContinuesWork with { Heap = Members(all.Sum(each => each.Assignment.Length)) },
+        NewProducer or HearMember => ContinuesWork,
+        CommitOffsets commit => (commit.Commits.Sum(each => each.Metadata.Length) > SmallBytes ? Data : FreesSpace) with
+        {
+            Heap = new(HeapKind.KafkaOffsets, counts => NewOffsetsOf(commit, counts) * EventWeights.Commit),
+        },
         RemoveMembers or DeleteKafkaGroup or DeleteRecords => FreesSpace,
         _ => throw Undeclared(operation),
     };

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Storage;
 using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
@@ -109,9 +110,24 @@ internal sealed class TopicKinds : IOperationSet
     private static OperationCost CostOf(TopicChange change) => change switch
     {
         ConfigureTopic => SteersWork with { Topic = change.Topic },
-        ConfigureGroup configure => SteersWork with { Topic = change.Topic, Group = (change.Topic, configure.Group) },
-        DeclareInterest declare => ContinuesWork with { Group = declare.MayCreate ? (change.Topic, declare.Group) : null },
-        ReceiveEvents receive => ContinuesWork with { Group = receive.CreateAt is null ? null : (change.Topic, receive.Group) },
+        ConfigureGroup configure => SteersWork with
+        {
+            Topic = change.Topic,
+            Group = (change.Topic, configure.Group),
+            Heap = new(HeapKind.ConsumerGroups, counts =>
+                EventWeights.Of(configure.Options) - (counts.FindGroup(change.Topic, configure.Group)?.OptionBytes ?? 0)),
+        },
+        DeclareInterest declare => ContinuesWork with
+        {
+            Group = declare.MayCreate ? (change.Topic, declare.Group) : null,
+            Heap = new(HeapKind.GroupMembers, EventWeights.Of(declare.Filter, declare.HandledTypes)),
+        },
+        ReceiveEvents receive => ContinuesWork with
+        {
+            Group = receive.CreateAt is null ? null : (change.Topic, receive.Group),
+            Heap = new(HeapKind.GroupMembers, counts =>
+                EventWeights.Member + (EventWeights.Unsettled * (counts.FindGroup(change.Topic, receive.Group)?.NextScan ?? 0))),
+        },
         RedriveGroup redrive => redrive.Discard ? FreesSpace : Data,
         PauseGroup or SeekGroup or LeaveGroup => StoresNothing,
         SettleEvents or MaintainTopic or DeleteTopic or DeleteGroup => FreesSpace,

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Storage;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
@@ -47,7 +48,10 @@ internal sealed class KeyKinds : IOperationSet
             Cost = _ => StoresNothing,
         },
         new OperationKind<Proto.CompactionRequest, Compact>(Field.CompactFieldNumber, KvTranslation.ToCore) { Cost = _ => FreesSpace },
-        new OperationKind<Proto.AlarmRequest, SetAlarm>(Field.AlarmFieldNumber, KvTranslation.ToCore) { Cost = _ => SteersWork },
+        new OperationKind<Proto.AlarmRequest, SetAlarm>(Field.AlarmFieldNumber, KvTranslation.ToCore)
+        {
+            Cost = set => SteersWork with { Heap = set.IsRaised ? new(HeapKind.Alarms, Core.Machine.ReplicatedState.AlarmBytes) : null },
+        },
         new OperationKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, LeaseTranslation.ToCore)
         {
             Cost = CostOf,
@@ -69,7 +73,7 @@ internal sealed class KeyKinds : IOperationSet
 
     private static OperationCost CostOf(LeaseOperation operation) => operation switch
     {
-        GrantLease => KeyData,
+        GrantLease => KeyData with { Heap = new(HeapKind.Leases, StateMachine.LeaseExpiry.LeaseBytes) },
         RenewLeases => StoresNothing,
         RevokeLease or ExpireLeases => FreesSpace,
         _ => throw Undeclared(operation),

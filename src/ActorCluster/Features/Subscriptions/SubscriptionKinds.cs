@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Storage;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
@@ -27,7 +28,12 @@ internal sealed class SubscriptionKinds : IOperationSet
 
     private static OperationCost CostOf(SubscriptionOperation operation) => operation switch
     {
-        PutSubscription put => Data with { Topic = put.Topic, Group = (put.Topic, put.Group) },
+        PutSubscription put => Data with
+        {
+            Topic = put.Topic,
+            Group = (put.Topic, put.Group),
+            Heap = new(HeapKind.Subscriptions, SubscriptionTable.Rows.RowBytes),
+        },
         HandOverEvents batch => batch.Events.Any(each => each.Effect is not null) ? Data : FreesSpace,
         DeleteSubscription => FreesSpace,
         _ => throw Undeclared(operation),

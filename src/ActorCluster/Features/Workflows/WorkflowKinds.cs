@@ -1,5 +1,7 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Machine;
 using ActorCluster.Modules.Declaring;
 using ActorCluster.Workflows;
@@ -30,10 +32,12 @@ internal sealed class WorkflowKinds : IOperationSet
     private static OperationCost CostOf(WorkflowOperation operation) => operation switch
     {
         GuardedChange change => CostOf(change.Guarded),
-        StartWorkflow or RaiseWorkflowEvent or SignalEntity => Data,
+        StartWorkflow or SignalEntity => Data with { Heap = new(HeapKind.WorkflowTasks, Dispatcher.LeaseBytes) },
+        RaiseWorkflowEvent => Data,
         TerminateWorkflow or CancelWorkflow or SuspendWorkflow or ResumeWorkflow or RewindWorkflow => SteersWork,
         RetryParkedWork or ResolveWork => SteersWork,
-        StageWork or CompleteWork or ConnectWorker => ContinuesWork,
+        StageWork or CompleteWork => ContinuesWork,
+        ConnectWorker connect => ContinuesWork with { Heap = new(HeapKind.Workers, Dispatcher.WeightOf(connect.Worker)) },
         AbandonWork or PostponeWork or ConfirmAttempts or AdvanceWorkflows => StoresNothing,
         RenewWorkers or StopWorker or DisconnectWorker or ExpireWorker => StoresNothing,
         PurgeWorkflow => FreesSpace,

@@ -27,6 +27,9 @@ internal static class OpenFiles
     /// <summary>The maximum number of client connections, at all listeners together.</summary>
     public static long ForClients => Share(70);
 
+    /// <summary>The descriptors for the replicas of spaces. Clients' connections give way to those in use.</summary>
+    public static long ForSpaces => Share(50);
+
     /// <summary>The maximum number of concurrent HTTP calls by sagas.</summary>
     public static long ForCalls => Share(20);
 

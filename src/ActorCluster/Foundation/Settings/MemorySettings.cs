@@ -12,6 +12,12 @@ internal sealed record MemorySettings(long TransferBytes, long AnswerBytes, int 
     /// <summary>For programs that make their settings themselves.</summary>
     public static MemorySettings Unlimited { get; } = new(long.MaxValue, long.MaxValue, 0);
 
+    /// <summary>For the things that clients create, in all replicas.</summary>
+    public long StateBytes { get; private init; } = long.MaxValue / 2;
+
+    /// <summary>For the logs and caches of all replicas.</summary>
+    public long BufferBytes { get; private init; } = long.MaxValue;
+
     /// <summary>Of keys and values in JSON, which takes about ten times as much memory while it is made.</summary>
     public long JsonBytes => Math.Min(MaxTextBytes, AnswerBytes / 10);
 
@@ -23,7 +29,11 @@ internal sealed record MemorySettings(long TransferBytes, long AnswerBytes, int 
         var settings = new MemorySettings(
             SizeOr(HeapLimit.Bytes / 8, reader, "transfer-bytes"),
             SizeOr(HeapLimit.Bytes / 4, reader, "answer-bytes"),
-            reader.Integer("full-percent", 0, 100));
+            reader.Integer("full-percent", 0, 100))
+        {
+            StateBytes = SizeOr(HeapLimit.Bytes / 4, reader, "state-bytes"),
+            BufferBytes = SizeOr(HeapLimit.Bytes / 5, reader, "buffer-bytes"),
+        };
         reader.RefuseUnknown();
         return settings;
     }

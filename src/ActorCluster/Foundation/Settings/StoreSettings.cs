@@ -5,10 +5,15 @@ namespace ActorCluster.Settings;
 /// <param name="MemoryBytes">For the store's caches and write buffers.</param>
 internal sealed record StoreSettings(bool IsOnDisk, long MemoryBytes)
 {
+    public const int MostOpenFiles = 256;
+
     private const long MinBytes = 16 << 20;
 
     /// <summary>For programs that make their settings themselves.</summary>
     public static StoreSettings InMemory { get; } = new(false, MinBytes);
+
+    /// <summary>How many files RocksDB may keep open.</summary>
+    public int MaxOpenFiles { get; init; } = MostOpenFiles;
 
     /// <summary>The part for recently used keys, in the heap. RocksDB gets the rest.</summary>
     public long HeapBytes => MemoryBytes / 4;

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Paxos;
+using ActorCluster.Core.Storage;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
@@ -27,6 +28,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     private readonly NodeFault _fault;
     private readonly TimeSpan _began;
     private readonly Acceptor _rules = new();
+    private readonly HeapTally _heap;
     private readonly AcceptorTurns _turns;
     private readonly RegisterRows _rows = new(MinJournalBytes);
     private List<PaxosEvent> _events = [];
@@ -34,8 +36,9 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     private long _deletable;
     private bool _isWriting;
 
-    public AcceptorActor(NodeSettings settings, NodeFault fault)
+    public AcceptorActor(NodeSettings settings, NodeFault fault, HeapTally heap)
     {
+        _heap = heap;
         (_settings, _fault, _began) = (settings, fault, _clock.HighResMonotonicClock);
         _turns = new AcceptorTurns(_rules.Step, PatienceTicks);
     }
@@ -56,6 +59,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
             }
 
             _rows.Written(LastSequenceNr, events);
+            _heap.Set(HeapKind.Registers, _rows.HeapBytes);
         }
         else if (message is RecoveryCompleted && new RestoredRegisters(_settings) is { Exists: true } restored)
         {
@@ -191,6 +195,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
         {
             _isWriting = false;
             _rows.Written(LastSequenceNr, written.Events);
+            _heap.Set(HeapKind.Registers, _rows.HeapBytes);
             Send(replies);
             if (through > _deletable)
             {

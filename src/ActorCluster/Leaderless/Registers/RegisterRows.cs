@@ -17,6 +17,9 @@ internal sealed class RegisterRows(long minBytes)
     private long _bytes;
     private long _needed;
 
+    /// <summary>The heap that the acceptor needs for the registers.</summary>
+    public long HeapBytes => _needed + (_places.Count * 1024L);
+
     /// <summary>Whether the oldest rows are to be written anew.</summary>
     public bool IsDue => _rows.Count > 1 && _bytes > Math.Max(minBytes, 3 * _needed);
 

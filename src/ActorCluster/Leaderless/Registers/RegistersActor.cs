@@ -317,7 +317,8 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         if (_acceptor is null && _clock.HighResMonotonicClock >= _acceptorFrom)
         {
             var (settings, fault) = (_parts.Settings, _parts.Fault);
-            _acceptor = Context.ActorOf(Props.Create(() => new AcceptorActor(settings, fault)), $"acceptor-{++_acceptors}");
+            var heap = _parts.View.Heap;
+            _acceptor = Context.ActorOf(Props.Create(() => new AcceptorActor(settings, fault, heap)), $"acceptor-{++_acceptors}");
             Context.Watch(_acceptor);
         }
 

@@ -1,6 +1,7 @@
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Storage;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using Akka.Actor;
@@ -22,7 +23,7 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
         }
 
         var registers = replica.Node.Services.Add(new RegisterService(replica.Settings.Requests));
-        registers.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblem;
+        registers.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblemOf(HeapKind.Registers);
         var parts = new RegisterParts(
             replica.Settings,
             replica.View,

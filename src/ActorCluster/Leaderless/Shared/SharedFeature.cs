@@ -1,6 +1,7 @@
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Storage;
 using ActorCluster.Http.Routing;
 using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
@@ -17,9 +18,9 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
         if (replica is { IsDefault: true, IsSimulated: false })
         {
             var parts = replica.Services.Add(new SharedParts(replica.Settings, () => replica.Members, () => replica.View.MemberId));
-            var gate = replica.Scope.ActorOf(SharedGate.Props(parts), SharedGate.Name);
+            var gate = replica.Scope.ActorOf(SharedGate.Props(parts, replica.View.Heap), SharedGate.Name);
             var data = replica.Node.Services.Add(new SharedData(replica.Settings, replica.System, gate));
-            data.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblem;
+            data.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblemOf(HeapKind.SharedData);
         }
     }
 

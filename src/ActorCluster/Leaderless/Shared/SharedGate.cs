@@ -1,3 +1,4 @@
+using ActorCluster.Core.Storage;
 using ActorCluster.Settings;
 using Akka.Actor;
 
@@ -16,14 +17,19 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(1);
 
     private readonly SharedParts _parts;
+    private readonly HeapTally _heap;
     private IActorRef? _actor;
     private bool _isRegistered;
 
-    public SharedGate(SharedParts parts) => _parts = parts;
+    public SharedGate(SharedParts parts, HeapTally heap)
+    {
+        _parts = parts;
+        _heap = heap;
+    }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static Props Props(SharedParts parts) => Akka.Actor.Props.Create(() => new SharedGate(parts));
+    public static Props Props(SharedParts parts, HeapTally heap) => Akka.Actor.Props.Create(() => new SharedGate(parts, heap));
 
     /// <summary>The gate of the member at an address.</summary>
     public static string PathAt(ActorSystem system, HostPort remoting)
@@ -54,6 +60,10 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
         {
             _parts.IsDiskFailing = disk.IsFailing;
         }
+        else if (message is SharedStore.Grown grown)
+        {
+            _heap.Add(HeapKind.SharedData, grown.Bytes);
+        }
         else if (message is not SharedProbe)
         {
             (_actor ?? Start()).Forward(message);
@@ -72,6 +82,7 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
         }
 
         Context.System.EventStream.Subscribe(Self, typeof(SharedStore.DiskChanged));
+        Context.System.EventStream.Subscribe(Self, typeof(SharedStore.Grown));
         return _actor = Context.ActorOf(SharedActor.Props(_parts), "data");
     }
 }

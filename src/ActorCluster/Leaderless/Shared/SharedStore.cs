@@ -20,6 +20,7 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Dictionary<string, SharedState> _states = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, long> _weights = new(StringComparer.Ordinal);
     private readonly List<StoreReply> _replies = [];
     private readonly string _path;
     private SharedFile? _file;
@@ -63,8 +64,8 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
         try
         {
             _file = new SharedFile(_path);
-            var states = _file.Read()
-                .ToImmutableDictionary(state => state.Key, state => new DurableDataEnvelope(SharedReplica.Of(state.Value)));
+            var states = _file.Read().ToImmutableDictionary(
+                state => state.Key, state => new DurableDataEnvelope(SharedReplica.Of(Weigh(state.Key, state.Value))));
             if (states.Count > 0)
             {
                 Sender.Tell(new LoadData(states));
@@ -80,13 +81,25 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
 
     private void Keep(Store store)
     {
-        _states[store.Key] = ((SharedReplica)store.Data.Data).State;
+        _states[store.Key] = Weigh(store.Key, ((SharedReplica)store.Data.Data).State);
         if (store.Reply is not null)
         {
             _replies.Add(store.Reply);
         }
 
         Write();
+    }
+
+    private SharedState Weigh(string key, SharedState state)
+    {
+        var bytes = state.HeapBytes + (4L * key.Length);
+        if (bytes - _weights.GetValueOrDefault(key) is not 0 and var growth)
+        {
+            _weights[key] = bytes;
+            Context.System.EventStream.Publish(new Grown(growth));
+        }
+
+        return state;
     }
 
     private void Write()
@@ -146,6 +159,9 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
 
     /// <summary>On the event stream: writes have begun to fail, or succeed again.</summary>
     public sealed record DiskChanged(bool IsFailing) : INoSerializationVerificationNeeded;
+
+    /// <summary>On the event stream: the replicator keeps so many more bytes in the heap, or fewer.</summary>
+    public sealed record Grown(long Bytes) : INoSerializationVerificationNeeded;
 
     private sealed record WriteAgain;
 

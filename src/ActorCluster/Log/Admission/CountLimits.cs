@@ -1,6 +1,8 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
@@ -10,8 +12,8 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster;
 
 /// <summary>
-/// Refuses commands that would exceed the maximum number of topics, groups or sagas. A node counts its own commands in flight, but not
-/// those of other nodes.
+/// Refuses commands that would exceed the maximum number of topics, groups or sagas, or the <see cref="HeapBudget"/>. A node counts its own
+/// commands in flight, but not those of other nodes.
 /// </summary>
 /// <param name="settings">The limits.</param>
 /// <param name="view">Provides the current counts and sizes of the state.</param>
@@ -24,6 +26,9 @@ internal sealed class CountLimits(
     Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
 {
     private const int HeapBytesPerSaga = 8 << 10;
+
+    /// <summary>The weight of a topic and a group with the longest names.</summary>
+    private const int MaxNamedBytes = 5 << 10;
 
     private readonly Lock _gate = new();
     private readonly HashSet<Task> _claims = [];
@@ -47,7 +52,8 @@ internal sealed class CountLimits(
 
     /// <summary>Returns one warning for each limit that is reached.</summary>
     public IEnumerable<string> Warnings() =>
-        new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1)).OfType<string>();
+        new[] { _topics, _groups, _sagas }.Select(limit => limit.Problem(view.Counts, 1))
+            .Append(settings.Replica is null ? view.HeapBudget.Warning : null).OfType<string>();
 
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken cancellation)
     {
@@ -56,7 +62,9 @@ internal sealed class CountLimits(
         var counts = view.Counts;
         var maxGrowth = (long)command.Operations.Length + settings.Requests.MaxWaiting;
         var isNear = _topics.IsExceeded(counts, maxGrowth) || _groups.IsExceeded(counts, maxGrowth) || _sagas.IsExceeded(counts, maxGrowth);
-        return isNear
+        var mayFillHeap = !view.HeapBudget.HasRoomFor(HeapKind.Topics, maxGrowth * MaxNamedBytes)
+            || Array.Exists(command.Operations, each => each.Cost.Heap is not null);
+        return isNear || mayFillHeap
             ? TryExecute(command, GrowthBy(command, SagasOf(command).Count()), cancellation) ?? ConfirmAsync(command, cancellation)
             : execute(command, cancellation);
     }
@@ -81,7 +89,7 @@ internal sealed class CountLimits(
         var claim = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         lock (_gate)
         {
-            if (Problem(_claimed + growth) is not null)
+            if (CountProblem(_claimed + growth) is not null || !view.HeapBudget.TryClaim(growth.Kind, growth.Bytes))
             {
                 return null;
             }
@@ -106,6 +114,7 @@ internal sealed class CountLimits(
                     _claims.Remove(claim.Task);
                 }
 
+                view.HeapBudget.Release(growth.Bytes);
                 claim.SetResult();
             }
         }
@@ -159,20 +168,41 @@ internal sealed class CountLimits(
             return default;
         }
 
-        var topics = command.Operations.Select(each => each.Cost.Topic).Where(topic => topic is not null && !counts.HasTopic(topic));
-        var groups = command.Operations.Select(operation => operation.Cost.Group)
-            .Where(made => made is { } each && !counts.HasGroup(each.Topic, each.Group));
-        return new Growth(topics.Distinct().Count(), groups.Distinct().Count(), newSagas);
+        var growth = new Growth(0, 0, newSagas);
+        HashSet<(string Topic, string? Group)>? created = null;
+        foreach (var operation in command.Operations)
+        {
+            var cost = operation.Cost;
+            if (cost.Topic is { } topic && !counts.HasTopic(topic) && (created ??= []).Add((topic, null)))
+            {
+                growth = growth.Adding(HeapKind.Topics, EventWeights.OfTopic(topic)) with { Topics = growth.Topics + 1 };
+            }
+
+            if (cost.Group is { } group && !counts.HasGroup(group.Topic, group.Group) && (created ??= []).Add(group))
+            {
+                growth = growth.Adding(HeapKind.ConsumerGroups, EventWeights.OfGroup(group.Group)) with { Groups = growth.Groups + 1 };
+            }
+
+            growth = cost.Heap is { } heap ? growth.Adding(heap.Kind, heap.BytesIn(counts)) : growth;
+        }
+
+        return growth;
     }
 
-    private string? Problem(Growth growth) =>
+    private string? Problem(Growth growth) => CountProblem(growth) ?? view.HeapBudget.ProblemOf(growth.Kind, growth.Bytes);
+
+    private string? CountProblem(Growth growth) =>
         _topics.Problem(view.Counts, growth.Topics)
             ?? _groups.Problem(view.Counts, growth.Groups)
             ?? _sagas.Problem(view.Counts, growth.Sagas);
 
-    /// <summary>How many topics, groups and sagas a command creates.</summary>
-    private readonly record struct Growth(int Topics, int Groups, int Sagas)
+    /// <summary>How many topics, groups and sagas a command creates, and what it adds to the heap.</summary>
+    private readonly record struct Growth(int Topics, int Groups, int Sagas, HeapKind Kind = default, long Bytes = 0)
     {
+        /// <summary>The kind that is refused first decides.</summary>
+        public Growth Adding(HeapKind kind, long bytes) =>
+            bytes <= 0 ? this : this with { Kind = Bytes > 0 && Kind < kind ? Kind : kind, Bytes = Bytes + bytes };
+
         public static Growth operator +(Growth a, Growth b) => new(a.Topics + b.Topics, a.Groups + b.Groups, a.Sagas + b.Sagas);
 
         public static Growth operator -(Growth a, Growth b) => new(a.Topics - b.Topics, a.Groups - b.Groups, a.Sagas - b.Sagas);

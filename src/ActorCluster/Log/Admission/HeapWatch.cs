@@ -3,8 +3,8 @@ using ActorCluster.Settings;
 namespace ActorCluster;
 
 /// <summary>
-/// Detects when the heap is nearly full of live objects. Sagas, topics and message IDs have no quota in bytes, and a state that does not
-/// fit in memory crashes the node at every start.
+/// Detects when the heap is nearly full of live objects. It backs up the budgets, which rest on estimates and leave out running sagas and
+/// connections.
 /// </summary>
 /// <param name="limitBytes">The limit of the heap.</param>
 /// <param name="maxPercent">The percentage of the limit that may be in use.</param>
@@ -28,8 +28,8 @@ internal sealed class HeapWatch(long limitBytes, int maxPercent, Func<long> used
     {
         var isFull = usedBytes() > limitBytes / 100 * maxPercent;
         _problem = !isFull ? null
-            : "new events and sagas are refused, as are writes of persistent actors and registers, and more shared data: "
-                + $"this node uses more than {maxPercent} percent of its heap's {limitBytes >> 20} MiB; "
+            : $"new data except keys is refused: this node uses more than {maxPercent} percent of its heap's {limitBytes >> 20} MiB "
+                + "(actorcluster.memory.full-percent); "
                 + "cancel sagas, delete keys, topics or registers, shorten the windows of message IDs, or give it more memory";
         _checksWhileFull = isFull ? _checksWhileFull + 1 : 0;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Storage;
 using ActorCluster.Modules.Declaring;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
@@ -39,6 +40,9 @@ internal sealed class NodeCapacity(
     /// <inheritdoc cref="CountLimits.SagasProblem"/>
     public string? SagasProblem => Counts.SagasProblem ?? (GrowthProblem is { } problem ? $"no room ({problem})" : null);
 
+    /// <summary>The same as <see cref="GrowthProblem"/>, for data that stays in the heap.</summary>
+    public string? GrowthProblemOf(HeapKind kind) => GrowthProblem ?? view.HeapBudget.ProblemOf(kind, 1);
+
     /// <summary>Returns one warning for each limit that is reached.</summary>
     public IEnumerable<string> Warnings()
     {
@@ -55,6 +59,11 @@ internal sealed class NodeCapacity(
             return Task.FromResult(Failures.Of(Code.NoSpace, problem));
         }
 
+        if (limits.HasFlag(Limits.Storage) && view.BufferBudget?.IsOverrunBy(view) == true)
+        {
+            return Task.FromResult(Failures.Of(Code.TooManyRequests, BufferBudget.Refusal));
+        }
+
         return ProblemOfState(limits) is { } full
             ? ConfirmAsync(command, limits, full, cancellation)
             : SubmitAsync(command, limits, cancellation);
@@ -69,6 +78,7 @@ internal sealed class NodeCapacity(
 
     private string? ProblemOfState(Limits limits) =>
         (limits.HasFlag(Limits.Storage) ? QuotaProblem?.Invoke() : null)
+        ?? (limits.HasFlag(Limits.Reserve) ? view.HeapBudget.ProblemOf(HeapKind.Events, 1) : null)
         ?? (limits.HasFlag(Limits.Keys) ? view.KeySpace.Problem(KeyRoom) : null);
 
     private Task<Answer> SubmitAsync(ParsedCommand command, Limits limits, CancellationToken cancellation) =>

@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Core;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Modules.Declaring;
 
@@ -25,6 +27,15 @@ internal enum Limits
 
     /// <summary>The maximum numbers of topics, groups and so on. They apply to the things that a cost names.</summary>
     Counts = 32,
+}
+
+/// <summary>The most bytes of a kind that an operation keeps in the heap, given what exists already.</summary>
+internal sealed record HeapGrowth(HeapKind Kind, Func<StateCounts, long> BytesIn)
+{
+    public HeapGrowth(HeapKind kind, long bytes)
+        : this(kind, _ => bytes)
+    {
+    }
 }
 
 /// <summary>What an operation does to the limited resources. A node checks this before the operation enters the log.</summary>
@@ -68,6 +79,9 @@ internal readonly record struct OperationCost
 
     /// <summary>The ID of the saga that the operation creates unless it exists.</summary>
     public string? Saga { get; init; }
+
+    /// <summary>What the operation adds to the heap, besides a new <see cref="Topic"/> or <see cref="Group"/>.</summary>
+    public HeapGrowth? Heap { get; init; }
 
     private Limits WhenSmall { get; }
 

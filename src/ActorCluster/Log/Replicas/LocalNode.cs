@@ -17,6 +17,8 @@ internal sealed record NodeDefinition(
 internal sealed class LocalNode
 {
     private readonly ConcurrentDictionary<Replica, bool> _running = [];
+    private readonly HeapBudget _heap;
+    private readonly BufferBudget _buffers;
     private readonly NodeDefinition _definition;
 
     /// <param name="settings">The node's settings, which are also those of the default space's replica.</param>
@@ -30,6 +32,8 @@ internal sealed class LocalNode
         Peers = peers;
         _definition = definition;
         Checkup = new NodeCheckup(settings, system.Log) { OtherWarnings = () => Default.Check() };
+        _heap = new(settings.Memory.StateBytes);
+        _buffers = new(settings.Memory.BufferBytes);
         Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
         Subscribers = new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
     }
@@ -74,6 +78,7 @@ internal sealed class LocalNode
             Default = replica;
         }
 
+        ShareMemoryWith(replica);
         replica.Start();
         _running[replica] = true;
         replica.Scope.OnStop(() => _running.TryRemove(replica, out _));
@@ -94,6 +99,15 @@ internal sealed class LocalNode
 
     /// <summary>Transfers the leadership of every log that this node leads.</summary>
     public Task StepAsideAsync() => Task.WhenAll(Replicas.Select(replica => replica.StepAsideAsync()));
+
+    private void ShareMemoryWith(Replica replica)
+    {
+        replica.View.HeapBudget = _heap;
+        replica.View.Heap.MoveTo(_heap.Used);
+        replica.Scope.OnStop(() => replica.View.Heap.MoveTo(null));
+        replica.View.BufferBudget = _buffers;
+        _buffers.Add(replica);
+    }
 
     private void WarmUp()
     {

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Storage;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
@@ -17,6 +18,8 @@ namespace ActorCluster.StateMachine;
 /// <param name="self">The state machine's actor, which receives <see cref="Look"/> while there are leases.</param>
 internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, IScheduler scheduler, IActorRef self)
 {
+    public const long LeaseBytes = 256;
+
     private const int MaxEndedAtOnce = 2000;
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
 
@@ -104,6 +107,7 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
         lock (_deadlines)
         {
             change(scheduler.HighResMonotonicClock);
+            view.Heap.Set(HeapKind.Leases, _deadlines.Count * LeaseBytes);
         }
 
         LookLater();

@@ -28,6 +28,9 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     /// </summary>
     private const int MostLogs = 8;
 
+    /// <summary>A requested snapshot leaves fewer events in the heap than a regular one, because each space has its own.</summary>
+    private const int MaxUnfiledBytes = 256 << 10;
+
     private StateCursor? _cursor;
     private int _unwritten;
     private bool _isSliceDue;
@@ -81,7 +84,8 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     {
         if (!IsBusy && _filing is null && _lastBegun < request.Through && request.Through <= state.Applied.Index)
         {
-            Begin(state, request.RewriteBytes is { } bytes ? state.EventArchive.PlanToFree(bytes) : state.EventArchive.Plan());
+            var archive = state.EventArchive;
+            Begin(state, request.RewriteBytes is { } bytes ? archive.PlanToFree(bytes) : archive.Plan(MaxUnfiledBytes));
         }
     }
 

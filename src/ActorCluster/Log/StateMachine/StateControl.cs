@@ -12,6 +12,9 @@ internal abstract record StateControl : INoSerializationVerificationNeeded
     /// <param name="RewriteBytes">If set, up to this many bytes of events move out of files that have any sizeable unused part.</param>
     public sealed record Snapshot(LogIndex Through, long? RewriteBytes) : StateControl;
 
+    /// <summary>Empties the caches, because other replicas need the memory.</summary>
+    public sealed record DropCaches : StateControl;
+
     /// <summary>Stops applying entries, and reports the last entry taken.</summary>
     public sealed record Pause : StateControl
     {

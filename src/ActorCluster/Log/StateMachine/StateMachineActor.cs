@@ -49,6 +49,8 @@ internal sealed class StateMachineActor(
         {
             Handle(message);
             view.SnapshotInProgress = _pump.InProgress;
+            view.CacheBytes = _state.CacheBytes;
+            view.BufferBudget?.Report(view);
         }
         catch (DamagedFileException damage) when (view.Damage.IsRepairable && view.Member.Configuration.Members.Count != 1)
         {
@@ -118,6 +120,10 @@ internal sealed class StateMachineActor(
         {
             case StateControl.Snapshot request when _hasState:
                 _pump.Request(request, _state);
+                break;
+            case StateControl.DropCaches when _hasState:
+                _state.DropCaches();
+                _keys.Publish(_state.Keys);
                 break;
             case StateControl.Pause pause:
                 (_hasState, _isPaused) = (false, true);
@@ -223,6 +229,8 @@ internal sealed class StateMachineActor(
         _pump.Replaced(bytes, state);
         _news.Note(state.TopicChangesSince(_state), default);
         (_state.Context.Store as IDisposable)?.Dispose();
+        _state.Context.Heap.MoveTo(null);
+        state.Context.Heap.MoveTo(view.Heap);
         (_state, _term) = (state, state.Applied.Term);
         (view.Counts, view.Damage.OfStore) = (state.Counts, null);
         view.Auth.Show(state.Auth);

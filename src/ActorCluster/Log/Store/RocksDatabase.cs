@@ -17,7 +17,7 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     private const long SpareBytes = 1 << 20;
 
     private const string Common = """
-        create_if_missing=true; create_missing_column_families=true; max_open_files=256; max_file_opening_threads=1;
+        create_if_missing=true; create_missing_column_families=true; max_file_opening_threads=1;
         skip_stats_update_on_db_open=true; avoid_flush_during_shutdown=true; allow_fallocate=false; bytes_per_sync=1M;
         info_log_level=WARN_LEVEL; max_log_file_size=256K; keep_log_file_num=2; stats_dump_period_sec=0; stats_persist_period_sec=0;
         max_manifest_file_size=64K; max_manifest_space_amp_pct=100; allow_concurrent_memtable_write=false;
@@ -46,12 +46,13 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     /// <param name="folder">The database's files.</param>
     /// <param name="memoryBytes">At most half is for the two write buffers of each family.</param>
     /// <param name="blocks">The block cache.</param>
-    public RocksDatabase(string folder, long memoryBytes, BlockCache blocks)
+    /// <param name="maxOpenFiles">Further tables are opened for each read.</param>
+    public RocksDatabase(string folder, long memoryBytes, BlockCache blocks, int maxOpenFiles)
     {
         Folder = folder;
         using var held = blocks.Hold();
         var cache = held.Pointer;
-        var common = $"{Common} write_buffer_size={Math.Min(memoryBytes / 8, 16 << 20)};";
+        var common = $"{Common} max_open_files={maxOpenFiles}; write_buffer_size={Math.Min(memoryBytes / 8, 16 << 20)};";
         var options = stackalloc[] { OptionsOf(common + Scattered, cache), OptionsOf(common + Appended, cache) };
         nint error = 0;
         fixed (byte* first = "default"u8, second = "values"u8)

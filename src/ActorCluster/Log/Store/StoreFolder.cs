@@ -16,11 +16,10 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
 {
     private const long OfflineMemoryBytes = 64 << 20;
 
-    /// <summary>A store opens a quarter of its 256 tables at once, and a few other files.</summary>
-    private const int DescriptorsAtStart = 80;
-
     private readonly ConcurrentDictionary<string, RocksStore> _open = [];
     private readonly Lazy<BlockCache> _cache = cacheOwner?._cache ?? new(() => new BlockCache(memoryBytes / 2));
+
+    public int MaxOpenFiles { get; init; } = Settings.StoreSettings.MostOpenFiles;
 
     public long FileBytes => _open.Values.Sum(store => store.Database.Sum(RocksDatabase.FileBytes));
 
@@ -31,7 +30,10 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
     public static StoreFolder? Of(NodeSettings settings, ILoggingAdapter log, StoreFolder? ofNode = null)
     {
         var (path, nativeBytes) = (Path.Combine(settings.DataDirectory, "store"), settings.Store.MemoryBytes - settings.Store.HeapBytes);
-        var stores = new StoreFolder(path, nativeBytes, text => log.Warning("{0}", text), ofNode);
+        var stores = new StoreFolder(path, nativeBytes, text => log.Warning("{0}", text), ofNode)
+        {
+            MaxOpenFiles = settings.Store.MaxOpenFiles,
+        };
         stores.Clear();
         if (settings.Store.IsOnDisk && !Rocks.IsAvailable && settings.Replica is null)
         {
@@ -59,7 +61,8 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
     /// <param name="fill">Puts a checkpoint's files into the new store's folder, and returns their size; null for an empty store.</param>
     public RocksStore Open(Func<string, long>? fill = null)
     {
-        ConnectionBudget.OfProcess.MakeRoom(DescriptorsAtStart);
+        // A store opens a quarter of its tables at once, and a few other files.
+        ConnectionBudget.OfProcess.MakeRoom((MaxOpenFiles / 4) + 16);
         try
         {
             return OpenInNewFolder(fill);
@@ -98,7 +101,7 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         try
         {
             var bytes = fill?.Invoke(folder) ?? 0;
-            var database = new RocksDatabase(folder, memoryBytes, _cache.Value) { Closed = () => Delete(folder) };
+            var database = new RocksDatabase(folder, memoryBytes, _cache.Value, MaxOpenFiles) { Closed = () => Delete(folder) };
             return _open[folder] = new RocksStore(database) { OpenedBytes = bytes };
         }
         catch

@@ -4,6 +4,7 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Storage;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster;
@@ -129,6 +130,20 @@ internal sealed class NodeView(NodeId name)
 
     /// <summary>Why erased events cannot be removed from this node's files now; null if nothing is in the way.</summary>
     public string? ErasureProblem { get; set; }
+
+    /// <summary>The things that this replica keeps in the heap, those of its state included.</summary>
+    public HeapTally Heap { get; } = new();
+
+    /// <summary>The node's limit for the <see cref="Heap"/> of all replicas.</summary>
+    public HeapBudget HeapBudget { get; set; } = new(long.MaxValue / 2);
+
+    public BufferBudget? BufferBudget { get; set; }
+
+    /// <summary>The size of the state's caches. Written by the state machine's actor.</summary>
+    public long CacheBytes { get; set; }
+
+    /// <summary>This replica's part of the <see cref="BufferBudget"/>, which writes it.</summary>
+    public long BufferBytes { get; set; }
 
     /// <summary>The heap for recently used keys.</summary>
     public long KeyCacheBytes { get; init; } = Settings.StoreSettings.InMemory.HeapBytes;
@@ -258,6 +273,9 @@ internal sealed class NodeView(NodeId name)
     {
         /// <summary>The leader's rules while this member is the leader; otherwise null.</summary>
         public Leader? LeaderRules { get; init; }
+
+        /// <summary>The weight of the entries in memory.</summary>
+        public long LogBytes { get; init; }
 
         /// <inheritdoc cref="Core.Raft.Role.Missing"/>
         public EntryId? Missing { get; init; }

@@ -17,7 +17,9 @@ internal sealed class Tokens(TimeSpan ttl, TimeProvider time)
     private const int StampAt = HMACSHA256.HashSizeInBytes;
     private const int EndAt = StampAt + sizeof(long);
     private const int UserAt = EndAt + sizeof(long);
-    private const int MaxRemembered = 100_000;
+
+    /// <summary>A token with the longest user name takes 5 KiB, so the tokens use at most a sixteenth of the heap.</summary>
+    private static readonly int MaxRemembered = (int)Math.Min(100_000, Settings.HeapLimit.Bytes / (80 << 10));
 
     private readonly ConcurrentDictionary<string, Use> _used = new(StringComparer.Ordinal);
     private readonly long _ttlMs = (long)ttl.TotalMilliseconds;

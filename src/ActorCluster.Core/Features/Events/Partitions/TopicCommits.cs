@@ -52,6 +52,8 @@ internal sealed class TopicCommits(Topic topic)
     public void Remove(string group)
     {
         topic.Store.Rows.DeletePrefix(PartitionTables.Commits, PrefixOf(group));
+        var bytes = _groups.TryGetValue(group, out var all) ? EventWeights.OfCommits(group) + (all.Count * EventWeights.Commit) : 0;
+        topic.Store.Heap.Add(HeapKind.KafkaOffsets, -bytes);
         _groups = _groups.Remove(group);
     }
 
@@ -76,8 +78,13 @@ internal sealed class TopicCommits(Topic topic)
     /// <summary>A group's name among the topic's own groups.</summary>
     public string ShownName(string group) => topic.Groups.ContainsKey(group) ? $"kafka:{group}" : group;
 
-    private void Set(string group, int partition, Committed committed) => _groups = _groups.WithComparers(StringComparer.Ordinal)
-        .SetItem(group, _groups.GetValueOrDefault(group, ImmutableDictionary<int, Committed>.Empty).SetItem(partition, committed));
+    private void Set(string group, int partition, Committed committed)
+    {
+        var all = _groups.GetValueOrDefault(group, ImmutableDictionary<int, Committed>.Empty);
+        var bytes = (all.IsEmpty ? EventWeights.OfCommits(group) : 0) + (all.ContainsKey(partition) ? 0 : EventWeights.Commit);
+        topic.Store.Heap.Add(HeapKind.KafkaOffsets, bytes);
+        _groups = _groups.WithComparers(StringComparer.Ordinal).SetItem(group, all.SetItem(partition, committed));
+    }
 
     private StoreKey PrefixOf(string group) => new StoreKey().Text(group).Text(topic.Name);
 }

@@ -168,6 +168,14 @@ internal sealed class TopicPartitions(Topic topic)
 
     public void Save() => Store.PutNumbers(PartitionTables.Layouts, Prefix, _base, _several.Length, Times.MarkedFrom);
 
+    public void Reload()
+    {
+        if (Store.Get(PartitionTables.Layouts, Prefix) is { } row)
+        {
+            Load(new(row));
+        }
+    }
+
     private void Load(CompactReader row)
     {
         _base = row.Number();

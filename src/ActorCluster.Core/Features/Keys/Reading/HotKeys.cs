@@ -21,6 +21,8 @@ internal sealed class HotKeys
 
     public long MaxBytes { get; set; } = 4 << 20;
 
+    public long Bytes => _youngBytes + (_old.Count > 0 ? MaxBytes / 2 : 0);
+
     /// <param name="key">The key.</param>
     /// <param name="promotes">Whether the key stays longer. A scan must not displace hot keys.</param>
     public KeyVersion? Find(ReadOnlyMemory<byte> key, bool promotes)
@@ -67,6 +69,16 @@ internal sealed class HotKeys
             {
                 Add(hashed, version);
             }
+        }
+    }
+
+    public void Clear()
+    {
+        lock (_gate)
+        {
+            _young = [];
+            _old = [];
+            _youngBytes = 0;
         }
     }
 

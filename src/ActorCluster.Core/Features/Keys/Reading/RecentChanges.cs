@@ -18,6 +18,11 @@ internal sealed class RecentChanges(Revision oldest)
     private long _bytes;
     private Revision _oldest = oldest;
 
+    public long Bytes => _bytes;
+
+    /// <summary>Keeps only enough for the watches that are a moment behind.</summary>
+    public void Shrink() => Trim(KeptBytes / 64);
+
     /// <summary>False once a revision has turned out too large.</summary>
     public bool Keeps(Revision revision) => revision >= _oldest;
 
@@ -59,7 +64,7 @@ internal sealed class RecentChanges(Revision oldest)
             _oldest = _changes[dropped].Revision.Next;
         }
 
-        var kept = new KeyChange[_changes.Length];
+        var kept = new KeyChange[Math.Min(_changes.Length, 4 * (_count - dropped))];
         _changes.AsSpan(dropped.._count).CopyTo(kept);
         (_changes, _count, _sealed) = (kept, _count - dropped, Math.Max(0, _sealed - dropped));
     }

@@ -15,6 +15,8 @@ internal sealed class SagaTable(IStore store)
     private long _cachedBytes;
     private bool _areCountsChanged;
 
+    public long CacheBytes => _cachedBytes;
+
     public int CountOf(SagaStatus status) => _counts[(int)status];
 
     public SagaState? Find(string id) => Load(id).Saga;
@@ -57,6 +59,13 @@ internal sealed class SagaTable(IStore store)
         return store;
     }
 
+    public void DropCache()
+    {
+        Flush();
+        _cached.Clear();
+        _cachedBytes = 0;
+    }
+
     public DueSagas Ask(DueSagasQuery query)
     {
         Flush();
@@ -83,9 +92,7 @@ internal sealed class SagaTable(IStore store)
     {
         if (_cachedBytes > MaxCachedBytes && _cached.Count > 1)
         {
-            Flush();
-            _cached.Clear();
-            _cachedBytes = 0;
+            DropCache();
         }
 
         if (!_cached.TryGetValue(id, out var cached))

@@ -10,6 +10,13 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 /// </summary>
 internal sealed class Dispatcher
 {
+    public const int LeaseBytes = 512;
+
+    /// <summary>The rows of the workers. A filter with a short name is several objects in the heap.</summary>
+    public static readonly HeapTable WorkerRows = new(WorkflowTables.Workers, HeapKind.Workers, RowBytes: 16 << 10, Factor: 32);
+
+    private const int QueueBytes = 4 << 10;
+
     private readonly RuleContext _context;
     private readonly IStore _store;
     private readonly Totals _totals;
@@ -40,6 +47,8 @@ internal sealed class Dispatcher
         {
             _workers[item.Worker].Add(item);
         }
+
+        Reweigh();
     }
 
     /// <summary>Fixes the messages of a turn that is being leased.</summary>
@@ -60,6 +69,13 @@ internal sealed class Dispatcher
 
     /// <summary>When the first timer is due or the first lease ends.</summary>
     public long DueUnixMs => Workers.Select(worker => worker.DueUnixMs).Append(_timers.NextDueUnixMs ?? long.MaxValue).Min();
+
+    public static long WeightOf(Worker worker)
+    {
+        var row = new RecordWriter();
+        worker.Write(row);
+        return WorkerRows.WeightOf(row.Length);
+    }
 
     /// <summary>The workers that accept the queue's items, whether or not they have room.</summary>
     public IEnumerable<WorkerSlots> Serving(QueueName queue) => Workers.Where(each => each.Worker.TakesWork && each.Matches(queue));
@@ -149,7 +165,7 @@ internal sealed class Dispatcher
 
         var writer = new RecordWriter();
         worker.Write(writer);
-        _store.Put(WorkflowTables.Workers, WorkflowTables.KeyOf(worker.Id), writer.Written.Span);
+        WorkerRows.Put(_context, WorkflowTables.KeyOf(worker.Id), writer.Written.Span);
         _freed.Add(worker.Id);
         if (worker.IsClosed)
         {
@@ -187,6 +203,7 @@ internal sealed class Dispatcher
         _ready.Clear();
         _changed.Clear();
         _dueUnixMs = long.MaxValue;
+        Reweigh();
     }
 
     /// <summary>An item that must run alone gets an idle worker, or else reserves the one that is nearest to being idle.</summary>
@@ -223,9 +240,12 @@ internal sealed class Dispatcher
         if (worker is { Worker.IsClosed: true, Count: 0 })
         {
             _workers.Remove(worker.Worker.Id);
-            _store.Delete(WorkflowTables.Workers, WorkflowTables.KeyOf(worker.Worker.Id));
+            WorkerRows.Delete(_context, WorkflowTables.KeyOf(worker.Worker.Id));
         }
     }
+
+    private void Reweigh() =>
+        _context.Heap.Set(HeapKind.WorkflowTasks, (_queues.Count * (long)QueueBytes) + Workers.Sum(each => each.Count * (long)LeaseBytes));
 
     private void Place(WorkItem item)
     {

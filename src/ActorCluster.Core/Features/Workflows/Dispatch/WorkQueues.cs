@@ -50,6 +50,8 @@ internal sealed class WorkQueues
         }
     }
 
+    public int Count => _firsts.Count;
+
     /// <summary>The queues that have items.</summary>
     public IEnumerable<QueueName> Names => _firsts.Keys;
 

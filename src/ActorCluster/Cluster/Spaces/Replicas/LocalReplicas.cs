@@ -12,6 +12,7 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
     private readonly ConcurrentDictionary<ulong, SpaceReplica> _byGroup = [];
     private readonly Chore _cleaning = new("Disposing of the replicas that this node no longer holds", spaces.Root.System.Log);
     private readonly ReplicaDisposal _disposal = new(spaces.Root);
+    private readonly Lock _admitting = new();
     private readonly List<Task> _retiring = [];
     private readonly IdleCollection _collection = new();
     private (SpacePlan? Plan, bool IsConfirmed) _followed;
@@ -27,6 +28,30 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
 
     public SpaceReplica? Find(ulong group) => _byGroup.TryGetValue(group, out var replica) ? replica : null;
 
+    /// <summary>Gives a replica its <see cref="SpaceReplica.Room"/>, or returns why there is none and has idle ones sleep.</summary>
+    public string? Admit(SpaceReplica waking, long stateBytes)
+    {
+        lock (_admitting)
+        {
+            List<(ReplicaRoom, bool)> others =
+            [
+                .. from replica in All
+                   let reserved = replica.Room
+                   where reserved is not null
+                   select (reserved, replica.Node?.View.Counts is null),
+            ];
+            var room = ReplicaRoom.For(stateBytes, others.Count, OpenFiles.ForSpaces);
+            if (room.ProblemBeside(others, Root.View.HeapBudget, OpenFiles.ForSpaces) is { } problem)
+            {
+                All.ToList().ForEach(replica => replica.Sleep.GiveWay());
+                return problem;
+            }
+
+            waking.Room = room;
+            return null;
+        }
+    }
+
     public void Tick()
     {
         var isConfirmed = spaces.Plan.IsConfirmed;
@@ -36,7 +61,7 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
             Follow(_followed.Plan, isConfirmed);
         }
 
-        var checks = All.Count(replica => replica is { Sleep.IsChecking: true, Node: not null });
+        var checks = All.Count(replica => replica is { Sleep.IsChecking: true, Node: not null } or { Shortage: not null });
         foreach (var replica in All)
         {
             if (replica is { Sleep.IsCheckDue: true, Node: null } && checks++ < MaxChecks)

@@ -37,21 +37,10 @@ internal sealed record ReplicaFolder(string Path)
     public string? Refusal => DataDirectory.RefusalIn(Path);
 
     /// <summary>Whether the replica slept when it last stopped. One that did not may have work, and starts with its node.</summary>
-    public bool IsAsleep
-    {
-        get => File.Exists(SleepMark);
-        set
-        {
-            if (value)
-            {
-                File.WriteAllBytes(SleepMark, []);
-            }
-            else if (IsAsleep)
-            {
-                File.Delete(SleepMark);
-            }
-        }
-    }
+    public bool IsAsleep => File.Exists(SleepMark);
+
+    /// <summary>The heap that the sleeping replica's state needs; 0 if that is unknown.</summary>
+    public long StateBytes => IsAsleep && long.TryParse(File.ReadAllBytes(SleepMark), out var bytes) ? bytes : 0;
 
     private string Parent => System.IO.Path.GetDirectoryName(Path)!;
 
@@ -63,6 +52,16 @@ internal sealed record ReplicaFolder(string Path)
 
     public static ReplicaFolder Of(string nodeFolder, Space space, Seat replica) =>
         new(System.IO.Path.Combine(DataDirectory.SpacesFolder(nodeFolder), $"{space.Name}.{space.Layout.Group:x}.{replica.MemberId:x}"));
+
+    public void MarkAsleep(long stateBytes) => File.WriteAllText(SleepMark, $"{stateBytes}");
+
+    public void MarkAwake()
+    {
+        if (IsAsleep)
+        {
+            File.Delete(SleepMark);
+        }
+    }
 
     /// <summary>Null if the path is not that of a replica's folder. One that was put aside may have been moved anywhere.</summary>
     public static ReplicaFolder? At(string path)

@@ -13,6 +13,8 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
     /// <summary>Waking replays the entries after the last snapshot.</summary>
     private const int MaxReplayedEntries = 1000;
 
+    private const int MinIdleMs = 1000;
+
     private volatile SpaceActivity _activity = new(HasWork: !folder.IsAsleep, long.MaxValue, 0);
     private volatile bool _isChecking;
     private volatile bool _isErasing;
@@ -27,6 +29,16 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
     public void BeginCheck() => _isChecking = true;
 
     public void NoteUse() => Volatile.Write(ref _usedUntilMs, Environment.TickCount64 + (long)settings.Spaces.SleepAfter.TotalMilliseconds);
+
+    /// <summary>Another space needs the room: lets the replica sleep before its time, unless it was just used.</summary>
+    public void GiveWay()
+    {
+        var until = Volatile.Read(ref _usedUntilMs);
+        if (Environment.TickCount64 > until - (long)settings.Spaces.SleepAfter.TotalMilliseconds + MinIdleMs)
+        {
+            Interlocked.CompareExchange(ref _usedUntilMs, 0, until);
+        }
+    }
 
     /// <summary>The size of the keys, and that of the events at the last <see cref="LookAsync"/>.</summary>
     public long BytesOf(Replica node) => node.View.KeySpace.CountedBytes + _activity.EventBytes;

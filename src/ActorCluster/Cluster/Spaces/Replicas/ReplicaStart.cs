@@ -10,17 +10,14 @@ namespace ActorCluster.Spaces;
 /// <summary>Starts a space's replica: the same log and features as the node's own, with a folder and actors of its own.</summary>
 internal sealed class ReplicaStart(NodeSpaces spaces)
 {
-    /// <summary>A node's replicas divide one log's memory among them. Smaller parts than this would cost too many snapshots.</summary>
-    private const int MaxMemoryDivisor = 4;
-
     private static readonly TimeSpan LookupPause = TimeSpan.FromMilliseconds(200);
 
     private Replica Root => spaces.Root;
 
     /// <exception cref="IOException">The folder cannot be used, or the space's backup is missing.</exception>
-    public async Task<Replica> StartAsync(Space space, ReplicaFolder folder, Func<string?> quotaProblem)
+    public async Task<Replica> StartAsync(Space space, ReplicaFolder folder, ReplicaRoom room, Func<string?> quotaProblem)
     {
-        var (settings, group) = (SettingsOf(space, folder), space.Layout.Group);
+        var (settings, group) = (SettingsOf(space, folder, room), space.Layout.Group);
         var claim = DataDirectory.Claim(settings);
         var scope = LogScope.Begin(Root.System, space.Name, group);
         try
@@ -57,10 +54,9 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
     }
 
     /// <summary>Once a space has served, an empty replica only joins. Otherwise three that lost their data would found it anew.</summary>
-    private NodeSettings SettingsOf(Space space, ReplicaFolder folder)
+    private NodeSettings SettingsOf(Space space, ReplicaFolder folder, ReplicaRoom room)
     {
         var (own, isFounding) = (Root.Settings, !space.Layout.IsServedIn(Root.ClusterId));
-        var (log, divisor) = (own.Raft.Compaction, Math.Clamp(spaces.Replicas.All.Count(), 1, MaxMemoryDivisor));
         return own with
         {
             Members = [.. space.Layout.All.Select(replica => replica.Node).Distinct().Order().Select(MemberOf)],
@@ -69,9 +65,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
             Replica = new(folder.PersistenceId, own.DataDirectory),
             Backups = null,
             Repair = own.Repair with { JoinsWhenEmpty = false },
-            Store = own.Store with { MemoryBytes = own.Store.MemoryBytes / divisor },
-            Snapshot = own.Snapshot with { Entries = Math.Max(1, own.Snapshot.Entries / divisor) },
-            Raft = own.Raft with { Compaction = log with { TailBytes = log.TailBytes / divisor } },
+            Store = own.Store with { MaxOpenFiles = room.StoreFiles },
             ReadModelStore = own.ReadModelStore is { } shared
                 ? new(shared.ConnectionString, $"space_{StableId.Of([shared.Schema]) >> 32:x8}_{space.Id}", shared.TakeoverAfter)
                 : null,

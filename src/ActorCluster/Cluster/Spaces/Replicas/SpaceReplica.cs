@@ -1,4 +1,5 @@
 using ActorCluster.Core.Spaces;
+using ActorCluster.Core.Storage;
 using ActorCluster.Settings;
 using Akka.Event;
 
@@ -24,6 +25,8 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
 {
     private const long MaxRestartPauseMs = 60_000;
 
+    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(100);
+
     private readonly SemaphoreSlim _turn = new(1);
     private readonly Chore _chore = new($"The care of space {space.Name}", spaces.Root.System.Log);
     private volatile Running? _running;
@@ -38,6 +41,12 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     public ReplicaFolder Folder => folder;
 
     public ReplicaSleep Sleep { get; } = new(spaces.Root.Settings, folder);
+
+    /// <summary>Null unless it runs, starts or stops.</summary>
+    public ReplicaRoom? Room { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
+    /// <summary>Why the replica must wait, although it is needed; otherwise null.</summary>
+    public string? Shortage { get => field is { } problem && IsWantedAnywhere ? problem : null; private set; }
 
     /// <summary>Null while it sleeps or has failed.</summary>
     public Replica? Node => _running?.Node;
@@ -58,18 +67,26 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
 
     private bool IsWantedAnywhere => IsWanted || Space.Layout.All.Any(other => spaces.Beats.IsWantedBy(other.Node, Space.Layout.Group));
 
-    /// <summary>Wakes the replica if need be.</summary>
+    /// <summary>Wakes the replica if need be. If the node has no room for it, waits for idle spaces to fall asleep.</summary>
     /// <exception cref="ReadUnavailableException">It cannot run now.</exception>
     public async ValueTask<ReplicaUse> UseAsync()
     {
         Interlocked.Increment(ref _uses);
-        if ((Node ?? await WakeAsync()) is { } node)
+        var node = Node ?? await WakeAsync();
+        for (var left = spaces.Root.Settings.Requests.Timeout; node is null && Shortage is not null && left > RoomPause; left -= RoomPause)
+        {
+            await Task.Delay(RoomPause);
+            node = await WakeAsync();
+        }
+
+        if (node is not null)
         {
             return new(node, this);
         }
 
+        var cause = Shortage is { } shortage ? $"waits: {shortage}" : "has stopped";
         EndUse();
-        throw new ReadUnavailableException($"the replica of space '{Space.Name}' at {spaces.Root.Name} has stopped");
+        throw new ReadUnavailableException($"the replica of space '{Space.Name}' at {spaces.Root.Name} {cause}");
     }
 
     public void EndUse()
@@ -101,7 +118,6 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         {
             if (_running is null && !_isRetired && Environment.TickCount64 >= _restartAtMs)
             {
-                spaces.Announce();
                 await predecessor;
                 await Task.Run(StartAsync);
             }
@@ -138,7 +154,13 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     {
         try
         {
-            folder.IsAsleep = false;
+            if ((Shortage = spaces.Replicas.Admit(this, folder.StateBytes)) is not null)
+            {
+                return;
+            }
+
+            spaces.Announce();
+            folder.MarkAwake();
             if (folder.Refusal is { } refusal)
             {
                 await ReplicaJournal.CopyIntoAsync(spaces.Root.System, folder);
@@ -147,7 +169,8 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
             }
 
             folder.DeleteJournal();
-            var node = await spaces.Starter.StartAsync(Space, folder, QuotaProblem);
+            var node = await spaces.Starter.StartAsync(Space, folder, Room!, QuotaProblem);
+            node.View.Heap.Set(HeapKind.AwakeSpaces, ReplicaRoom.HeapBytes);
             _running = new(node, new GroupDuties(spaces, this, node));
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or SettingsException or FormatException
@@ -169,16 +192,18 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
             return;
         }
 
+        var stateBytes = running?.Node.View.Heap.Total - ReplicaRoom.HeapBytes;
         await StopAsync(running);
-        folder.IsAsleep = true;
+        folder.MarkAsleep(stateBytes ?? 0);
     }
 
-    private static async Task StopAsync(Running? running)
+    private async Task StopAsync(Running? running)
     {
         if (running is not null)
         {
             running.Node.Scope.Stop();
             await running.Node.WhenTerminated;
+            Room = null;
         }
     }
 
@@ -187,6 +212,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         _restartPauseMs = _failure is null ? 1000 : Math.Min(2 * _restartPauseMs, MaxRestartPauseMs);
         _restartAtMs = failure.Kind == NodeFailureKind.Removed ? long.MaxValue : Environment.TickCount64 + _restartPauseMs;
         _failure = failure;
+        Room = null;
     }
 
     private string? QuotaProblem() => Space.QuotaBytes is > 0 and var quota && Node is { } node && Sleep.BytesOf(node) > quota

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Storage;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
 
@@ -108,12 +109,14 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
 
     public void Dispose()
     {
-        _watches.Values.ToList().ForEach(_feed.Close);
+        _watches.Values.ToList().ForEach(Close);
         _turn.Dispose();
     }
 
     /// <summary>Clients go on after the revision of a progress. One before their start would move them back.</summary>
     private static bool HasBegun(ClientWatch watch, ChangeView view) => watch.Request.StartRevision <= view.Revision.Next.Value;
+
+    private static long WeightOf(WatchCreateRequest request) => 1024L + request.CalculateSize() + (8L * request.Filters.Count);
 
     private async ValueTask InTurnAsync(Func<ValueTask> write, CancellationToken cancellationToken)
     {
@@ -146,6 +149,7 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
         var isCompacted = watch.Next < view.Compacted;
         _watches.Add(watch.Id, watch);
         _feed.Open(watch);
+        replica.View.Heap.Add(HeapKind.Watches, WeightOf(request));
         if (request.ProgressNotify)
         {
             _wantsProgress.TrySetResult();
@@ -162,8 +166,15 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
         var keys when !keys.Contains(keys.Key.Span) => "mvcc: watcher range is empty",
         _ when request.StartRevision < 0 => GrpcException.CompactedText,
         _ when request.WatchId != 0 && _watches.ContainsKey(request.WatchId) => "mvcc: duplicate watch ID provided on the WatchStream",
-        _ => null,
+        _ => replica.View.HeapBudget.ProblemOf(HeapKind.Watches, WeightOf(request)),
     };
+
+    private void Close(ClientWatch watch)
+    {
+        _watches.Remove(watch.Id);
+        _feed.Close(watch);
+        replica.View.Heap.Add(HeapKind.Watches, -WeightOf(watch.Request));
+    }
 
     private long FreeId()
     {
@@ -177,8 +188,7 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
 
     private ValueTask EndAsync(ClientWatch watch, long compacted, CancellationToken cancellationToken, string reason = "")
     {
-        _watches.Remove(watch.Id);
-        _feed.Close(watch);
+        Close(watch);
         var response = Response(watch.Id, _feed.Latest);
         (response.Canceled, response.CompactRevision, response.CancelReason) = (true, compacted, reason);
         return writer.WriteAsync(response, cancellationToken);

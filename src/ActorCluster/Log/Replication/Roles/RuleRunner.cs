@@ -74,6 +74,7 @@ internal sealed class RuleRunner(RoleParts parts)
         parts.View.Member = new NodeView.MemberPart(
             NameOf(Role), Role.Term, null, log.Last.Index, Role.Committed, log.Configuration, log.Base.Index, _ledger.Newest)
         {
+            LogBytes = log.Weight,
             Missing = Role.Missing,
         };
     }
@@ -288,6 +289,7 @@ internal sealed class RuleRunner(RoleParts parts)
                 _ledger.Newest)
             {
                 LeaderRules = output.Next as Leader,
+                LogBytes = log.Weight,
                 Missing = output.Next.Missing,
             };
             if (output.Committed > before.Commit)
