@@ -9,7 +9,7 @@ public interface ISpacesClient
     /// <summary>Creates a space, and returns once it serves. Nothing changes if it exists with these settings.</summary>
     /// <param name="name">Up to 40 lower-case letters, digits, '-' and '_'.</param>
     /// <param name="replicas">3 or 5. While the cluster has fewer nodes, each holds one.</param>
-    /// <param name="quotaBytes">The limit of its keys and events together; 0 for none.</param>
+    /// <param name="quotaBytes">The limit of all its data; 0 for none.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
     /// <exception cref="ActorClusterException">The space exists with other settings, or the cluster has too many.</exception>
     Task<SpaceSummary> CreateAsync(string name, int replicas = 3, long quotaBytes = 0, CancellationToken cancellationToken = default);
@@ -17,7 +17,7 @@ public interface ISpacesClient
     /// <summary>All spaces but the default one, by name.</summary>
     Task<IReadOnlyList<SpaceSummary>> ListAsync(CancellationToken cancellationToken = default);
 
-    /// <summary>Changes the limit of a space's keys and events; 0 removes it.</summary>
+    /// <summary>Changes the limit of a space's data; 0 removes it.</summary>
     Task SetQuotaAsync(string name, long quotaBytes, CancellationToken cancellationToken = default);
 
     /// <summary>Deletes a space with all its data; false if it does not exist.</summary>
@@ -53,7 +53,7 @@ public interface ISpacesClient
 /// <summary>A space, as one node has last heard of it.</summary>
 /// <param name="Name">Its name.</param>
 /// <param name="State">Whether it serves.</param>
-/// <param name="QuotaBytes">The limit of its keys and events; 0 for none.</param>
+/// <param name="QuotaBytes">The limit of all its data; 0 for none.</param>
 /// <param name="Bytes">Their size; null while it sleeps.</param>
 /// <param name="Leader">The member that leads it; null while it sleeps or elects.</param>
 /// <param name="Nodes">The members that hold it, including those that a move adds or removes.</param>

@@ -26,6 +26,9 @@ public sealed class StateCounts
 
     internal Schedules.ScheduleTotals Schedules { get; set; } = null!;
 
+    /// <summary>The size of the rows and the events. With that of the keys, it is the size of a space. No rule may depend on it.</summary>
+    internal long RowAndEventBytes => _events.Rows.Bytes + _events.Archive.RetainedBytes;
+
     /// <summary>How many topics there are.</summary>
     public int Topics => _events.TopicCount;
 

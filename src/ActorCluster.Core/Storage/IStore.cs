@@ -20,6 +20,9 @@ internal interface IStoreReader
 /// </summary>
 internal interface IStore : IStoreReader
 {
+    /// <summary>The sum of the rows' <see cref="RowSizes"/>; 0 if this store does not measure them. Any thread may read it.</summary>
+    long Bytes { get; }
+
     void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
     void Delete(Table table, ReadOnlySpan<byte> key);

@@ -10,6 +10,8 @@ internal sealed class MemoryStore : IStore
 
     private readonly Dictionary<int, ImmutableSortedSet<Row>.Builder> _tables = [];
 
+    public long Bytes { get; private set; }
+
     public byte[]? Get(Table table, ReadOnlySpan<byte> key) =>
         _tables.TryGetValue(table.Number, out var rows) && rows.TryGetValue(Row.At(key), out var row) ? row.Value : null;
 
@@ -26,12 +28,18 @@ internal sealed class MemoryStore : IStore
         var row = new Row(key.ToArray(), value.ToArray());
         if (!rows.Add(row))
         {
-            rows.Remove(row);
+            Delete(table, key);
             rows.Add(row);
         }
+
+        Bytes += RowSizes.Of(table, key, row.Value);
     }
 
-    public void Delete(Table table, ReadOnlySpan<byte> key) => _tables.GetValueOrDefault(table.Number)?.Remove(Row.At(key));
+    public void Delete(Table table, ReadOnlySpan<byte> key)
+    {
+        Bytes -= RowSizes.Counts(table) ? RowSizes.Of(table, key, Get(table, key)) : 0;
+        _tables.GetValueOrDefault(table.Number)?.Remove(Row.At(key));
+    }
 
     public void DeleteRange(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {

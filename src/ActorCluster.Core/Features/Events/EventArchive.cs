@@ -23,6 +23,9 @@ public sealed class EventArchive
     /// <summary>The bytes in files that the state still needs.</summary>
     public long UsedBytes { get; private set; }
 
+    /// <summary>The size of all topics' events with their frames, in files or in memory. Any thread may read it.</summary>
+    internal long RetainedBytes { get; set; }
+
     /// <summary>The bytes added to topics beyond those of commands, since this state was made or loaded: dead letters and traces.</summary>
     public long CopiedBytes { get; internal set; }
 

@@ -15,12 +15,12 @@ internal sealed class EventLog(EventArchive archive)
     private long _tailBytes;
     private (long First, (long AtUnixMs, long Bytes)[] Events) _outline = (0, []);
 
-    public long First { get; private set; } = 1;
+    public long First { get; private set => field = Counted(field, value, -FrameBytes); } = 1;
 
-    public long Last { get; private set; }
+    public long Last { get; private set => field = Counted(field, value, FrameBytes); }
 
     /// <summary>The size of the events from <see cref="First"/> on.</summary>
-    public long Bytes { get; private set; }
+    public long Bytes { get; private set => field = Counted(field, value, 1); }
 
     public IReadOnlyList<EventChunk> Chunks => _chunks;
 
@@ -277,5 +277,12 @@ internal sealed class EventLog(EventArchive archive)
         }
 
         return low;
+    }
+
+    /// <summary>Adds a number's change to the size of all topics, and returns its new value.</summary>
+    private long Counted(long before, long after, int bytesEach)
+    {
+        archive.RetainedBytes += (after - before) * bytesEach;
+        return after;
     }
 }

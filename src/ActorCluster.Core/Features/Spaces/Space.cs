@@ -4,7 +4,7 @@ namespace ActorCluster.Core.Spaces;
 /// <param name="Id">The index of the entry that created it, so a later space of the same name has another ID.</param>
 /// <param name="Name">Its name.</param>
 /// <param name="ReplicaCount">How many nodes hold it, if the cluster has so many.</param>
-/// <param name="QuotaBytes">The limit of its keys and events together; 0 for none.</param>
+/// <param name="QuotaBytes">The limit of all its data; 0 for none.</param>
 /// <param name="Layout">Where it is.</param>
 internal sealed record Space(long Id, string Name, int ReplicaCount, long QuotaBytes, Layout Layout)
 {

@@ -9,8 +9,7 @@ namespace ActorCluster.Core.Spaces;
 /// <summary>What a space's state asks of its leader while no client calls.</summary>
 /// <param name="HasWork">Whether it has workflows, schedules, webhooks or the like, so that it must not sleep.</param>
 /// <param name="DueUnixMs">When the clock next changes a topic; <see cref="long.MaxValue"/> for never.</param>
-/// <param name="EventBytes">The size of all topics.</param>
-internal sealed record SpaceActivity(bool HasWork, long DueUnixMs, long EventBytes) : QueryResult;
+internal sealed record SpaceActivity(bool HasWork, long DueUnixMs) : QueryResult;
 
 /// <summary>Asks for the <see cref="SpaceActivity"/>. It leaves out sagas and leases, which the node counts anyway.</summary>
 internal sealed record SpaceActivityQuery : RuleQuery
@@ -24,7 +23,7 @@ internal sealed record SpaceActivityQuery : RuleQuery
             || ForwardTable.All(context.Store).Any()
             || topics.Any(topic => topic.Groups.Values.Any(group => group.Options.Webhook is not null));
         var due = topics.Min(topic => (long?)topic.DueUnixMs) ?? long.MaxValue;
-        return (new SpaceActivity(hasWork, due, topics.Sum(topic => topic.Log.Bytes)), null);
+        return (new SpaceActivity(hasWork, due), null);
     }
 
     /// <summary>Without a worker nothing can run, and a worker's connection keeps the space awake.</summary>

@@ -28,7 +28,7 @@ internal static class SpaceCommand
     private static Command New()
     {
         var replicas = new Option<int>("--replicas") { Description = "How many nodes hold it: 3 or 5", DefaultValueFactory = _ => 3 };
-        var quota = EventOptions.Text("--quota", "The limit of its keys and events, like 10GiB");
+        var quota = EventOptions.Text("--quota", "The limit of all its data, like 10GiB");
         var command = new Command("create", "Creates a space, and waits until it serves") { Name, replicas, quota };
         return command.Printing(async (client, parsed, cancellation) =>
         {
@@ -40,7 +40,7 @@ internal static class SpaceCommand
 
     private static Command Quota()
     {
-        var quota = EventOptions.Text("--quota", "The limit of its keys and events, like 10GiB; 0 for none");
+        var quota = EventOptions.Text("--quota", "The limit of all its data, like 10GiB; 0 for none");
         quota.Required = true;
         return new Command("update", "Changes a space's quota") { Name, quota }.Printing(async (client, parsed, cancellation) =>
         {

@@ -176,6 +176,10 @@ internal sealed class NodeSpaces : IParcelReceiver
             {
                 beat.Replicas[replica.Space.Layout.Group] = report;
             }
+            else if (replica.Bytes is { } bytes)
+            {
+                beat.SleptBytes[replica.Space.Layout.Group] = bytes;
+            }
         }
 
         return beat;

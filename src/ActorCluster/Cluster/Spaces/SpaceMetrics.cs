@@ -2,7 +2,7 @@ using ActorCluster.Telemetry;
 
 namespace ActorCluster.Spaces;
 
-/// <summary>The node's metrics about spaces. A sleeping space has no samples of its own.</summary>
+/// <summary>The node's metrics about spaces. A sleeping space reports only its size.</summary>
 internal static class SpaceMetrics
 {
     public static Metric[] Of(Replica node) =>
@@ -14,11 +14,11 @@ internal static class SpaceMetrics
             () => OfAwake(node, view => view.Member.LeaderRules is null ? 0 : 1)),
         Gauge("space.applied_index", null, "The last entry in this node's replica of a space.", "space",
             () => OfAwake(node, view => view.Machine.Applied.Index.Value)),
-        Gauge("space.size", "By", "Size of a space's keys and events, as its quota counts it.", "space", () =>
+        Gauge("space.size", "By", "Size of all data in a space, as its quota counts it.", "space", () =>
             from replica in node.Spaces?.Replicas.All ?? []
-            let running = replica.Node
-            where running is not null
-            select new Sample(replica.Sleep.BytesOf(running), new Tag("space", replica.Space.Name))),
+            let bytes = replica.Bytes
+            where bytes is not null
+            select new Sample(bytes.Value, new Tag("space", replica.Space.Name))),
     ];
 
     private static IEnumerable<Sample> ByState(NodeSpaces? spaces)

@@ -8,7 +8,7 @@ namespace ActorCluster.Upkeep;
 
 /// <summary>
 /// Frees the disk space of deleted data, also on an idle cluster. The store drops deleted rows in a compaction, and a file goes once both
-/// kept snapshots are newer than its last use.
+/// kept snapshots are newer than its last use. The work to do is read from the files, so a restart or a sleep loses none of it.
 /// </summary>
 internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
 {
@@ -20,11 +20,21 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
     /// <summary>Compactions for space take at most one part in so many of the time.</summary>
     private const int CompactionShare = 30;
 
-    private long _mostKeyBytes;
     private long _compactedDeletions;
     private long _compactsFromMs;
     private long _stuckBytes;
     private long _applied;
+
+    private long FreeBytes => DiskSpace.Of(replica.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue;
+
+    /// <summary>Whether a later run will free space. It may be asked during a run.</summary>
+    public async Task<bool> IsDueAsync()
+    {
+        var (store, _, keyBytes) = await FlushAndMeasureAsync();
+        var (used, unused) = await UnusedAsync();
+        return replica.View.KeySpace.IsCompactionWaiting || IsWorth(unused - _stuckBytes, used)
+            || (store is not null && (HasDeadValues(store.Database, keyBytes) || HasDeadRows(store)));
+    }
 
     public async Task RunOnceAsync()
     {
@@ -48,7 +58,7 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
         _stuckBytes = Math.Min(_stuckBytes, unused);
         while (IsWorth(unused - _stuckBytes, used))
         {
-            var room = (DiskSpace.Of(replica.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue) / 4;
+            var room = FreeBytes / 4;
             if (!await replica.Log.SnapshotAsync(room, dropsTail: false) || !await replica.Log.SnapshotAsync(room, dropsTail: isIdle))
             {
                 return;
@@ -64,7 +74,6 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
 
     private void Compact(RocksStore store, long keyBytes)
     {
-        _mostKeyBytes = Math.Max(_mostKeyBytes, keyBytes);
         _compactedDeletions = Math.Min(_compactedDeletions, store.Deletions);
         if (Environment.TickCount64 < _compactsFromMs)
         {
@@ -74,7 +83,7 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
         var began = Stopwatch.GetTimestamp();
         try
         {
-            CompactFamilies(store.Database, store.Deletions, keyBytes);
+            CompactFamilies(store, keyBytes);
         }
         catch (IOException cause)
         {
@@ -87,25 +96,38 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
         _compactsFromMs = Math.Max(_compactsFromMs, Environment.TickCount64 + pauseMs);
     }
 
-    private void CompactFamilies(RocksDatabase database, long deletions, long keyBytes)
+    private void CompactFamilies(RocksStore store, long keyBytes)
     {
-        var free = DiskSpace.Of(database.Folder)?.FreeBytes ?? long.MaxValue;
-
         // Each checkpoint adds a file of values, however few there are.
+        var database = store.Database;
         var hasTinyFiles = Directory.GetFiles(database.Folder).Length > 100 + (disk.StoreBytes >> 19);
-        if ((hasTinyFiles || _mostKeyBytes - keyBytes >= Math.Max(MinBytes, keyBytes / 10)) && Math.Min(keyBytes, disk.StoreBytes) < free)
+        if ((hasTinyFiles && HasRoomForValues(keyBytes)) || HasDeadValues(database, keyBytes))
         {
             database.Compact(RocksDatabase.Values);
-            _mostKeyBytes = keyBytes;
         }
 
-        var bytes = database.Property(RocksDatabase.Others, RocksDatabase.FileBytes);
-        var enough = bytes < AlwaysWorthBytes ? 0 : database.Property(RocksDatabase.Others, "rocksdb.estimate-num-keys") / 10;
-        if (bytes >= MinBytes && bytes < free && deletions - _compactedDeletions > enough)
+        var deletions = store.Deletions;
+        if (HasDeadRows(store))
         {
             database.Compact(RocksDatabase.Others);
             _compactedDeletions = deletions;
         }
+    }
+
+    /// <summary>A version counts more in <paramref name="keyBytes"/> than its row takes, so any excess in the files is dead.</summary>
+    private bool HasDeadValues(RocksDatabase database, long keyBytes) =>
+        database.ContentOf(RocksDatabase.Values).RowBytes - keyBytes >= Math.Max(MinBytes, keyBytes / 10) && HasRoomForValues(keyBytes);
+
+    private bool HasRoomForValues(long keyBytes) => Math.Min(keyBytes, disk.StoreBytes) < FreeBytes;
+
+    /// <summary>The latest deletions are not in the files yet.</summary>
+    private bool HasDeadRows(RocksStore store)
+    {
+        var database = store.Database;
+        var bytes = database.Property(RocksDatabase.Others, RocksDatabase.FileBytes);
+        var enough = bytes < AlwaysWorthBytes ? 0 : database.Property(RocksDatabase.Others, "rocksdb.estimate-num-keys") / 10;
+        return bytes >= MinBytes && bytes < FreeBytes
+            && Math.Max(store.Deletions - _compactedDeletions, database.ContentOf(RocksDatabase.Others).Deletions) > enough;
     }
 
     private async Task<(long Used, long Unused)> UnusedAsync()

@@ -27,7 +27,7 @@ internal sealed class UpkeepFeature : ServedFeature
             return;
         }
 
-        var reclaim = new SpaceReclaim(replica, disk);
+        var reclaim = replica.Services.Add(new SpaceReclaim(replica, disk));
         var erasure = new Erasure(replica);
         runner.Add(BackgroundTask.Every(Second, "the measuring of the disk", TaskRole.Replica, _ => ShareDiskLevelAsync(replica, disk)));
         runner.Add(BackgroundTask.Every(5 * Second, "the freeing of disk space", TaskRole.Replica, OfState(reclaim.RunOnceAsync)));

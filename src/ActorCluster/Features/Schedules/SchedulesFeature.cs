@@ -2,6 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
+using ActorCluster.Modules.Declaring;
 using ActorCluster.Sagas;
 using ActorCluster.Telemetry;
 using ActorCluster.Workflows;
@@ -32,7 +33,11 @@ internal sealed class SchedulesFeature : ServedFeature
 
     public override void Declare(RouteTable routes) => Http.Schedules.SchedulesApi.Declare(routes);
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
+        replica.View.Counts?.Schedules[ScheduleState.Failing] is > 0 and var count
+        && replica.Log.Admission.Capacity.ProblemOf(OperationCost.BulkData.LimitsFor(0)) is { } problem
+            ? [$"{PlainText.Count(count, "schedule", "schedules")} cannot fire while {problem}"]
+            : [];
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
         replica.View.Counts?.Schedules[ScheduleState.Failing] is > 0 and var failing

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using ActorCluster.Background;
 using ActorCluster.Core;
@@ -22,6 +23,12 @@ internal sealed class SubscriptionMember(GroupCalls calls, Func<string, string?,
 
     private static readonly TimeSpan Wait = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan WhileFull = TimeSpan.FromSeconds(1);
+
+    private readonly ConcurrentDictionary<(string Topic, string Group), string> _heldUp = [];
+
+    public IEnumerable<string> Warnings(bool withCauses) => _heldUp.Select(each => withCauses
+        ? $"the subscription of group {each.Key.Group} of topic {each.Key.Topic} waits for room: {each.Value}"
+        : "a subscription waits for room").Distinct();
 
     /// <summary>Has the leader run a member for each subscription.</summary>
     public void Start(BackgroundRunner runner)
@@ -67,11 +74,16 @@ internal sealed class SubscriptionMember(GroupCalls calls, Func<string, string?,
                 }
 
                 await HandOverAsync(current, received, cancellation);
+                _heldUp.TryRemove((topic, group), out _);
             }
         }
         catch (CommandFailedException gone) when (gone.Code == Code.NotFound)
         {
             await ExecuteAsync(new DeleteSubscription(topic, group, IsOrphan: true), cancellation);
+        }
+        finally
+        {
+            _heldUp.TryRemove((topic, group), out _);
         }
     }
 
@@ -123,6 +135,7 @@ internal sealed class SubscriptionMember(GroupCalls calls, Func<string, string?,
             }
             catch (CommandFailedException full) when (full.Code == Code.NoSpace)
             {
+                _heldUp[(batch.Topic, batch.Group)] = full.Message;
                 await Task.Delay(WhileFull, calls.Time, cancellation);
             }
             catch (CommandFailedException large) when (large.Code == Code.TooLarge && batch.Events is [{ Effect: not null } only])

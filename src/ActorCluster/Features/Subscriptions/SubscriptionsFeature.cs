@@ -14,10 +14,11 @@ internal sealed class SubscriptionsFeature : ServedFeature
     {
         var member = new SubscriptionMember(
             replica.TopicService.Calls, replica.WorkflowService.CheckPayload, () => replica.View.Auth.Current.State);
-        member.Start(replica.Background);
+        replica.Services.Add(member).Start(replica.Background);
     }
 
     public override void Declare(RouteTable routes) => Http.Workflows.SubscriptionsApi.Declare(routes);
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
+        replica.Services.Get<SubscriptionMember>().Warnings(withCauses);
 }

@@ -26,6 +26,23 @@ internal sealed class WorkResponses(WorkflowService service)
     public async Task RecordAsync(CompleteWork response, int chunk = 0, bool isLast = true)
     {
         await service.Breakers.CountAsync(response);
+        try
+        {
+            await SubmitPartsAsync(response, chunk, isLast);
+        }
+        catch (CommandFailedException full) when (full.Code == Code.NoSpace)
+        {
+            // The worker will not respond again. The item is retried, and then parked with this cause.
+            var reason = full.Message[..Math.Min(full.Message.Length, WorkflowNames.MaxLength)];
+            await SubmitAsync(new AbandonWork(response.Token, response.Kind, reason));
+            throw;
+        }
+    }
+
+    public Task SubmitAsync(LeaseOperation operation) => SubmitAsync(WorkflowCoding.Encode(operation));
+
+    private async Task SubmitPartsAsync(CompleteWork response, int chunk, bool isLast)
+    {
         var refusal = response.Refusal ?? response.Events.Select(CheckPayload).FirstOrDefault(each => each is not null);
         if (refusal is null && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
         {
@@ -51,8 +68,6 @@ internal sealed class WorkResponses(WorkflowService service)
         }
     }
 
-    public Task SubmitAsync(LeaseOperation operation) => SubmitAsync(WorkflowCoding.Encode(operation));
-
     private async Task SubmitAsync(ReadOnlyMemory<byte> operation)
     {
         var (began, mayBeApplied) = (Stopwatch.GetTimestamp(), false);
@@ -65,7 +80,7 @@ internal sealed class WorkResponses(WorkflowService service)
             }
 
             mayBeApplied |= failure.Code == Code.OutcomeUnknown;
-            var isTransient = failure.Code is Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests;
+            var isTransient = failure.Code is Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests or Code.NoSpace;
             var isOverdue = Stopwatch.GetElapsedTime(began).TotalMilliseconds > service.Settings.Limits.TurnTimeoutMs;
             if (!isTransient || isOverdue || service.Changes.IsClosed)
             {

@@ -28,6 +28,7 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
 
     private readonly ConcurrentDictionary<NodeId, (DiskLevel Level, long UntilMs)> _peers = [];
     private readonly ConcurrentDictionary<NodeId, long> _silentUntilMs = [];
+    private readonly Lock _measuring = new();
     private volatile DiskLevel _own;
     private volatile DiskLevel _ofMajority;
     private long _bytesUntilMeasurement;
@@ -80,6 +81,7 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
 
     public void Measure()
     {
+        using var turn = _measuring.EnterScope();
         var (total, unused) = Gauge() ?? new(long.MaxValue, long.MaxValue);
         var reserve = Math.Min(total / 4, MaxReserveBytes);
         unused -= 2 * BytesInFlight();

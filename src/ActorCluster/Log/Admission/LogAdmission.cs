@@ -30,7 +30,7 @@ internal sealed class LogAdmission
         {
             Disk = disk,
             HeapProblem = host.HeapProblem,
-            QuotaProblem = host.QuotaProblem,
+            Quota = host.QuotaBytes is { } quota ? new(host.Scope.Space!, quota, view, requests.BytesInFlight) : null,
             KeyRoom = new(host.Settings.Keys.QuotaBytes, host.Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null),
         };
     }

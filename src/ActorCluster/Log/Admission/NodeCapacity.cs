@@ -22,13 +22,15 @@ internal sealed class NodeCapacity(
     Func<Query?, CancellationToken, Task<ReadAnswer>> read,
     Func<ParsedCommand, CancellationToken, Task<Answer>> execute)
 {
+    private volatile bool _hasCaughtUp;
+
     public CountLimits Counts { get; } = new(settings, view, read, execute);
 
     /// <summary>Returns why the heap has no room for new data; null if there is room.</summary>
     public Func<string?> HeapProblem { get; init; } = () => null;
 
-    /// <summary>Returns why a space takes no more data; null if it does.</summary>
-    public Func<string?>? QuotaProblem { get; init; }
+    /// <summary>Null in the default space.</summary>
+    public SpaceQuota? Quota { get; init; }
 
     public Upkeep.DiskReserve? Disk { get; init; }
 
@@ -64,20 +66,22 @@ internal sealed class NodeCapacity(
             return Task.FromResult(Failures.Of(Code.TooManyRequests, BufferBudget.Refusal));
         }
 
-        return ProblemOfState(limits) is { } full
-            ? ConfirmAsync(command, limits, full, cancellation)
+        // The request that wakes a space arrives before its size is known.
+        var isSizeUnknown = !_hasCaughtUp && Quota is not null && limits.HasFlag(Limits.Storage);
+        return isSizeUnknown || ProblemOfState(limits) is not null
+            ? ConfirmAsync(command, limits, cancellation)
             : SubmitAsync(command, limits, cancellation);
     }
 
     /// <summary>Why a command would be refused now. For operations that enter the log inside another one; it reserves no room.</summary>
     public string? ProblemOf(ParsedCommand command) => ProblemOf(command.FindLimits()) ?? Counts.ProblemOf(command);
 
-    private string? ProblemOf(Limits limits) => ProblemOfNode(limits) ?? ProblemOfState(limits);
+    public string? ProblemOf(Limits limits) => ProblemOfNode(limits) ?? ProblemOfState(limits);
 
     private string? ProblemOfNode(Limits limits) => Disk?.ProblemOf(limits) ?? (limits.HasFlag(Limits.Heap) ? HeapProblem() : null);
 
     private string? ProblemOfState(Limits limits) =>
-        (limits.HasFlag(Limits.Storage) ? QuotaProblem?.Invoke() : null)
+        Quota?.ProblemOf(limits)
         ?? (limits.HasFlag(Limits.Reserve) ? view.HeapBudget.ProblemOf(HeapKind.Events, 1) : null)
         ?? (limits.HasFlag(Limits.Keys) ? view.KeySpace.Problem(KeyRoom) : null);
 
@@ -85,15 +89,16 @@ internal sealed class NodeCapacity(
         limits.HasFlag(Limits.Counts) ? Counts.ExecuteAsync(command, cancellation) : execute(command, cancellation);
 
     /// <summary>Catches up before refusing the command, because a command at another node may just have freed space.</summary>
-    private async Task<Answer> ConfirmAsync(ParsedCommand command, Limits limits, string problem, CancellationToken cancellation)
+    private async Task<Answer> ConfirmAsync(ParsedCommand command, Limits limits, CancellationToken cancellation)
     {
         try
         {
             await read(null, cancellation);
+            _hasCaughtUp = true;
         }
-        catch (ReadUnavailableException)
+        catch (ReadUnavailableException cause)
         {
-            return Failures.Of(Code.NoSpace, problem);
+            return ProblemOf(limits) is { } known ? Failures.Of(Code.NoSpace, known) : Failures.Of(Code.Unavailable, cause.Message);
         }
 
         return ProblemOf(limits) is { } current ? Failures.Of(Code.NoSpace, current) : await SubmitAsync(command, limits, cancellation);

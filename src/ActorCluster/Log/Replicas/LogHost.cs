@@ -18,8 +18,8 @@ internal sealed record LogHost(
 
     public AuthView Auth { get; init; } = new();
 
-    /// <inheritdoc cref="NodeCapacity.QuotaProblem"/>
-    public Func<string?>? QuotaProblem { get; init; }
+    /// <summary>Returns a named space's current quota; 0 for none.</summary>
+    public Func<long>? QuotaBytes { get; init; }
 
     /// <summary>Asks an existing cluster for its members; null if this program cannot ask.</summary>
     public MemberLookup? Lookup { get; init; }

@@ -35,7 +35,7 @@ internal sealed class Replica : IReplica, IFormatAgreement
             Scope = Scope,
             Operations = node.Operations,
             Auth = IsDefault ? new() : new(node.Default.View.Auth, Scope.Space!),
-            QuotaProblem = setup.QuotaProblem,
+            QuotaBytes = setup.QuotaBytes,
             Lookup = setup.Lookup,
             HasOwnFolder = !IsSimulated,
             Time = IsSimulated ? new SchedulerTime(System.Scheduler) : TimeProvider.System,

@@ -22,6 +22,6 @@ internal sealed record ReplicaSetup(NodeSettings Settings, LogScope Scope, PeerA
     /// <summary>Tells the role's actor that requests are waiting. If null, the actor is told at once.</summary>
     public Action<IActorRef>? Wake { get; init; }
 
-    /// <inheritdoc cref="NodeCapacity.QuotaProblem"/>
-    public Func<string?>? QuotaProblem { get; init; }
+    /// <summary>Returns a named space's current quota; 0 for none.</summary>
+    public Func<long>? QuotaBytes { get; init; }
 }

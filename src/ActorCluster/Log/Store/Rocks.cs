@@ -173,6 +173,9 @@ internal static unsafe class Rocks
     [DllImport(Library, EntryPoint = "rocksdb_iter_get_error")]
     public static extern void ErrorOf(nint iterator, nint* error);
 
+    [DllImport(Library, EntryPoint = "rocksdb_property_value_cf")]
+    public static extern nint TextProperty(RocksDatabase database, nint family, byte[] name);
+
     [DllImport(Library, EntryPoint = "rocksdb_property_int_cf")]
     public static extern int Property(RocksDatabase database, nint family, byte[] name, long* value);
 

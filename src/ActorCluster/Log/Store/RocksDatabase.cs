@@ -1,3 +1,4 @@
+using System.Globalization;
 using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Storage;
 
@@ -118,6 +119,18 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     {
         long value;
         return Rocks.Property(this, Families[family], Rocks.Text(name), &value) == 0 ? value : throw new ArgumentException(name);
+    }
+
+    /// <summary>What a family's files hold, by their own records: the uncompressed size of all rows, and the deletion marks.</summary>
+    /// <exception cref="IOException">A file cannot be read.</exception>
+    public (long RowBytes, long Deletions) ContentOf(int family)
+    {
+        var text = Rocks.Take(Rocks.TextProperty(this, Families[family], Rocks.Text("rocksdb.aggregated-table-properties")))
+            ?? throw new IOException($"the files of the store in {Folder} cannot be read");
+        var values = text.Split("; ").Select(part => part.Split('=')).ToLookup(pair => pair[0], pair => pair[^1]);
+        return (Number("raw key size") + Number("raw value size"), Number("# deletions") + Number("# range deletions"));
+
+        long Number(string name) => long.Parse(values[name].First(), CultureInfo.InvariantCulture);
     }
 
     /// <summary>Whether the disk can take the write buffers and so many more bytes. A failed flush would stop all writes.</summary>

@@ -18,6 +18,7 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     private readonly RowBuffer _buffer = new();
     private nint _batch = Rocks.CreateBatch();
     private long _appliedIndex;
+    private bool _isMeasured;
 
     public static nint WriteOptions { get; } = WithoutLog();
 
@@ -32,11 +33,25 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     /// <summary>How many deletions have reached RocksDB since the store was opened.</summary>
     public long Deletions { get; private set; }
 
+    public long Bytes { get; private set; }
+
     public long? StoredIndex => Get(Own, []) is { } row ? MemoryMarshal.Read<long>(row) : null;
 
     private nint Batch => _batch != 0 ? _batch : throw new ObjectDisposedException(nameof(RocksStore));
 
     private RowBuffer Buffer => _batch != 0 ? _buffer : throw new ObjectDisposedException(nameof(RocksStore));
+
+    /// <summary>
+    /// Keeps <see cref="Bytes"/> from now on, which costs each write a read. Call it before the first write. A checkpoint records the size
+    /// after its index; one of release 0.6 does not, so its rows are read once.
+    /// </summary>
+    public void BeginMeasuring()
+    {
+        _isMeasured = true;
+        Bytes = Get(Own, []) is { Length: > sizeof(long) } row
+            ? MemoryMarshal.Read<long>(row.AsSpan(sizeof(long)))
+            : Enumerable.Range(1, byte.MaxValue - 1).Sum(number => RowSizes.Measure(this, new((byte)number), [], []));
+    }
 
     public byte[]? Get(Table table, ReadOnlySpan<byte> key) =>
         Buffer.TryGet(table, key, out var value) ? value : database.Get(ReadOptions, table, key);
@@ -56,6 +71,7 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
         if (to.IsEmpty || from.SequenceCompareTo(to) < 0)
         {
             WritePending(table);
+            Bytes -= _isMeasured ? RowSizes.Measure(this, table, from, to) : 0;
             var end = RocksDatabase.EndOf(table, to);
             Rocks.DeleteRange(Batch, database.FamilyOf(table), [table.Number, .. from], from.Length + 1, end, end.Length);
             WriteBatch();
@@ -84,7 +100,8 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     /// <exception cref="IOException">The disk has failed or is too full.</exception>
     public StoreCheckpoint Checkpoint()
     {
-        Put(Own, [], BitConverter.GetBytes(_appliedIndex));
+        long[] numbers = _isMeasured ? [_appliedIndex, Bytes] : [_appliedIndex];
+        Put(Own, [], MemoryMarshal.AsBytes(numbers.AsSpan()));
         WritePending();
         return new StoreCheckpoint(this);
     }
@@ -108,6 +125,11 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
 
     private void Set(Table table, ReadOnlySpan<byte> key, byte[]? value)
     {
+        if (_isMeasured && RowSizes.Counts(table))
+        {
+            Bytes += RowSizes.Of(table, key, value) - RowSizes.Of(table, key, Get(table, key));
+        }
+
         Buffer.Set(table, key, value);
         if (_buffer.IsFull)
         {

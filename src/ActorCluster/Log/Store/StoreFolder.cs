@@ -21,6 +21,9 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
 
     public int MaxOpenFiles { get; init; } = Settings.StoreSettings.MostOpenFiles;
 
+    /// <summary>Whether the stores keep their <see cref="RocksStore.Bytes"/>. Only a named space has a quota.</summary>
+    public bool IsMeasured { get; init; }
+
     public long FileBytes => _open.Values.Sum(store => store.Database.Sum(RocksDatabase.FileBytes));
 
     /// <summary>Empties the folder of the node's stores. Returns null if the node keeps its state in memory.</summary>
@@ -33,6 +36,7 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         var stores = new StoreFolder(path, nativeBytes, text => log.Warning("{0}", text), ofNode)
         {
             MaxOpenFiles = settings.Store.MaxOpenFiles,
+            IsMeasured = ofNode is not null,
         };
         stores.Clear();
         if (settings.Store.IsOnDisk && !Rocks.IsAvailable && settings.Replica is null)
@@ -102,10 +106,17 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         {
             var bytes = fill?.Invoke(folder) ?? 0;
             var database = new RocksDatabase(folder, memoryBytes, _cache.Value, MaxOpenFiles) { Closed = () => Delete(folder) };
-            return _open[folder] = new RocksStore(database) { OpenedBytes = bytes };
+            var store = _open[folder] = new RocksStore(database) { OpenedBytes = bytes };
+            if (IsMeasured)
+            {
+                store.BeginMeasuring();
+            }
+
+            return store;
         }
         catch
         {
+            _open.GetValueOrDefault(folder)?.Dispose();
             Delete(folder);
             throw;
         }

@@ -8,6 +8,8 @@ internal sealed class MeteredStore : IStore
     private readonly MemoryStore _rows = new();
     private long _reads;
 
+    public long Bytes => _rows.Bytes;
+
     public long WrittenBytes { get; private set; }
 
     public long ReadsOf(Action action)

@@ -7,6 +7,7 @@ namespace ActorCluster.Tests.Storage;
 public sealed class StoreTests : IDisposable
 {
     private static readonly byte[] Octets = [0, 1, 0x7f, 0xff];
+    private static readonly byte[] TableNumbers = [1, 5, 6];
 
     private readonly StoreFolder _stores = StoreFolder.TemporaryIn(Path.GetTempPath(), Assert.Fail)!;
     private readonly Random _random = new(1);
@@ -17,11 +18,12 @@ public sealed class StoreTests : IDisposable
     public void A_store_and_its_snapshots_read_like_a_sorted_dictionary(bool isOnDisk)
     {
         IStore store = isOnDisk ? _stores.Open() : new MemoryStore();
+        (store as RocksStore)?.BeginMeasuring();
         SortedDictionary<string, string> model = new(StringComparer.Ordinal), frozen = new(StringComparer.Ordinal);
         var snapshot = store.Snapshot();
         for (var step = 0; step < Tier.Pick(3000, 50_000); step++)
         {
-            var (table, key, other) = (new Table((byte)_random.Next(1, 4)), Key(), Key());
+            var (table, key, other) = (new Table(TableNumbers[_random.Next(3)]), Key(), Key());
             switch (_random.Next(200))
             {
                 case < 90:
@@ -49,6 +51,20 @@ public sealed class StoreTests : IDisposable
         }
 
         snapshot.Dispose();
+        Assert.NotEqual(0, store.Bytes);
+        Assert.Equal(RowSizes.Measure(store, new(5), [], []) + RowSizes.Measure(store, new(6), [], []), store.Bytes);
+    }
+
+    [Fact]
+    public void A_store_whose_checkpoint_has_no_size_measures_its_rows()
+    {
+        var store = _stores.Open();
+        store.Put(new(254), "k"u8, new byte[1000]);
+        store.Checkpoint().Dispose();
+
+        store.BeginMeasuring();
+
+        Assert.InRange(store.Bytes, 1001, 1100);
     }
 
     [Fact]

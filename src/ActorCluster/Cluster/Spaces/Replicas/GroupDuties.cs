@@ -39,7 +39,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
         var member = node.View.Member;
         var role = member.Configuration.IsLearner(node.Name) ? "learner" : member.Role;
         var applied = node.View.Machine.Applied.Index.Value;
-        return new(role, member.Term.Value, node.WhenServing.IsCompletedSuccessfully, applied, replica.Sleep.BytesOf(node), _warnings);
+        return new(role, member.Term.Value, node.WhenServing.IsCompletedSuccessfully, applied, SpaceQuota.SizeOf(node.View), _warnings);
     }
 
     public async Task RunOnceAsync()

@@ -40,7 +40,10 @@ internal sealed record ReplicaFolder(string Path)
     public bool IsAsleep => File.Exists(SleepMark);
 
     /// <summary>The heap that the sleeping replica's state needs; 0 if that is unknown.</summary>
-    public long StateBytes => IsAsleep && long.TryParse(File.ReadAllBytes(SleepMark), out var bytes) ? bytes : 0;
+    public long StateBytes => NumberInMark(0) ?? 0;
+
+    /// <summary>The space's size when it fell asleep; null if that is unknown.</summary>
+    public long? SleptBytes => NumberInMark(1);
 
     private string Parent => System.IO.Path.GetDirectoryName(Path)!;
 
@@ -53,7 +56,7 @@ internal sealed record ReplicaFolder(string Path)
     public static ReplicaFolder Of(string nodeFolder, Space space, Seat replica) =>
         new(System.IO.Path.Combine(DataDirectory.SpacesFolder(nodeFolder), $"{space.Name}.{space.Layout.Group:x}.{replica.MemberId:x}"));
 
-    public void MarkAsleep(long stateBytes) => File.WriteAllText(SleepMark, $"{stateBytes}");
+    public void MarkAsleep(long stateBytes, long? sizeBytes) => File.WriteAllText(SleepMark, $"{stateBytes} {sizeBytes}");
 
     public void MarkAwake()
     {
@@ -92,4 +95,7 @@ internal sealed record ReplicaFolder(string Path)
         && IsId(group) && IsId(member);
 
     private static bool IsId(string text) => text.Length is > 0 and <= 16 && text.All(char.IsAsciiHexDigitLower);
+
+    private long? NumberInMark(int place) =>
+        IsAsleep && long.TryParse(File.ReadAllText(SleepMark).Split(' ').ElementAtOrDefault(place), out var number) ? number : null;
 }

@@ -15,9 +15,10 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
 
     private const int MinIdleMs = 1000;
 
-    private volatile SpaceActivity _activity = new(HasWork: !folder.IsAsleep, long.MaxValue, 0);
+    private volatile SpaceActivity _activity = new(HasWork: !folder.IsAsleep, long.MaxValue);
     private volatile bool _isChecking;
     private volatile bool _isErasing;
+    private volatile bool _isReclaiming;
     private long _usedUntilMs;
     private long _checkDueMs = folder.Exists ? 0 : Environment.TickCount64 + (long)settings.Repair.CompareEvery.TotalMilliseconds;
 
@@ -40,12 +41,9 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
         }
     }
 
-    /// <summary>The size of the keys, and that of the events at the last <see cref="LookAsync"/>.</summary>
-    public long BytesOf(Replica node) => node.View.KeySpace.CountedBytes + _activity.EventBytes;
-
     /// <param name="node">The replica; null while it sleeps.</param>
     public bool IsNeeded(Replica? node) =>
-        _isChecking || _isErasing || _activity.HasWork || Environment.TickCount64 < Volatile.Read(ref _usedUntilMs)
+        _isChecking || _isErasing || _isReclaiming || _activity.HasWork || Environment.TickCount64 < Volatile.Read(ref _usedUntilMs)
         || _activity.DueUnixMs <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
         || (node is not null && IsBusy(node));
 
@@ -55,6 +53,7 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
         {
             _activity = (SpaceActivity)(await node.ReadAsync(new SpaceActivityQuery(), Consistency.Local, CancellationToken.None)).Result!;
             _isErasing = await Erasure.IsOpenAsync(node);
+            _isReclaiming = _isReclaiming && await IsReclaimDueAsync(node);
         }
 
         if (node.Log.HasScrubbed)
@@ -64,9 +63,15 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
         }
     }
 
-    /// <summary>Returns whether the replica may stop now; otherwise it first writes a snapshot.</summary>
-    public bool Prepare(Replica node)
+    /// <summary>Returns whether the replica may stop now; otherwise it first frees disk space or writes a snapshot.</summary>
+    public async Task<bool> PrepareAsync(Replica node)
     {
+        _isReclaiming = await IsReclaimDueAsync(node);
+        if (_isReclaiming)
+        {
+            return false;
+        }
+
         var applied = node.View.Machine.Applied.Index;
         if (applied - node.View.Member.Snapshot <= MaxReplayedEntries || node.View.HasSnapshotFailed)
         {
@@ -76,6 +81,8 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
         node.Log.RequestSnapshot(applied);
         return false;
     }
+
+    private static Task<bool> IsReclaimDueAsync(Replica node) => node.Services.Find<SpaceReclaim>()?.IsDueAsync() ?? Task.FromResult(false);
 
     private static bool IsBusy(Replica node) =>
         !node.WhenServing.IsCompletedSuccessfully || node.View.LeaseDeadlines.Count > 0 || node.View.Damage.Problem is not null

@@ -15,7 +15,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
     private Replica Root => spaces.Root;
 
     /// <exception cref="IOException">The folder cannot be used, or the space's backup is missing.</exception>
-    public async Task<Replica> StartAsync(Space space, ReplicaFolder folder, ReplicaRoom room, Func<string?> quotaProblem)
+    public async Task<Replica> StartAsync(Space space, ReplicaFolder folder, ReplicaRoom room, Func<long> quotaBytes)
     {
         var (settings, group) = (SettingsOf(space, folder, room), space.Layout.Group);
         var claim = DataDirectory.Claim(settings);
@@ -31,7 +31,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
                 Lookup = (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
                 Claim = claim,
                 Wake = InFlightRequests.WakeAfterQueuedWork,
-                QuotaProblem = quotaProblem,
+                QuotaBytes = quotaBytes,
             });
         }
         catch

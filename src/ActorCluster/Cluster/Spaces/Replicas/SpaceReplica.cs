@@ -33,6 +33,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     private volatile NodeFailure? _failure;
     private volatile bool _isRetired;
     private int _uses;
+    private long? _sleptBytes = folder.SleptBytes;
     private long _restartAtMs;
     private long _restartPauseMs;
 
@@ -50,6 +51,9 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
 
     /// <summary>Null while it sleeps or has failed.</summary>
     public Replica? Node => _running?.Node;
+
+    /// <summary>The size that the quota counts; null if it is not known.</summary>
+    public long? Bytes => Node is { WhenServing.IsCompletedSuccessfully: true } node ? SpaceQuota.SizeOf(node.View) : _sleptBytes;
 
     /// <summary>Null while it sleeps.</summary>
     public ReplicaReport? Report => _failure is { } failure && !IsGivenUp
@@ -146,7 +150,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         {
             _failure = node.WhenServing.IsCompletedSuccessfully ? null : _failure;
             await duties.RunOnceAsync();
-            await (!IsWantedAnywhere && Sleep.Prepare(node) ? InTurnAsync(FallAsleepAsync) : Task.CompletedTask);
+            await (!IsWantedAnywhere && await Sleep.PrepareAsync(node) ? InTurnAsync(FallAsleepAsync) : Task.CompletedTask);
         }
     }
 
@@ -169,7 +173,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
             }
 
             folder.DeleteJournal();
-            var node = await spaces.Starter.StartAsync(Space, folder, Room!, QuotaProblem);
+            var node = await spaces.Starter.StartAsync(Space, folder, Room!, () => Space.QuotaBytes);
             node.View.Heap.Set(HeapKind.AwakeSpaces, ReplicaRoom.HeapBytes);
             _running = new(node, new GroupDuties(spaces, this, node));
         }
@@ -192,9 +196,10 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
             return;
         }
 
+        _sleptBytes = running is null ? _sleptBytes : SpaceQuota.SizeOf(running.Node.View);
         var stateBytes = running?.Node.View.Heap.Total - ReplicaRoom.HeapBytes;
         await StopAsync(running);
-        folder.MarkAsleep(stateBytes ?? 0);
+        folder.MarkAsleep(stateBytes ?? 0, _sleptBytes);
     }
 
     private async Task StopAsync(Running? running)
@@ -214,10 +219,6 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         _failure = failure;
         Room = null;
     }
-
-    private string? QuotaProblem() => Space.QuotaBytes is > 0 and var quota && Node is { } node && Sleep.BytesOf(node) > quota
-        ? $"new data is refused: space '{Space.Name}' exceeds its quota of {quota} bytes; delete topics or compact keys, or raise it"
-        : null;
 
     private async Task InTurnAsync(Func<Task> work)
     {

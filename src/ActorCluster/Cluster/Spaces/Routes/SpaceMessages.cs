@@ -1,7 +1,7 @@
 namespace ActorCluster.Http.Spaces;
 
 /// <param name="Replicas">3 or 5.</param>
-/// <param name="QuotaBytes">The limit of its keys and events together; 0 for none.</param>
+/// <param name="QuotaBytes">The limit of all its data; 0 for none.</param>
 internal sealed record NewSpaceBody(int Replicas = 3, long QuotaBytes = 0);
 
 internal sealed record QuotaBody(long QuotaBytes);

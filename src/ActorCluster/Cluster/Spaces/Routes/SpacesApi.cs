@@ -123,8 +123,9 @@ internal sealed class SpacesApi(Replica node)
             layout.Leaving.Contains(each.Replica), each.Report?.Applied, $"{each.Replica.MemberId:x}"));
         var warnings = reports.SelectMany(each => each.Report?.Warnings ?? [], (each, text) => (each.Replica.Node, Text: text))
             .GroupBy(each => each.Text, each => each.Node).Select(same => $"{string.Join(", ", same)}: {same.Key}");
+        var bytes = reports.Max(each => each.Report?.Bytes) ?? reports.Max(each => beats.SleptBytesOf(each.Replica.Node, layout.Group));
         return new(
-            space.Name, SpaceHealth.StateOf(Spaces, space), space.ReplicaCount, space.QuotaBytes, reports.Max(each => each.Report?.Bytes),
+            space.Name, SpaceHealth.StateOf(Spaces, space), space.ReplicaCount, space.QuotaBytes, bytes,
             beats.LeaderOf(layout)?.Name, [.. replicas], [.. warnings]);
     }
 }

@@ -15,6 +15,9 @@ namespace ActorCluster.Spaces;
 internal sealed record NodeBeat(
     string Zone, bool IsAside, string? Kafka, long Applied, HashSet<ulong> Wanted, Dictionary<ulong, ReplicaReport> Replicas)
 {
+    /// <summary>The sizes of the sleeping replicas, by group. Release 0.6 sends none.</summary>
+    public Dictionary<ulong, long> SleptBytes { get; init; } = [];
+
     /// <summary>Requests go by the roles, so a change is sent early.</summary>
     public bool HasRolesOf(NodeBeat? earlier) => Replicas.All(each =>
         earlier?.Replicas.GetValueOrDefault(each.Key) is { } was && (was.Role, was.IsServing) == (each.Value.Role, each.Value.IsServing));
@@ -24,7 +27,7 @@ internal sealed record NodeBeat(
 /// <param name="Term">Its term.</param>
 /// <param name="IsServing">Whether it has caught up with a leader since its start.</param>
 /// <param name="Applied">Its last applied entry.</param>
-/// <param name="Bytes">The size of its keys and events.</param>
+/// <param name="Bytes">The size that its quota counts.</param>
 /// <param name="Warnings">Its problems.</param>
 internal sealed record ReplicaReport(string Role, long Term, bool IsServing, long Applied, long Bytes, IReadOnlyList<string> Warnings);
 
@@ -50,6 +53,9 @@ internal sealed class NodeBeats(Replica node, Courier courier)
         _latest.TryGetValue(peer, out var last) && (peer == node.Name || AgeMs(last.AtMs) < UpForMs) ? last.Beat : null;
 
     public ReplicaReport? Of(NodeId peer, ulong group) => Of(peer)?.Replicas.GetValueOrDefault(group);
+
+    public long? SleptBytesOf(NodeId peer, ulong group) =>
+        Of(peer) is { } beat && beat.SleptBytes.TryGetValue(group, out var bytes) ? bytes : null;
 
     /// <summary>A node keeps its zone while it is down.</summary>
     public string ZoneOf(NodeId peer) => _latest.TryGetValue(peer, out var last) ? last.Beat.Zone : "";

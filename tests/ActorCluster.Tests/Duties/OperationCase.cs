@@ -1,0 +1,207 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Schedules;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Core.Subscriptions;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Events;
+using ActorCluster.Machine;
+using ActorCluster.Modules;
+using ActorCluster.Sagas;
+using ActorCluster.Workflows;
+using Google.Protobuf;
+using static ActorCluster.Tests.Duties.Adds;
+using WireOperation = ActorCluster.Machine.Wire.Operation;
+
+namespace ActorCluster.Tests.Duties;
+
+/// <summary>What a user would say that a request stores. Each value is refused sooner than the one before it.</summary>
+internal enum Adds
+{
+    Nothing,
+    LargeResult,
+    Data,
+    BulkData,
+}
+
+/// <summary>A sample of an operation. None changes anything that another sample, or the node, depends on.</summary>
+internal sealed record OperationCase(Adds Adds, WireOperation Wire)
+{
+    private static readonly string Large = new('x', 5000);
+    private static readonly WorkToken Token = new(1, 1);
+    private static readonly MemberName Sender = new("m", null, 1);
+    private static readonly ForwardRule Rule = new("copy", "default", "source", SourceId: 0);
+
+    public static IReadOnlyList<OperationCase> All { get; } =
+        [.. OfKeys(), .. OfTopics(), .. OfKafka(), .. OfSagas(), .. OfWorkflows(), .. OfTriggers(), .. OfUsers(), .. OfCluster()];
+
+    public ReadOnlyMemory<byte> Command => CommandBytes.Of(Wire);
+
+    private static OperationCase[] OfKeys() =>
+    [
+        new(Data, Json("put: {key: 'aw=='}")),
+        new(Data, Json("txn: {failure: [{requestPut: {key: 'aw=='}}]}")),
+        new(Data, As(LogFormat.LongTxnKind, Json("txn: {success: [{requestPut: {key: 'aw=='}}]}").Txn)),
+        new(Data, Json("leases: {grant: {id: 7, ttlSeconds: 600}}")),
+        new(Nothing, Json("deleteRange: {key: 'eA=='}")),
+        new(Nothing, Json("txn: {success: [{requestDeleteRange: {key: 'eA=='}}]}")),
+        new(Nothing, As(LogFormat.RequireKeysKind, new ActorCluster.Kv.Wire.TxnRequest())),
+        new(Nothing, Json("compact: {revision: 1}")),
+        new(Nothing, Json("alarm: {action: 'DEACTIVATE', alarm: 'NOSPACE'}")),
+        new(Nothing, Json("leases: {renew: {}}")),
+        new(Nothing, Json("leases: {revoke: 8}")),
+        new(Nothing, Json("leases: {expire: {}}")),
+        new(Nothing, TimeKinds.ToWire(new AdvanceLeaseClock(0, 0, []))),
+        new(Data, Json("actors: {store: 's', items: [{id: 'a', write: 1, append: {first: 1, last: 1}}]}")),
+        new(Nothing, Json("actors: {store: 's', items: [{id: 'b', deleteEventsThrough: 1}]}")),
+    ];
+
+    private static OperationCase[] OfTopics() =>
+    [
+        new(BulkData, Json("publish: {topic: 't', events: [{type: 'e'}]}")),
+        new(BulkData, TopicService.OperationOf(new Publish("t", [new("e", "k", "1"u8.ToArray())]) { DelayMs = 3_600_000 })),
+        new(Nothing, Json("fetch: {topic: 'none', group: 'g', member: 'm', maxEvents: 1}")),
+        new(Nothing, Json("acknowledge: {topic: 'none', group: 'g', member: 'm', offset: 1}")),
+        new(Nothing, Of(new ConfigureTopic("t", new()))),
+        new(Nothing, Of(new ConfigureTopic("t", new()) { Only = ChangedOptions.IndexByKey })),
+        new(Nothing, Of(new ConfigureGroup("t", "g", GroupOptions.Default))),
+        new(Nothing, Of(new DeclareInterest("t", "g", "m", null, []))),
+        new(Nothing, Of(new ReceiveEvents("t", "g", "m", 1))),
+        new(Nothing, As(LogFormat.ShortScanKind, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
+        new(Nothing, As(LogFormat.RevisedReceiveKind, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
+        new(Nothing, Of(new SettleEvents("t", "g", "m", 1, Settlement.Acknowledge, [1]))),
+        new(Nothing, ConsumerKinds.Acknowledging(new RequireDelivery("t", "g", "m", 1, 1, 1))[0]),
+        new(Data, Of(new RedriveGroup("t", "g", []))),
+        new(Nothing, Of(new RedriveGroup("t", "g", [], Discard: true))),
+        new(Nothing, Of(new PauseGroup("t", "g", IsPaused: false))),
+        new(Nothing, Of(new SeekGroup("t", "g", StartAt.First))),
+        new(Nothing, Of(new LeaveGroup("t", "g", "m"))),
+        new(Nothing, Of(new DeleteGroup("t", "none"))),
+        new(Nothing, Of(new MaintainTopic("t"))),
+        new(Nothing, Of(new DeleteTopic("none"))),
+        new(Nothing, EventKinds.Projections("n9", [])),
+        new(Nothing, LogFormat.OperationOf(TopicKinds.StreamConditionKind, new RequireStreamVersion("t", "k", 0).Encode().Span)),
+        new(Data, Of(new SaveStreamSnapshot("t", "k", 1, new("n", 1, "tag", default)))),
+        new(Nothing, Of(new EraseStream("none", "k"))),
+    ];
+
+    private static OperationCase[] OfKafka() =>
+    [
+        new(BulkData, LogFormat.OperationOf(KafkaKinds.ProduceKind, [])),
+        new(Data, Of(new ShapeTopic("records", IsNew: true, Partitions: 1))),
+        new(Data, Of(new ShapeTopic("records", IsNew: false, Partitions: 2))),
+        new(Nothing, Of(new ShapeTopic("records", IsNew: false, MaxAgeMs: 1000))),
+        new(Nothing, Of(new NewProducer())),
+        new(Nothing, Of(new DeleteRecords("none", 0, -1))),
+        new(Nothing, Of(new JoinMember("g", "consumer", new("m", null, "c", "h", 6000, 6000, []), MayBeNew: false))),
+        new(Nothing, Of(new HearMember("g", Sender))),
+        new(Nothing, Of(new CommitOffsets("g", Sender, 0, [new("records", 0, 1, "")]))),
+        new(Data, Of(new CommitOffsets("g", Sender, 0, [new("records", 0, 1, Large)]))),
+        new(Nothing, Of(new RemoveMembers("g", [Sender]))),
+        new(Nothing, Of(new DeleteKafkaGroup("g"))),
+    ];
+
+    private static OperationCase[] OfSagas() =>
+    [
+        new(Data, Json("startSaga: {id: 'not a name!', definition: 'd'}")),
+        new(Data, SagaCommands.OperationOf(new StartSaga("not a name!", "d", default, default, []) { Baseline = new byte[1] })),
+        new(Nothing, Advance(new StepOutcome.Failed("why"))),
+        new(Data, Advance(new StepOutcome.Failed(Large))),
+        new(Nothing, As(LogFormat.OvertakenKind, new ActorCluster.Sagas.Wire.AdvanceSaga { Id = "none" })),
+        new(Nothing, Json("signalSaga: {id: 'none', name: 'go'}")),
+        new(LargeResult, new() { SignalSaga = new() { Id = "none", Name = "go", Data = ByteString.CopyFromUtf8(Large) } }),
+        new(Nothing, SagaCommands.Delete("none")),
+    ];
+
+    private static OperationCase[] OfWorkflows() =>
+    [
+        new(Data, Of(new StartWorkflow("w", "name", null))),
+        new(Data, Of(new RaiseWorkflowEvent("none", "e", null))),
+        new(Data, Of(new SignalEntity("@counter@c", "add", null))),
+        new(Nothing, Of(new TerminateWorkflow("none", null))),
+        new(Nothing, Of(new CancelWorkflow("none", null))),
+        new(Nothing, Of(new SuspendWorkflow("none", "why"))),
+        new(Data, Of(new SuspendWorkflow("none", Large))),
+        new(Nothing, Of(new ResumeWorkflow("none", null))),
+        new(Nothing, Of(new RewindWorkflow("none", null))),
+        new(Nothing, Of(new PurgeWorkflow("none"))),
+        new(Nothing, Of(new RetryParkedWork("none"))),
+        new(Nothing, Of(new ResolveWork("none", WorkAction.Retry))),
+        new(Nothing, Of(new GuardedChange("none", "e", new PurgeWorkflow("none")))),
+        new(Data, Of(new GuardedChange("none", "e", new TerminateWorkflow("none", Large)))),
+        new(Nothing, Of(new ConnectWorker(new(9, "n9") { Limits = Replication.Given.Settings(Replication.Given.N1).Workflows.Limits }))),
+        new(Nothing, Of(new StopWorker(9, HasStopped: false))),
+        new(Nothing, Of(new DisconnectWorker(9, 0))),
+        new(Nothing, Of(new ExpireWorker(9, 0))),
+        new(Nothing, Of(new RenewWorkers("n9"))),
+        new(Nothing, Of(new ConfirmAttempts([Token], []))),
+        new(Nothing, Of(new AdvanceWorkflows(0))),
+        new(Nothing, Of(new AbandonWork(Token, WorkKind.Activity, "why"))),
+        new(Nothing, Of(new PostponeWork(Token, 1))),
+        new(Nothing, Of(new CompleteWork(Token, WorkKind.Activity, [Result("1")]))),
+        new(LargeResult, Of(new CompleteWork(Token, WorkKind.Activity, [Result(Large)]))),
+        new(LargeResult, Of(new StageWork(Token, WorkKind.Turn, 0, [Result(Large)]))),
+    ];
+
+    private static OperationCase[] OfTriggers() =>
+    [
+        new(Data, ScheduleKinds.ToWire(new PutSchedule("s", new(new("", EveryMs: 3_600_000), new(ActionKind.Saga, "d", "{}")), ""))),
+        new(Nothing, ScheduleKinds.ToWire(new PauseSchedule("none", IsPaused: true))),
+        new(Nothing, ScheduleKinds.ToWire(new TriggerSchedule("none", "run"))),
+        new(Nothing, ScheduleKinds.ToWire(new AdvanceSchedule("none", 1, 1))),
+        new(Nothing, ScheduleKinds.ToWire(new DeleteSchedule("s"))),
+        new(Data, SubscriptionKinds.ToWire(new PutSubscription(new("in", "g", SubscriptionAction.Start, "name"), IsFromFirst: true))),
+        new(Data, SubscriptionKinds.ToWire(new HandOverEvents("in", "g", 1, "name", [new(1, new StartWorkflow("x", "name", null))]))),
+        new(Nothing, SubscriptionKinds.ToWire(new HandOverEvents("in", "g", 1, "name", [new(1, null)]))),
+        new(Nothing, SubscriptionKinds.ToWire(new DeleteSubscription("in", "g"))),
+        new(Data, SpaceKinds.ToWire(new PutForward(Rule))),
+        new(Nothing, SpaceKinds.ToWire(new AdvanceForward(Rule, 9))),
+        new(Nothing, SpaceKinds.ToWire(new DeleteForward(Rule))),
+    ];
+
+    private static IEnumerable<OperationCase> OfUsers() =>
+    [
+        .. "ADD_USER ADD_ROLE GRANT_ROLE GRANT_PERMISSION".Split().Select(kind => new OperationCase(Data, Auth(kind))),
+        .. "ENABLE DISABLE CHANGE_PASSWORD REVOKE_PERMISSION REVOKE_ROLE DELETE_ROLE DELETE_USER".Split()
+            .Select(kind => new OperationCase(Nothing, Auth(kind))),
+    ];
+
+    private static OperationCase[] OfCluster() =>
+    [
+        new(Data, SpaceKinds.ToWire(new CreateSpace("not a name!", 1, 0, 9))),
+        new(Data, SpaceKinds.ToWire(new SpreadTopic("spread", 1, ["none"]))),
+        new(Nothing, SpaceKinds.ToWire(new SetSpaceQuota("none", 1))),
+        new(Nothing, SpaceKinds.ToWire(new PlaceSpace("none", 1, new(1, 1, 1, SpaceStage.Moving, [new(new("n1"), 1)], [], new("n1"))))),
+        new(Nothing, SpaceKinds.ToWire(new SetDraining("n9", IsDraining: false))),
+        new(Nothing, SpaceKinds.ToWire(new DeleteSpace("none"))),
+        new(Nothing, TimeKinds.ToWire(new ResetTime(DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds()))),
+        new(Nothing, As(LogFormat.AgreementKind, new ActorCluster.Events.Wire.Nothing())),
+        new(Nothing, As(LogFormat.SecondAgreementKind, new ActorCluster.Events.Wire.Nothing())),
+    ];
+
+    /// <summary>Reads protobuf's JSON with bare names and 'texts'.</summary>
+    private static WireOperation Json(string fields) => WireOperation.Parser.ParseJson(
+        System.Text.RegularExpressions.Regex.Replace($"{{{fields}}}", @"(\w+):", "'$1':").Replace('\'', '"'));
+
+    private static WireOperation Auth(string kind) => Json($"auth: {{kind: '{kind}', user: 'u', role: 'r', permission: {{key: 'aw=='}}}}");
+
+    private static WireOperation As(int kind, IMessage content) => LogFormat.OperationOf(kind, content);
+
+    private static WireOperation Of(TopicChange change) => TopicChangeTranslation.OperationOf(change);
+
+    private static WireOperation Of(StreamOperation change) =>
+        LogFormat.OperationOf(LogFormat.StreamKind, ChangeCoding.Encode(change).Span);
+
+    private static WireOperation Of(KafkaOperation change) => LogFormat.OperationOf(KafkaKinds.ChangeKind, KafkaCoding.Encode(change).Span);
+
+    private static WireOperation Of(WorkflowOperation change) => WorkflowCommands.ToWire(change);
+
+    private static WireOperation Advance(StepOutcome outcome) =>
+        new() { AdvanceSaga = SagasTranslation.ToWire(new AdvanceSaga("none", 0, 1, false, outcome)) };
+
+    private static WorkflowEvent Result(string data) => new(WorkflowEventKind.ActivityCompleted) { Data = data };
+}
