@@ -51,7 +51,7 @@ internal sealed class BrokerDirectory(Replica replica)
         {
             if (Environment.TickCount64 - FreshForMs > _round.BeganMs)
             {
-                var others = replica.Members.Members.Where(member => member.Name != replica.Name).Select(member => AskAsync(member.Name));
+                var others = replica.PeerCalls.Others.Select(AskAsync);
                 _round = (Task.WhenAny(Task.WhenAll(others), Task.Delay(AnswersWithin)).Unwrap(), Environment.TickCount64);
             }
 
@@ -61,7 +61,7 @@ internal sealed class BrokerDirectory(Replica replica)
 
     private async Task AskAsync(NodeId member)
     {
-        var report = await ReportActor.AskAsync(replica, member, BreakerMove.None, "", CancellationToken.None);
+        var (report, _) = await replica.PeerCalls.AskAsync(member, MemberReport.Question, default);
         if (HostPort.TryParse(report?.Kafka, out var address))
         {
             _addresses[member] = address;

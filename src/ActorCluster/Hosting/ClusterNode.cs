@@ -21,7 +21,7 @@ namespace ActorCluster;
 /// <summary>
 /// One node of the cluster: its actor system, and the API for code in the same process. Safe for use by many threads at once.
 /// </summary>
-public sealed partial class ClusterNode : IReplica, IFormatAgreement
+public sealed partial class ClusterNode : IReplica
 {
     private readonly RefusalLog _refusals;
     private readonly Lazy<ClientPipeline> _pipeline;
@@ -161,6 +161,5 @@ public sealed partial class ClusterNode : IReplica, IFormatAgreement
     Task<Answer> IReplica.ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
         Replica.ExecuteAsync(command, cancellationToken);
 
-    ValueTask<bool> IFormatAgreement.AgreeOnFormatAsync(int format, CancellationToken cancellationToken) =>
-        Replica.AgreeOnFormatAsync(format, cancellationToken);
+    FormatGate IReplica.Formats => Replica.Formats;
 }

@@ -30,7 +30,7 @@ public sealed class UnflushableFolderTests
             await served.StartAsync();
             await served.Node.WhenServing.WaitAsync(ServedNode.Patience);
             await Eventually.HoldsAsync(
-                "the format is agreed", () => served.Node.Replica.Log.AgreeOnFormatAsync(Machine.LogFormat.Known, default).AsTask());
+                "the format is agreed", () => served.Node.Replica.Formats.CanUseAsync(Machine.LogFormat.Known, default).AsTask());
             await MemberCommands.PutAsync(served.Client, $"k{run}", "v");
             Assert.True(await served.Node.Replica.Log.SnapshotAsync(dropsTail: true));
 

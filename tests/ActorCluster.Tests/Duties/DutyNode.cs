@@ -34,7 +34,7 @@ public sealed class DutyNode : IAsyncLifetime
 
         foreach (var replica in new[] { Default, ReplicaOf(Roomy), ReplicaOf(Full) })
         {
-            await Eventually.HoldsAsync("the format is agreed", () => replica.AgreeOnFormatAsync(LogFormat.Known, default).AsTask());
+            await Eventually.HoldsAsync("the format is agreed", () => replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class SeededRejoin(SeededCluster cluster)
 
             try
             {
-                var reply = await _loop.Within(RejoinActor.AnswerAsync(member.Running!.Replica, request, node.Address), Patience);
+                var reply = await _loop.Within(RejoinAdmission.AnswerAsync(member.Running!.Replica, request, node.Address), Patience);
                 _loop.Trace.Say(member.Name.Name, $"answers {node.Name}'s request to rejoin: {reply}");
                 if (reply is { Problem: null } && _loop.Random.Next(4) > 0)
                 {

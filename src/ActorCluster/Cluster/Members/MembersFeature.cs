@@ -1,5 +1,6 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Http.Routing;
+using ActorCluster.Machine;
 using ActorCluster.Rejoin;
 using ActorCluster.Settings;
 using ActorCluster.Spaces;
@@ -13,9 +14,15 @@ internal sealed class MembersFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        if (replica is { IsDefault: true, IsSimulated: false })
+        RemoteTransfer.Answer(replica);
+        if (replica.IsDefault)
         {
-            replica.Scope.ActorOf(RejoinActor.Props(() => replica), RejoinActor.Name);
+            RejoinAdmission.Answer(replica);
+        }
+
+        if (!replica.IsSimulated)
+        {
+            new FormatSurvey(replica).Start();
         }
     }
 

@@ -1,8 +1,6 @@
 using System.Security.Cryptography;
-using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Replication;
-using ActorCluster.Runtime;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Configuration;
@@ -19,7 +17,6 @@ namespace ActorCluster.Rejoin;
 internal sealed class AutomaticRejoin(Replica replica, Task stopping)
 {
     private static readonly TimeSpan FindTimeout = TimeSpan.FromSeconds(15);
-    private static readonly TimeSpan FindReplyTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>A removal first copies registers and shared data.</summary>
     private static readonly TimeSpan ReplaceTimeout = TimeSpan.FromMinutes(2);
@@ -71,7 +68,7 @@ internal sealed class AutomaticRejoin(Replica replica, Task stopping)
             var (self, id) = (_settings.Self, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1);
             var request = new RejoinRequest(self.Name.Name, id, $"{self.Remoting}", $"{self.Client}", $"{self.Http}") { MayAdd = IsEmpty };
             var others = await OthersAsync(system);
-            request = await AskInTurnAsync(system, others, request, FindReplyTimeout, FindTimeout);
+            request = await AskInTurnAsync(system, others, request, RejoinAdmission.Question.Timeout, FindTimeout);
             return request.Problem ?? (await AskInTurnAsync(system, others, request, ReplaceReplyTimeout, ReplaceTimeout)).Problem;
         }
         finally
@@ -84,22 +81,23 @@ internal sealed class AutomaticRejoin(Replica replica, Task stopping)
     private async Task<RejoinRequest> AskInTurnAsync(
         ActorSystem system, Queue<Address> others, RejoinRequest request, TimeSpan replyTimeout, TimeSpan timeout)
     {
-        var (json, problem) = (JsonSerializer.SerializeToUtf8Bytes(request), "no other member answers");
+        var question = RejoinAdmission.Question with { Timeout = replyTimeout };
+        var problem = "no other member answers";
         for (var end = Task.Delay(timeout); !end.IsCompleted && others.TryPeek(out var member); others.Enqueue(others.Dequeue()))
         {
-            var asking = ScheduledAsk.SendAsync(system, $"{member}/user/{RejoinActor.Name}", json, replyTimeout);
+            var asking = question.SendAsync(system, system.ActorSelection($"{member}/user/{question.Address}"), question.Encode(request));
             if (await Task.WhenAny(asking, stopping) == stopping)
             {
                 return request with { Problem = "the node is stopping" };
             }
 
-            var reply = await asking is { } bytes ? JsonSerializer.Deserialize<RejoinRequest>(bytes) : null;
+            var (reply, error) = await asking;
             if (reply is { Problem: null })
             {
                 return reply;
             }
 
-            problem = reply?.Problem ?? problem;
+            problem = reply?.Problem ?? error ?? problem;
             await Task.Delay(Pause);
         }
 

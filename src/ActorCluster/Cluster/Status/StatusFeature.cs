@@ -11,12 +11,7 @@ internal sealed class StatusFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        if (!replica.IsSimulated)
-        {
-            replica.Scope.ActorOf(ReportActor.Props(() => replica), ReportActor.Name);
-            replica.Scope.ActorOf(ControlActor.Props(() => replica), ControlActor.Name);
-        }
-
+        new MemberReports(replica).Answer();
         if (replica is { IsDefault: true, IsSimulated: false })
         {
             // The metrics appear once the node serves, or once its start has taken so long that an operator should know.

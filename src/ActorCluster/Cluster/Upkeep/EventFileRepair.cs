@@ -87,13 +87,14 @@ internal sealed class EventFileRepair(Replica replica, EventFile file)
         }
         catch (IOException)
         {
-            var question = new PeerQuestion(PeerTopic.Events, chunk.First, topic, chunk.Count);
-            var open = replica.Log.Admission.OtherMembers.Select(member => question.AskAsync(replica, member)).ToList();
+            var calls = replica.PeerCalls;
+            var open = calls.Others.Select(member => calls.AskAsync(member, UpkeepQuestions.Events, new(topic, chunk.First, chunk.Count)))
+                .ToList();
             while (open.Count > 0)
             {
                 var asked = await Task.WhenAny(open);
                 open.Remove(asked);
-                if (await asked is { } content && content.Length == chunk.Place!.Value.Length)
+                if ((await asked).Value is { } content && content.Length == chunk.Place!.Value.Length)
                 {
                     return content;
                 }

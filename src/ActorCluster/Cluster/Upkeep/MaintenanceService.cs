@@ -172,7 +172,7 @@ internal sealed class MaintenanceService(Replica replica) : Maintenance.Maintena
             throw BadTarget("no voter has this id");
         }
 
-        var answer = await ControlActor.TransferAsync(replica, leader, to, context.CancellationToken)
+        var answer = await RemoteTransfer.AskAsync(replica, leader, to).WaitAsync(context.CancellationToken)
             ?? throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.TimedOutText) { Detail = $"{leader} does not answer" };
         return answer.Outcome switch
         {

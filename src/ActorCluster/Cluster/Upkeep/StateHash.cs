@@ -17,8 +17,6 @@ namespace ActorCluster.Upkeep;
 /// <param name="Positions">Of the offsets of topics and groups, and the numbers of sagas. Comparable at the same entry.</param>
 internal sealed record StateHash(long Compacted, uint Keys, long Applied, ulong Positions)
 {
-    private static readonly TimeSpan HashTimeout = TimeSpan.FromMinutes(10);
-
     /// <summary>Returns null if the revision is compacted.</summary>
     public static async Task<StateHash?> ReadAsync(Replica replica, long revision)
     {
@@ -38,19 +36,20 @@ internal sealed record StateHash(long Compacted, uint Keys, long Applied, ulong 
     /// <summary>At the leader: raises etcd's CORRUPT alarm for each member that differs from half of the members or more.</summary>
     public static async Task CompareAsync(Replica replica)
     {
-        if (replica.View.Member.LeaderRules is null || replica.Log.Admission.OtherMembers.ToList() is not [_, ..] others)
+        var calls = replica.PeerCalls;
+        if (replica.View.Member.LeaderRules is null || calls.Others.Append(replica.Name).ToList() is not [_, _, ..] members)
         {
             return;
         }
 
-        var question = new PeerQuestion(PeerTopic.Hash, replica.View.Machine.Revision);
-        var asked = others.Select(member => question.AskAsync<StateHash>(replica, member, HashTimeout));
-        var hashes = await Task.WhenAll(asked.Append(ReadAsync(replica, question.Number)));
-        foreach (var (member, hash) in others.Append(replica.Name).Zip(hashes))
+        var revision = replica.View.Machine.Revision;
+        var hashes = await Task.WhenAll(
+            members.Select(async member => (await calls.AskAsync(member, UpkeepQuestions.Hash, new(revision))).Value));
+        foreach (var (member, hash) in members.Zip(hashes))
         {
             if (hash is not null && hashes.OfType<StateHash>().ToList() is var all && 2 * all.Count(hash.Contradicts) >= all.Count)
             {
-                replica.Scope.Log.Error("The state of {0} differs from that of other members at revision {1}.", member, question.Number);
+                replica.Scope.Log.Error("The state of {0} differs from that of other members at revision {1}.", member, revision);
                 var alarm = new AlarmRequest
                 {
                     Action = AlarmRequest.Types.AlarmAction.Activate,

@@ -22,7 +22,7 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
     public async Task<bool> TryAsync()
     {
         IsHopeless = true;
-        foreach (var member in replica.Log.Admission.OtherMembers)
+        foreach (var member in replica.PeerCalls.Others)
         {
             try
             {
@@ -67,7 +67,8 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
 
         var info = new SnapshotInfo(new(new(new(offer.Term), new(offer.Index))), Configuration.None, offer.Size, offer.Checksum);
         object progress = 0L;
-        while (progress is long offset && await new PeerQuestion(PeerTopic.Bytes, offset).AskAsync(replica, member) is { } bytes)
+        while (progress is long offset
+            && (await replica.PeerCalls.AskAsync(member, UpkeepQuestions.Bytes, new(offset))).Value is [_, ..] bytes)
         {
             progress = await replica.Log.SnapshotActor.Ask(new SnapshotMessage.Fetched(new(info, offset, bytes), isFinal), stopping);
         }
@@ -78,10 +79,9 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
     /// <summary>The member may have to write the snapshot first.</summary>
     private async Task<SnapshotOffer?> OfferAsync(NodeId member, LogIndex through)
     {
-        var question = new PeerQuestion(PeerTopic.Offer, through.Value);
         for (var end = replica.Log.NowMs + OfferTimeoutMs; replica.Log.NowMs < end;)
         {
-            if (await question.AskAsync<SnapshotOffer>(replica, member) is { } offer)
+            if ((await replica.PeerCalls.AskAsync(member, UpkeepQuestions.Offer, new(through.Value))).Value is { } offer)
             {
                 return offer;
             }

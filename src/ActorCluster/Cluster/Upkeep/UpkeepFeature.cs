@@ -13,7 +13,7 @@ internal sealed class UpkeepFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        replica.Scope.ActorOf(UpkeepActor.Props(() => replica), UpkeepActor.Name);
+        new UpkeepQuestions(replica).Answer();
         var runner = replica.Background;
         if (!replica.IsSimulated || replica.Settings.Repair.IsAutomatic)
         {
@@ -60,9 +60,11 @@ internal sealed class UpkeepFeature : ServedFeature
     {
         disk.StoreBytes = replica.Log.Snapshots.Stores?.FileBytes ?? 0;
         disk.Measure();
-        var report = new PeerQuestion(PeerTopic.LowDisk, (long)disk.Own);
-        var others = disk.Own != DiskLevel.Roomy || disk.IsAnyPeerLow ? replica.Log.Admission.OtherMembers : [];
-        return Task.WhenAll(others.Select(
-            async member => disk.NoteReply(member, isSilent: await report.AskAsync(replica, member, 2 * Second) is null)));
+        var others = disk.Own != DiskLevel.Roomy || disk.IsAnyPeerLow ? replica.PeerCalls.Others : [];
+        return Task.WhenAll(others.Select(async member =>
+        {
+            var reply = await replica.PeerCalls.AskAsync(member, UpkeepQuestions.LowDisk, new((long)disk.Own));
+            disk.NoteReply(member, isSilent: reply.Value is not [_, ..]);
+        }));
     }
 }

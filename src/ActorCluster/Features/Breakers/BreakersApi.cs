@@ -54,7 +54,8 @@ internal sealed class BreakersApi(Replica replica)
         var member = OwnCaller.HasSent(context) && context.Request.Headers[BreakersClient.MemberHeader] is [{ } other]
             ? new NodeId(other)
             : replica.Name;
-        await (await ControlActor.BreakersAsync(replica, member, move, name, context.RequestAborted) switch
+        var reply = await replica.PeerCalls.AskAsync(member, BreakerQuestions.Control, new(move, name)).WaitAsync(context.RequestAborted);
+        await (reply.Value switch
         {
             null => HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{member} does not answer"),
             [] when move == BreakerMove.Reset => HttpReplies.FailAsync(

@@ -15,6 +15,8 @@ internal sealed class BreakersFeature : ServedFeature
             replica.Breakers.View = replica.View;
             replica.Breakers.Start(replica.System, replica.Settings.Breakers);
         }
+
+        BreakerQuestions.Answer(replica.PeerCalls, replica.Breakers);
     }
 
     public override void Declare(RouteTable routes) => Http.BreakersApi.Declare(routes);

@@ -1,4 +1,3 @@
-using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
@@ -21,23 +20,12 @@ internal sealed class EventsFeature : ServedFeature
         var signals = new Signals();
         var pollingTime = (TimeSetup.Find(replica.System) as Client.SkippingTime)?.ForPolling ?? time;
         var topics = replica.Services.Add(new TopicService(replica, signals, settings.Events, pollingTime, settings.Memory.TransferBytes));
-        topics.Calls.RevisedReceives = new MemberConsent(
-            () => replica.Log.Admission.Upgrades.HasConsentAsync(LogFormat.RevisedReceives), time);
-        topics.Calls.IsFormatAgreed = () => replica.View.Counts?.AgreedFormat >= LogFormat.CheckedOutcomes;
         topics.Calls.KeyPrefix = scope.KeyPrefix;
         topics.Calls.Warn = warning => replica.System.Log.Warning("{0}", warning);
         scope.OnStop(signals.Close);
         replica.Background.On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
         var senders = new WebhookSenders(replica.Background, topics.Calls, replica.Node.Services.Get<HttpClient>(), replica.Breakers);
         new TopicUpkeep(topics.Calls, senders).Start(replica.Background);
-        if (replica is { IsDefault: true, IsSimulated: false })
-        {
-            // It would be too late to ask when another node dies and its consumers move here.
-            replica.Background.Add(new("the consent to revised receives", TaskRole.Replica, async cancellation =>
-                replica.View.Counts?.Groups > 0 && await topics.Calls.RevisedReceives.IsGivenAsync(awaitsFirstAnswer: false, cancellation)
-                    ? NextRun.WhenWoken
-                    : NextRun.After(TimeSpan.FromSeconds(1))));
-        }
     }
 
     public override void Declare(RouteTable routes) => Http.EventRoutes.Declare(routes);

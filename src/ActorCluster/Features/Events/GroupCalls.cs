@@ -18,14 +18,8 @@ internal sealed class GroupCalls(
 
     public IReplica Replica => replica;
 
-    /// <summary>Whether this node has applied the agreement on <see cref="LogFormat.CheckedOutcomes"/>.</summary>
-    public Func<bool> IsFormatAgreed { get; set; } = () => false;
-
     /// <summary>Writes a warning to the node's log.</summary>
     public Action<string>? Warn { get; set; }
-
-    /// <summary>Whether <see cref="LogFormat.RevisedReceives"/> may be used; null: never.</summary>
-    public MemberConsent? RevisedReceives { get; set; }
 
     /// <inheritdoc cref="LogScope.KeyPrefix"/>
     public string KeyPrefix { get; set; } = "";
@@ -94,7 +88,7 @@ internal sealed class GroupCalls(
         {
             MaxEvents = Math.Min(receive.MaxEvents, settings.MaxFetchEvents),
             FallbackRedeliverAfterMs = (long)settings.RedeliverAfter.TotalMilliseconds,
-            IsAscending = guardsUpTo && IsFormatAgreed(),
+            IsAscending = guardsUpTo && replica.Formats?.Agreed >= LogFormat.CheckedOutcomes,
         };
         if (receive.Rejoin)
         {
@@ -109,8 +103,7 @@ internal sealed class GroupCalls(
 
             // In an answer with 2, 3 and a redriven 1 of one key, completing "up to 2" would cover 1 before it is done.
             receive = receive with { OnePerKey = wantsOnePerKey || (guardsUpTo && due.HasEventsOutOfOrder) };
-            var isRevised = RevisedReceives is { } consent && (due.NeedsShortScan || due.HasOtherMembers)
-                && await consent.IsGivenAsync(awaitsFirstAnswer: due.NeedsShortScan, cancellationToken);
+            var isRevised = due.NeedsShortScan || due.HasOtherMembers;
             var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
             var dueInMs = Math.Min(due.AtUnixMs, isRevised ? due.StandInAtUnixMs : long.MaxValue) - nowMs;
             var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;

@@ -3,7 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Sagas;
-using Akka.Actor;
+using ActorCluster.Peers;
 
 namespace ActorCluster.ReadModels;
 
@@ -20,8 +20,7 @@ internal sealed record ReadModelParts(IReplica Replica, IModelStore Store, Proje
     /// <summary>0 before the node has read its journal.</summary>
     public required Func<ulong> ClusterId { get; init; }
 
-    /// <summary>The other members; without an address where none is known.</summary>
-    public required Func<IEnumerable<(NodeId Name, Address? Address)>> Peers { get; init; }
+    public required IPeerCalls Peers { get; init; }
 
     /// <summary>The cluster as records and controls name it.</summary>
     public long Owner => Store.IsShared ? unchecked((long)ClusterId()) : 0;

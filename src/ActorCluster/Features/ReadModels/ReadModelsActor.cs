@@ -5,18 +5,15 @@ using Akka.Event;
 
 namespace ActorCluster.ReadModels;
 
-/// <summary>
-/// /user/read-models: runs the lanes of each read model, wakes them, and answers the other members' <see cref="ReadModelControls"/>.
-/// Without an SQLite file, the lanes wait for a <see cref="TableAdoption"/>.
-/// </summary>
+/// <summary>Runs and wakes the lanes of each read model. Without an SQLite file, they wait for a <see cref="TableAdoption"/>.</summary>
 internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile) : UntypedActor, IWithTimers
 {
-    public const string Name = "read-models";
+    public const string Name = "read-model-lanes";
 
     private static readonly TimeSpan CompareInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AdoptPause = TimeSpan.FromMilliseconds(50);
 
-    private readonly ReadModelControls _controls = new(parts, LogScope.Of(Context));
+    private readonly ReadModelControls _controls = new(parts);
     private readonly CancellationTokenSource _stopping = new();
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -65,11 +62,8 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
             case SagaTouched or Contracts.StateReplaced:
                 Wake(SourceKind.Sagas, null);
                 break;
-            case byte[] question:
-                _controls.AnswerAsync(question).PipeTo(Sender, useConfigureAwait: true);
-                break;
             case Adopt:
-                new TableAdoption(parts, databaseFile, LogScope.Of(Context), LogScope.LoggerOf(Context)).RunAsync(_stopping.Token)
+                new TableAdoption(parts, databaseFile, LogScope.LoggerOf(Context)).RunAsync(_stopping.Token)
                     .PipeTo(Self, useConfigureAwait: true, success: () => new Adopted(null), failure: cause => new Adopted(cause));
                 break;
             case Adopted(var failure) when failure?.GetBaseException() is ReadUnavailableException:
@@ -115,11 +109,6 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
         {
             Context.ActorOf(ProjectionActor.Props(state, Lane.Live, parts), $"{i}-live");
             Context.ActorOf(ProjectionActor.Props(state, Lane.Next, parts), $"{i}-next");
-        }
-
-        if (!parts.Store.IsShared && parts.Progress.Models.Count > 0)
-        {
-            Context.ActorOf(TableDonorActor.Props(databaseFile, parts.ClusterId), TableDonorActor.Name);
         }
     }
 

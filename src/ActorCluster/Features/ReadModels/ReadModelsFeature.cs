@@ -43,21 +43,28 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
             JsonOfSaga = SagaJson.Of,
             Values = replica.Node.Values,
             ClusterId = () => replica.View.ClusterId,
-            Peers = () => replica.Members.Members.Where(member => member.Name != replica.Name)
-                .Select(member => (member.Name, replica.Peers.AddressOf(member.Name))),
+            Peers = replica.PeerCalls,
         };
         replica.Services.Add(progress);
         var positions = replica.Services.Add(new PositionReporter(parts));
-        replica.Services.Add(new QueryService(file, settings.Queries.Timeout ?? settings.Requests.Timeout, parts, replica.Scope)
+        replica.Services.Add(new QueryService(file, settings.Queries.Timeout ?? settings.Requests.Timeout, parts)
         {
             MaxBytes = settings.Memory.RowBytes,
         });
         replica.Scope.ActorOf(ReadModelsActor.Props(parts, file), ReadModelsActor.Name);
+        replica.PeerCalls.Answer(ModelQuestion.Question, async (question, _) => await new LocalControls(parts).AnswerAsync(question));
+        if (!parts.Store.IsShared && progress.Models.Count > 0)
+        {
+            var donor = new TableDonor(file, progress.Time);
+            replica.PeerCalls.Answer(TableDonor.Question, donor.Read);
+            replica.Scope.OnStop(donor.Dispose);
+        }
+
         if (!replica.IsSimulated)
         {
             replica.Background.Add(new("the report of the read models' positions", TaskRole.ServingReplica, async _ =>
             {
-                await positions.ReportAsync(replica.Log.Admission.Agreement.IsAgreedOn(LogFormat.CheckedOutcomes));
+                await positions.ReportAsync(replica.Formats.Agreed >= LogFormat.CheckedOutcomes);
                 return NextRun.After(TimeSpan.FromSeconds(1));
             }));
         }

@@ -26,7 +26,7 @@ internal sealed class SagaHandover(Replica replica)
     /// <param name="own">The leader's definitions.</param>
     /// <param name="missing">The definitions that sagas wait for.</param>
     /// <param name="applied">What the leader had applied a moment ago.</param>
-    public static bool IsBetter(MemberReport report, IReadOnlySet<string> own, IReadOnlySet<string> missing, long applied) =>
+    public static bool IsBetter(Abilities report, IReadOnlySet<string> own, IReadOnlySet<string> missing, long applied) =>
         report.Applied >= applied && report.SagaDefinitions is { } its && own.IsSubsetOf(its) && missing.Overlaps(its);
 
     public async Task<NextRun> RunAsync(CancellationToken cancellation)
@@ -50,7 +50,7 @@ internal sealed class SagaHandover(Replica replica)
         missing.ExceptWith(own);
         foreach (var voter in replica.Members.Voters.Where(voter => missing.Count > 0 && voter != replica.Name))
         {
-            var report = await ReportActor.AskAsync(replica, voter, BreakerMove.None, "", CancellationToken.None, withDefinitions: true);
+            var (report, _) = await replica.PeerCalls.AskAsync(voter, Abilities.Question, default);
             if (report is not null && IsBetter(report, own, missing, applied))
             {
                 return voter;

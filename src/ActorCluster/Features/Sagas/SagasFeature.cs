@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
+using ActorCluster.Sagas.Calls;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using Akka.Event;
@@ -48,6 +49,7 @@ internal sealed class SagasFeature : ServedFeature
             Connections = shared?.Connections ?? new MemoryBudget(OpenFiles.ForCalls, time),
             CapacityProblem = () => replica.Log.Admission.Capacity.SagasProblem,
         });
+        ActionsQuestion.Answer(replica, sagas.Calls.Actions);
         replica.Intercept((command, cancellation) => command.Has(Machine.Wire.Operation.StartSagaFieldNumber)
             ? sagas.StartsInCommands.TryExecute(command.Bytes, cancellation)
             : null);
@@ -102,7 +104,7 @@ internal sealed class SagasFeature : ServedFeature
         var calls = new CodeCalls(log)
         {
             KeyPrefix = replica.Scope.KeyPrefix,
-            AskMembers = () => ReportActor.AskForActionsAsync(replica),
+            AskMembers = () => ActionsQuestion.AskAsync(replica.PeerCalls),
             Fatal = replica.IsSimulated ? null : new FatalCalls(DataDirectory.SagaCallsFile(replica.Settings), warnings, time, log),
             Start = setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
             End = setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,

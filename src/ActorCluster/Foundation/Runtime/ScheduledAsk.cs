@@ -6,13 +6,9 @@ namespace ActorCluster.Runtime;
 internal static class ScheduledAsk
 {
     /// <summary>The reply; null after the timeout, or if the actor system stops first.</summary>
-    public static Task<byte[]?> SendAsync(ActorSystem system, string path, byte[] request, TimeSpan timeout) =>
-        SendAsync(system, system.ActorSelection(path), request, timeout);
-
-    /// <inheritdoc cref="SendAsync(ActorSystem, string, byte[], TimeSpan)"/>
-    public static Task<byte[]?> SendAsync(ActorSystem system, ICanTell receiver, byte[] request, TimeSpan timeout)
+    public static Task<object?> SendAsync(ActorSystem system, ICanTell receiver, byte[] request, TimeSpan timeout)
     {
-        var reply = new TaskCompletionSource<byte[]?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var reply = new TaskCompletionSource<object?>(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
             receiver.Tell(request, system.ActorOf(Props.Create<Waiter>(reply, timeout)));
@@ -25,13 +21,13 @@ internal static class ScheduledAsk
         return reply.Task;
     }
 
-    private sealed class Waiter(TaskCompletionSource<byte[]?> reply, TimeSpan timeout) : UntypedActor
+    private sealed class Waiter(TaskCompletionSource<object?> reply, TimeSpan timeout) : UntypedActor
     {
         protected override void PreStart() => Context.SetReceiveTimeout(timeout);
 
         protected override void OnReceive(object message)
         {
-            reply.TrySetResult(message as byte[]);
+            reply.TrySetResult(message is ReceiveTimeout ? null : message);
             Context.Stop(Self);
         }
 

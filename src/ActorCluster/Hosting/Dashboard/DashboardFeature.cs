@@ -1,3 +1,4 @@
+using ActorCluster.Breakers;
 using ActorCluster.Core.Auth;
 using ActorCluster.Http;
 using ActorCluster.Http.Routing;

@@ -1,4 +1,5 @@
 using ActorCluster.Auth;
+using ActorCluster.Breakers;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Http;
@@ -41,7 +42,7 @@ internal sealed class PageApi(Replica replica)
     {
         var members = replica.Members;
         var reports = await Task.WhenAll(members.Members.Select(
-            member => ReportActor.AskAsync(replica, member.Name, BreakerMove.None, "", context.RequestAborted)));
+            async member => (await replica.PeerCalls.AskAsync(member.Name, MemberReport.Question, default)).Value));
         var counts = replica.View.Counts;
         var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
         var shown = reports.OfType<MemberReport>().Select(report => replica.Gate.HidesDetails(context) ? report.WithoutReasons() : report);
@@ -81,7 +82,7 @@ internal sealed class PageApi(Replica replica)
         var (at, name) = (JsonBodies.Text(body, "node"), JsonBodies.Text(body, "name"));
         var member = replica.Members.Members.FirstOrDefault(each => each.Name.Name == at)
             ?? throw new BadRequestException($"there is no member '{at}'");
-        await (await ReportActor.AskAsync(replica, member.Name, move, name, context.RequestAborted) switch
+        await ((await replica.PeerCalls.AskAsync(member.Name, BreakerQuestions.MoveExisting, new(move, name))).Value switch
         {
             null => HttpReplies.FailAsync(
                 context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{at} does not answer; its breaker may still be moved"),

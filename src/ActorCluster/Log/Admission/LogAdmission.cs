@@ -8,24 +8,22 @@ using ActorCluster.StateMachine;
 
 namespace ActorCluster;
 
-/// <summary>Checks commands before the log: capacity, transaction length, format agreement, members' releases.</summary>
+/// <summary>Checks commands before the log: capacity, transaction length, log format.</summary>
 internal sealed class LogAdmission
 {
     private readonly LogHost _host;
-    private readonly NodeView _view;
     private readonly InFlightRequests _requests;
 
     public LogAdmission(LogHost host, NodeView view, InFlightRequests requests, Upkeep.DiskReserve? disk)
     {
-        (_host, _view, _requests) = (host, view, requests);
-        Func<NodeId, Task<int?>> formatOf = host.HasOwnFolder ? host.FormatOf : _ => Task.FromResult<int?>(LogFormat.Known);
-        Agreement = new FormatAgreement(() => AgreedFormat, OtherMembersAsync, formatOf, RecordAgreementAsync)
+        _host = host;
+        _requests = requests;
+        Formats = new FormatGate(host.PeerCalls, () => view.Counts?.AgreedFormat ?? 0, () => ReadAsync(null, default), RecordAsync)
         {
-            ClusterFormat = host.ClusterFormat,
+            Cluster = host.ClusterFormats,
+            IsOneRelease = !host.HasOwnFolder,
         };
-        Upgrades = new UpgradeGate(OtherMembersAsync, host.FormatOf, AppendAsync) { AgreedFormat = () => AgreedFormat };
-        var formats = new FormatAdmission(Agreement, Upgrades.ExecuteAsync);
-        var operations = new TxnLimit(host.Settings.Requests.MaxOperations, formats.ExecuteAsync);
+        var operations = new TxnLimit(host.Settings.Requests.MaxOperations, AppendAsync);
         Capacity = new NodeCapacity(host.Settings, view, ReadAsync, operations.ExecuteAsync)
         {
             Disk = disk,
@@ -37,14 +35,7 @@ internal sealed class LogAdmission
 
     public NodeCapacity Capacity { get; }
 
-    public FormatAgreement Agreement { get; }
-
-    public UpgradeGate Upgrades { get; }
-
-    public IEnumerable<NodeId> OtherMembers =>
-        _view.Member.Configuration.Members.Select(member => member.Name).Where(name => name != _host.Settings.Name);
-
-    public int AgreedFormat => _view.Counts?.AgreedFormat ?? 0;
+    public FormatGate Formats { get; }
 
     /// <summary>Refuses an oversized command before decoding takes memory for it.</summary>
     public bool TryParse(
@@ -65,22 +56,14 @@ internal sealed class LogAdmission
             : Capacity.ExecuteAsync(command, command.FindLimits(), token);
 
     private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token) =>
-        _requests.ExecuteAsync(command.Bytes, token, isStrict: true);
+        Formats.IsOpenFor(command) ? _requests.ExecuteAsync(command.Bytes, token, isStrict: true) : AgreeFirstAsync(command, token);
+
+    private async Task<Answer> AgreeFirstAsync(ParsedCommand command, CancellationToken token) =>
+        await Formats.AdmitAsync(command, token) ?? await _requests.ExecuteAsync(command.Bytes, token, isStrict: true);
 
     private Task<ReadAnswer> ReadAsync(Query? query, CancellationToken token) =>
         _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
 
-    private Task<Answer> RecordAgreementAsync(int format)
-    {
-        var kind = format == LogFormat.CheckedOutcomes ? LogFormat.AgreementKind : LogFormat.SecondAgreementKind;
-        var agreement = LogFormat.OperationOf(kind, new Events.Wire.Nothing());
-        var bytes = CommandBytes.Of(_host.System.Scheduler.Now, [agreement, .. AgreedFormat == 0 ? _host.WithAgreement() : []]);
-        return _requests.ExecuteAsync(bytes, CancellationToken.None, isStrict: true);
-    }
-
-    private async Task<IEnumerable<NodeId>> OtherMembersAsync()
-    {
-        await ReadAsync(null, CancellationToken.None);
-        return OtherMembers;
-    }
+    private Task<Answer> RecordAsync(Machine.Wire.Operation[] agreement) =>
+        _requests.ExecuteAsync(CommandBytes.Of(_host.System.Scheduler.Now, agreement), CancellationToken.None, isStrict: true);
 }

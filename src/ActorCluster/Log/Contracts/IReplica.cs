@@ -12,6 +12,9 @@ public interface IReplica
     /// <summary>The name of this node.</summary>
     NodeId Name { get; }
 
+    /// <summary>Null for a replica without other members, which may use every format.</summary>
+    internal Machine.FormatGate? Formats => null;
+
     /// <summary>
     /// Replicates and applies a command, whichever node is the leader. Completes when this node has applied the command, or with a
     /// <see cref="Failure"/> in the answer, at the latest after <c>actorcluster.requests.timeout</c>.

@@ -24,7 +24,7 @@ internal static class LogFormat
     /// <summary>Adds <see cref="RevisedReceiveKind"/>.</summary>
     public const int RevisedReceives = 5;
 
-    /// <summary>Adds the kinds 1510 to 1519 for events and 1520 to 1529 for sagas. See <see cref="IFormatAgreement"/>.</summary>
+    /// <summary>Adds the kinds 1510 to 1519 for events and 1520 to 1529 for sagas. See <see cref="FormatGate"/>.</summary>
     public const int CheckedOutcomes = Core.Machine.AgreeOnFormat.CheckedOutcomes;
 
     /// <summary>Adds the kinds from 1700 on, and changes the rules of workflows.</summary>

@@ -82,11 +82,6 @@ internal sealed class LocalNode
         replica.Start();
         _running[replica] = true;
         replica.Scope.OnStop(() => _running.TryRemove(replica, out _));
-        if (!replica.IsSimulated)
-        {
-            replica.Log.SurveyFormatsAsync(replica.WhenServing).Observe("the survey of log formats", replica.Scope.Log);
-        }
-
         if (replica is { IsDefault: true, IsSimulated: false })
         {
             Checkup.Run();

@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Peers;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
@@ -36,12 +37,8 @@ internal sealed record LogHost(
     /// <inheritdoc cref="NodeCapacity.HeapProblem"/>
     public required Func<string?> HeapProblem { get; init; }
 
-    /// <summary>Asks a member for its latest log format; null if it does not answer.</summary>
-    public required Func<NodeId, Task<int?>> FormatOf { get; init; }
+    public required IPeerCalls PeerCalls { get; init; }
 
-    /// <inheritdoc cref="StateMachine.FormatAgreement.ClusterFormat"/>
-    public Func<int>? ClusterFormat { get; init; }
-
-    /// <summary>Returns the operations that share an entry with the first agreement on a format.</summary>
-    public required Func<Machine.Wire.Operation[]> WithAgreement { get; init; }
+    /// <inheritdoc cref="Machine.FormatGate.Cluster"/>
+    public Machine.FormatGate? ClusterFormats { get; init; }
 }

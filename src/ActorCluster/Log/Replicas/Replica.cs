@@ -3,6 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Peers;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
@@ -11,7 +12,7 @@ using Akka.Actor;
 namespace ActorCluster;
 
 /// <summary>One space's log, store and features on one node. The default space is a replica like any other. Thread-safe.</summary>
-internal sealed class Replica : IReplica, IFormatAgreement
+internal sealed class Replica : IReplica
 {
     private const int StaysAsideMs = 60_000;
 
@@ -29,7 +30,7 @@ internal sealed class Replica : IReplica, IFormatAgreement
         _clusterIdFromNames = StableId.Of([Settings.ClusterName, .. Settings.Members.Select(member => member.Name.Name)]);
         Fault = new NodeFault(Scope);
         Background = new BackgroundRunner(Scope);
-        var formats = new MemberFormats(this);
+        PeerCalls = new PeerCalls(this);
         Log = new ReplicatedLog(new LogHost(Settings, System, Fault, setup.Peers, setup.Random, setup.Snapshots)
         {
             Scope = Scope,
@@ -43,9 +44,8 @@ internal sealed class Replica : IReplica, IFormatAgreement
             RestoreSideData = (records, founders) =>
                 node.Features.OfType<IDataBesideLog>().ToList().ForEach(feature => feature.Restore(this, records, founders)),
             HeapProblem = () => node.Checkup.Heap?.Problem,
-            FormatOf = formats.LogFormatOfAsync,
-            ClusterFormat = IsDefault ? null : () => node.Default.Log.Admission.AgreedFormat,
-            WithAgreement = formats.ProjectionsOfMembers,
+            PeerCalls = PeerCalls,
+            ClusterFormats = IsDefault ? null : node.Default.Formats,
         });
         Metrics = new NodeMetrics(this);
         Scope.OnStop(Metrics.Dispose);
@@ -87,6 +87,12 @@ internal sealed class Replica : IReplica, IFormatAgreement
     /// <summary>The addresses of the other members.</summary>
     public PeerDirectory Peers => Log.Peers;
 
+    public PeerCalls PeerCalls { get; }
+
+    public FormatGate Formats => Log.Admission.Formats;
+
+    FormatGate IReplica.Formats => Formats;
+
     /// <summary>The members in the latest configuration of the log; empty until the log is read.</summary>
     public Configuration Members => View.Member.Configuration;
 
@@ -123,6 +129,7 @@ internal sealed class Replica : IReplica, IFormatAgreement
         Log.Start();
         WhenTerminated = Setup.Claim is { } claim ? ReleaseAsync(claim) : Scope.WhenStopped;
         WhenServing = Log.WaitUntilServingAsync();
+        PeerCalls.Open();
         Background.Start(WhenServing);
     }
 
@@ -161,9 +168,6 @@ internal sealed class Replica : IReplica, IFormatAgreement
     /// <summary>Catches up with the leader. A replica that has lost its leader catches up only with its local state.</summary>
     public Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(
         View.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
-
-    public ValueTask<bool> AgreeOnFormatAsync(int format, CancellationToken cancellationToken) =>
-        Log.AgreeOnFormatAsync(format, cancellationToken);
 
     /// <summary>Transfers leadership if this replica is the leader and there is another voter.</summary>
     public async Task StepAsideAsync()

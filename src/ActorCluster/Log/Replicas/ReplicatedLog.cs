@@ -10,16 +10,12 @@ using ActorCluster.StateMachine;
 using ActorCluster.Telemetry;
 using ActorCluster.Upkeep;
 using Akka.Actor;
-using Akka.Event;
 
 namespace ActorCluster;
 
 /// <summary>A node's replica of one Raft log: admission, pending requests, the member's actors and their state. Thread-safe.</summary>
-internal sealed class ReplicatedLog : IReplica, IFormatAgreement
+internal sealed class ReplicatedLog : IReplica
 {
-    /// <summary>A busy cluster agrees on the log format before its first snapshot, so that this is a checkpoint too.</summary>
-    private const int EntriesBeforeAgreement = 10_000;
-
     private const int SnapshotPollMs = 100;
 
     private readonly LogHost _host;
@@ -97,6 +93,8 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 
     public LogAdmission Admission { get; }
 
+    FormatGate IReplica.Formats => Admission.Formats;
+
     public PeerDirectory Peers => _parts.Peers;
 
     public AppliedMark? Mark => _parts.Mark;
@@ -143,9 +141,6 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
 
     public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
         Requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
-
-    public ValueTask<bool> AgreeOnFormatAsync(int format, CancellationToken cancellationToken) =>
-        Admission.Agreement.AgreeOnFormatAsync(format, cancellationToken);
 
     public Task DelayAsync(int milliseconds, CancellationToken cancellationToken) =>
         Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancellationToken);
@@ -207,47 +202,6 @@ internal sealed class ReplicatedLog : IReplica, IFormatAgreement
         Requests.Watch(request);
         _member.Tell(request, ActorRefs.NoSender);
         return cancellationToken.CanBeCanceled ? request.Task.WaitAsync(cancellationToken) : request.Task;
-    }
-
-    /// <summary>Learns the members' releases from the start on, until the log records that all know the latest format.</summary>
-    public async Task SurveyFormatsAsync(Task whenServing)
-    {
-        await Task.WhenAny(whenServing, _host.Scope.WhenStopped);
-        using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        var hasWarned = false;
-        while (!Admission.Agreement.IsAgreedOn(LogFormat.Known) && !_host.Scope.WhenStopped.IsCompleted)
-        {
-            await Admission.Agreement.SurveyAsync(Admission.OtherMembers);
-            var isInUse = Admission.AgreedFormat > 0 || View.Member is { Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement };
-            if (isInUse && View.Member.LeaderRules is not null)
-            {
-                await AgreeUnaskedAsync();
-            }
-
-            if (!hasWarned && Admission.Agreement.BlockersOf(LogFormat.Known) is { Count: > 0 } blockers)
-            {
-                hasWarned = true;
-                System.Log.Warning(
-                    "The log follows the rules of the earlier release until these members answer with this one: {0}.",
-                    string.Join(", ", blockers));
-            }
-
-            await timer.WaitForNextTickAsync();
-        }
-    }
-
-    /// <summary>Without an agreement, every snapshot rewrites the whole state, and a member that stops later blocks new features.</summary>
-    private async Task AgreeUnaskedAsync()
-    {
-        try
-        {
-            var format = Admission.AgreedFormat == 0 ? LogFormat.CheckedOutcomes : LogFormat.Known;
-            await AgreeOnFormatAsync(format, CancellationToken.None);
-        }
-        catch (ReadUnavailableException cause)
-        {
-            System.Log.Debug("The members cannot agree on a log format now: {0}", cause.Message);
-        }
     }
 
     public async Task WaitUntilServingAsync()

@@ -43,8 +43,8 @@ public sealed class DiskSpaceTests
 
         async Task ReportFullAsync(params int[] members)
         {
-            var report = new PeerQuestion(PeerTopic.LowDisk, (long)DiskLevel.RefusesGrowth);
-            await Task.WhenAll(members.Select(member => report.AskAsync(cluster.Nodes[member].Node.Replica, new("n1"))));
+            await Task.WhenAll(members.Select(member => cluster.Nodes[member].Node.Replica.PeerCalls.AskAsync(
+                new("n1"), UpkeepQuestions.LowDisk, new((long)DiskLevel.RefusesGrowth))));
             disk.Measure();
         }
     }
@@ -107,7 +107,8 @@ public sealed class DiskSpaceTests
     {
         await using var served = await ServedNode.AloneAsync();
         var (node, log) = (served.Node, served.Node.Replica.Log);
-        await Eventually.HoldsAsync("the format is agreed", () => log.AgreeOnFormatAsync(Machine.LogFormat.Known, default).AsTask());
+        await Eventually.HoldsAsync(
+            "the format is agreed", () => log.Admission.Formats.CanUseAsync(Machine.LogFormat.Known, default).AsTask());
         await node.Replica.CatchUpAsync(default(CancellationToken));
         var last = node.Replica.View.Machine.Applied;
         var obstacle = Directory.CreateDirectory(Path.Combine(log.Snapshots.Path, $"{last.Index}-{last.Term}.snapshot.part"));

@@ -59,7 +59,6 @@ public sealed class GroupCallsSpec : TestKit
         _clock.Now += TimeSpan.FromSeconds(1);
         var slow = new SlowReplica(replica);
         var calls = CallsOf(slow);
-        calls.RevisedReceives = new MemberConsent(() => Task.FromResult(true), _clock);
         using var stop = new CancellationTokenSource();
 
         var waiting = members.ConvertAll(member => calls.ReceiveAsync(member, TimeSpan.FromMinutes(1), stop.Token));

@@ -1,4 +1,3 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Machine;
@@ -13,20 +12,13 @@ namespace ActorCluster.Tests.Events;
 public sealed class LargeBacklogTests : TestKit
 {
     [Theory]
-    [InlineData(140, LogFormat.RevisedReceives, 6)]
-    [InlineData(140, LogFormat.ShortScans, 1)]
-    [InlineData(140, null, 1)]
-    [InlineData(40, LogFormat.RevisedReceives, 1)]
-    public async Task A_large_backlog_is_searched_in_short_entries_once_all_members_can(int megabytes, int? formatOfPeer, int entries)
+    [InlineData(140, 6)]
+    [InlineData(40, 1)]
+    public async Task A_large_backlog_is_searched_in_short_entries(int megabytes, int entries)
     {
         var replica = new FakeReplica(Sys);
         var settings = new EventSettings(TimeSpan.FromMinutes(10), MaxFetchEvents: 100, MaxFetchBytes: 1000);
         var topics = new Topics(new(replica, new Signals(), settings, TimeProvider.System));
-        var gate = new UpgradeGate(
-            () => Task.FromResult<IEnumerable<NodeId>>([new("n2")]),
-            _ => Task.FromResult(formatOfPeer),
-            (command, token) => replica.ExecuteAsync(command.Bytes, token));
-        topics.Calls.RevisedReceives = new MemberConsent(() => gate.HasConsentAsync(LogFormat.RevisedReceives), TimeProvider.System);
         var data = new byte[1_000_000];
         foreach (var key in Enumerable.Repeat("held", megabytes).Append("free"))
         {

@@ -142,7 +142,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
     }
 
     /// <summary>Its first refusal is committed, the member receives the event again, and then the refusal's answer is lost.</summary>
-    private sealed class RefusalLostOnce(FakeReplica replica, bool isUpgraded) : IReplica, ActorCluster.Machine.IFormatAgreement
+    private sealed class RefusalLostOnce(FakeReplica replica, bool isUpgraded) : IReplica
     {
         private ReadOnlyMemory<byte> _receive;
         private int _settlements;
@@ -151,7 +151,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
 
         public TaskCompletionSource Repeated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public ValueTask<bool> AgreeOnFormatAsync(int format, CancellationToken cancellationToken) => new(isUpgraded);
+        ActorCluster.Machine.FormatGate? IReplica.Formats { get; } = isUpgraded ? null : FakePeers.MixedCluster();
 
         public async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {

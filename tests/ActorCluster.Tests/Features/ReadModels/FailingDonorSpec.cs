@@ -1,50 +1,54 @@
-using System.Text.Json;
+using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
-using Akka.Actor;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;
 
-/// <summary>A node adopts tables from members that two actors of this system play. The first five of ten events are gone.</summary>
+/// <summary>A node adopts tables from members that the test plays. The first five of ten events are gone.</summary>
 public sealed class FailingDonorSpec : FolderTestKit
 {
+    private readonly List<Guid> _transfers = [];
+    private int _rounds;
+
     private string DatabaseFile => Path.Combine(Folder, "read-models.db");
 
     [Fact]
     public async Task A_copy_that_breaks_off_is_begun_anew()
     {
-        await AdoptAsync(unanswered: 0, Report("n2", position: 10));
+        Assert.Equal("n2 in transfer 2", await AdoptAsync(Report("n2", position: 10)));
         Assert.Equal([DatabaseFile], Directory.GetFiles(Folder));
-        Assert.Equal([2, 2], await File.ReadAllBytesAsync(DatabaseFile));
     }
 
     [Fact]
-    public async Task A_member_that_misses_one_question_is_copied()
-    {
-        await AdoptAsync(unanswered: 1, Report("n2", position: 10));
-        Assert.True(File.Exists(DatabaseFile));
-    }
+    public async Task A_member_that_misses_one_question_is_copied() =>
+        Assert.Equal("n2 in transfer 2", await AdoptAsync(_ => _rounds == 1, Report("n2", position: 10)));
 
     [Theory]
     [InlineData(10, 1)]
     [InlineData(1, 0)]
-    public Task A_member_that_only_lags_is_preferred_to_one_that_lacks_events(long position, long skipped) =>
-        EventFilter.Info(contains: "are copied from n3").ExpectOneAsync(
-            () => AdoptAsync(unanswered: 0, Report("n2", position) with { Skipped = skipped }, Report("n3", 7) with { Lag = 3 }));
+    public async Task A_member_that_only_lags_is_preferred_to_one_that_lacks_events(long position, long skipped) => Assert.Equal(
+        "n3 in transfer 2", await AdoptAsync(Report("n2", position) with { Skipped = skipped }, Report("n3", 7) with { Lag = 3 }));
 
     [Fact]
-    public Task A_read_model_that_can_be_built_makes_no_member_the_better_donor() =>
-        EventFilter.Info(contains: "are copied from n3").ExpectOneAsync(
-            () => AdoptAsync(unanswered: 0, Report("n2", 10) with { Skipped = 1 }, Report("n2", 1) with { Name = "o" }, Report("n3", 10)));
+    public async Task A_read_model_that_can_be_built_makes_no_member_the_better_donor() => Assert.Equal(
+        "n3 in transfer 2", await AdoptAsync(Report("n2", 10) with { Skipped = 1 }, Report("n2", 1) with { Name = "o" }, Report("n3", 10)));
 
     [Fact]
-    public Task A_member_that_cannot_open_its_tables_is_asked_again() =>
-        EventFilter.Info(contains: "wait for a member").ExpectAsync(
-            2, () => AdoptAsync(unanswered: 0, Report("n2", 0) with { State = "failed" }, Report("n3", 1) with { Name = "o" }));
+    public async Task The_better_donor_is_waited_for_after_its_copy_has_broken_off() => Assert.Equal(
+        "n3 in transfer 2",
+        await AdoptAsync(member => member == "n3" && _rounds is (2 or 3), Report("n2", 10) with { Skipped = 1 }, Report("n3", 10)));
+
+    [Fact]
+    public async Task A_member_that_cannot_open_its_tables_is_asked_again()
+    {
+        var adopted = await AdoptAsync(Report("n2", 0) with { State = "failed" }, Report("n3", 1) with { Name = "o" });
+        Assert.Equal("n3 in transfer 2", adopted);
+        Assert.True(_rounds > _transfers.Count + 1, $"the members were asked only {_rounds} times");
+    }
 
     [Fact]
     public async Task A_donor_without_room_refuses_at_once_and_does_not_try_that_transfer_again()
@@ -54,19 +58,21 @@ public sealed class FailingDonorSpec : FolderTestKit
             sparse.SetLength(2 * new DriveInfo(Folder).AvailableFreeSpace);
         }
 
-        var donor = Sys.ActorOf(TableDonorActor.Props(DatabaseFile, () => 1).WithDispatcher("akka.actor.default-dispatcher"));
-        var request = JsonSerializer.SerializeToUtf8Bytes(new PieceRequest(1, Guid.NewGuid(), 0));
-        var refusal = await donor.Ask<string>(request, LocalCluster.Patience);
-        Assert.Contains("no room", refusal);
+        using var donor = new TableDonor(DatabaseFile, TimeProvider.System);
+        var request = new PieceRequest(1, Guid.NewGuid(), 0);
+        Assert.Contains("no room", Assert.Throws<IOException>(() => donor.Read(request)).Message);
 
         File.Delete(DatabaseFile);
-        Assert.Equal(refusal, await donor.Ask<string>(request, LocalCluster.Patience));
+        Assert.Contains("no room", Assert.Throws<IOException>(() => donor.Read(request)).Message);
     }
 
     private static ReadModelReport Report(string node, long position) =>
         new("m", node, "running") { Database = "sqlite", Position = position };
 
-    private async Task AdoptAsync(int unanswered, params ReadModelReport[] reports)
+    private Task<string> AdoptAsync(params ReadModelReport[] reports) => AdoptAsync(_ => false, reports);
+
+    /// <returns>The content of the adopted file.</returns>
+    private async Task<string> AdoptAsync(Func<string, bool> isSilent, params ReadModelReport[] reports)
     {
         var replica = new FakeReplica(Sys);
         var topics = new Topics(new(replica, new Signals(), new EventSettings(TimeSpan.FromSeconds(5), 500, 1 << 20), TimeProvider.System));
@@ -76,44 +82,35 @@ public sealed class FailingDonorSpec : FolderTestKit
             m { topic = t, table = m, key = id, columns.id { path = "$", type = TEXT } }
             o { topic = whole, table = o, key = id, columns.id { path = "$", type = TEXT } }
             """);
-        var parts = SteppedNode.PartsOf(replica, DatabaseFile, new ProjectionProgress(models, TimeSpan.Zero, TimeProvider.System)) with
-        {
-            Peers = () => [.. reports.Select(report => (new Core.NodeId(report.Node), (Address?)TestActor.Path.Address))],
-        };
-        Sys.ActorOf(Props.Create(() => new Member(unanswered, reports)), ReadModelsActor.Name);
-        await new TableAdoption(parts, DatabaseFile, LogScope.Of(Sys), Log).RunAsync(default).WaitAsync(LocalCluster.Patience);
-    }
+        var progress = new ProjectionProgress(models, TimeSpan.Zero, new SteppedNode.HastyClock());
+        var peers = new FakePeers(Answer, [.. reports.Select(report => report.Node).Distinct()]);
+        var parts = SteppedNode.PartsOf(replica, DatabaseFile, progress) with { Peers = peers };
+        await new TableAdoption(parts, DatabaseFile, Log).RunAsync(default);
+        return await File.ReadAllTextAsync(DatabaseFile);
 
-    private sealed class Member : ReceiveActor
-    {
-        public Member(int unanswered, ReadModelReport[] reports)
+        object? Answer(string member, object request)
         {
-            Context.ActorOf(Props.Create<Donor>(), TableDonorActor.Name);
-            Receive<byte[]>(_ =>
+            if (request is PieceRequest piece)
             {
-                if (unanswered-- <= 0)
-                {
-                    Sender.Tell(JsonSerializer.SerializeToUtf8Bytes(new ModelAnswer([.. reports])));
-                }
-            });
+                return PieceOf(member, piece);
+            }
+
+            _rounds += member == reports[0].Node ? 1 : 0;
+            return isSilent(member) ? null : new ModelAnswer([.. reports.Where(report => report.Node == member)]);
         }
     }
 
-    /// <summary>Its file has two pieces of one byte, the number of the transfer. It gives the first transfer up in the middle.</summary>
-    private sealed class Donor : ReceiveActor
+    /// <summary>A donor's file has two pieces, which name the donor and the transfer. The first transfer ends in the middle.</summary>
+    private object PieceOf(string donor, PieceRequest request)
     {
-        private byte _transfers;
-
-        public Donor() => Receive<byte[]>(json =>
+        if (request.Offset == 0)
         {
-            var offset = JsonSerializer.Deserialize<PieceRequest>(json)!.Offset;
-            _transfers += offset == 0 ? (byte)1 : (byte)0;
-            Sender.Tell((_transfers, offset) switch
-            {
-                (1, 1) => "it has given the copy up",
-                (_, < 2) => new[] { _transfers },
-                _ => (object)Array.Empty<byte>(),
-            });
-        });
+            _transfers.Add(request.Transfer);
+            return Encoding.UTF8.GetBytes(donor);
+        }
+
+        return _transfers.Count == 1
+            ? "it has given the copy up"
+            : Encoding.UTF8.GetBytes(request.Offset == donor.Length ? $" in transfer {_transfers.Count}" : "");
     }
 }

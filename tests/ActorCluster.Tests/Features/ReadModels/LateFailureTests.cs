@@ -1,16 +1,11 @@
-using System.Text.Json;
 using ActorCluster.Client;
-using ActorCluster.Core;
 using ActorCluster.ReadModels;
-using Akka.Actor;
-using Akka.TestKit.TestActors;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;
 
 /// <summary>A skip asks the members twice. An event that fails between the two questions is not the one that the operator saw.</summary>
-public sealed class LateFailureTests : TestKit
+public sealed class LateFailureTests
 {
     [Theory]
     [InlineData(false)]
@@ -21,25 +16,26 @@ public sealed class LateFailureTests : TestKit
         var (asker, peer) = (here.Start(Model(hasBrokenConstructor)), there.Start(Model()));
         await asker.StepUntilAsync(() => asker.State.Word == (hasBrokenConstructor ? "failed" : "running"));
         await peer.SettleAsync();
-        var address = Sys.ActorOf(ForwardActor.Props(TestActor), ReadModelsActor.Name).Path.Address;
+        ModelQuestion? question = null;
 
-        var skip = new ReadModelControls(asker.Parts with { Peers = () => [(new NodeId("n2"), address)] }, LogScope.Of(Sys)).SkipAsync("m");
-        await AnswerAsync();
-        there.Publish("x", "1");
-        await peer.StepUntilAsync(() => peer.State.Word == "failed");
-        var question = await AnswerAsync();
+        var skip = new ReadModelControls(asker.Parts with { Peers = new FakePeers(AnswerAsync, "n2") }).SkipAsync("m");
 
         Assert.Equal(ErrorCodes.Conflict, (await Assert.ThrowsAsync<ActorClusterException>(() => skip)).Code);
         await AssertNothingSkippedAsync(peer);
 
         // The release before skips any change if the question names none.
-        Assert.NotNull(question.ChangeId);
+        Assert.NotNull(question?.ChangeId);
 
-        async Task<ModelQuestion> AnswerAsync()
+        async Task<object?> AnswerAsync(string member, object request)
         {
-            var json = await ExpectMsgAsync<byte[]>(LocalCluster.Patience);
-            LastSender.Tell(await new ReadModelControls(peer.Parts, LogScope.Of(Sys)).AnswerAsync(json));
-            return JsonSerializer.Deserialize<ModelQuestion>(json)!;
+            if (question is not null)
+            {
+                there.Publish("x", "1");
+                await peer.StepUntilAsync(() => peer.State.Word == "failed");
+            }
+
+            question = (ModelQuestion)request;
+            return await new LocalControls(peer.Parts).AnswerAsync(question);
         }
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.ReadModels;
@@ -70,15 +69,16 @@ public sealed class OperatorMistakesTests
         await node.Keys.PutAsync("k/3", """{"id": "a", "n": 1}""");
         await AllFailAfterSkippingAsync(0, 0, 0);
         var question = new ModelQuestion(node.FoundedClusterId, ModelMove.None, "m", IsSharedDone: false);
-        var report = await node.ReadModels.Controls.AnswerAsync(JsonSerializer.SerializeToUtf8Bytes(question));
-        var failed = JsonSerializer.Deserialize<ModelAnswer>(report)!.Failed!;
-        var skip = JsonSerializer.SerializeToUtf8Bytes(question with { Move = ModelMove.Skip, ChangeId = failed.Id });
-        await Task.WhenAll(cluster.Nodes.Take(2).Select(reached => reached.ReadModels.Controls.AnswerAsync(skip)));
+        var skip = question with { Move = ModelMove.Skip, ChangeId = (await AskAsync(node.Replica, question)).Failed!.Id };
+        await Task.WhenAll(cluster.Nodes.Take(2).Select(reached => AskAsync(reached.Replica, skip)));
         await AllFailAfterSkippingAsync(1, 1, 0);
 
         await node.ReadModels.Controls.SkipAsync("m");
 
         await AllFailAfterSkippingAsync(1, 1, 1);
+
+        static async Task<ModelAnswer> AskAsync(Replica replica, ModelQuestion request) =>
+            (await replica.PeerCalls.AskAsync(replica.Name, ModelQuestion.Question, request)).Value!;
 
         Task AllFailAfterSkippingAsync(params long[] counts) => Eventually.HoldsAsync($"skipped: {string.Join(' ', counts)}", async () =>
             (await node.ReadModels.Controls.GetAsync("m")).ReadModels.Where(model => model.State == "failed")

@@ -172,7 +172,7 @@ public sealed class ProjectionClassSpec : FolderTestKit
 
     private async Task<string> AskAsync(string sql)
     {
-        var queries = new ReadModelQueries(new(Path.Combine(Folder, "read-models.db"), Patience, _parts, LogScope.Of(Sys)));
+        var queries = new ReadModelQueries(new(Path.Combine(Folder, "read-models.db"), Patience, _parts));
         var (table, rejection) = await queries.QueryAsync(sql, null, 1, default);
         return rejection?.Message ?? $"{table!.Rows[0][0]}";
     }

@@ -62,7 +62,7 @@ public sealed class ProjectionSpec : FolderTestKit
     public async Task A_query_sees_every_event_that_was_acknowledged_before_it_began()
     {
         Start();
-        var queries = new ReadModelQueries(new(Database, Patience, Parts(progress), LogScope.Of(Sys)));
+        var queries = new ReadModelQueries(new(Database, Patience, Parts(progress)));
         for (var i = 1; i <= 50; i++)
         {
             await PublishAsync(i, i);
@@ -78,7 +78,7 @@ public sealed class ProjectionSpec : FolderTestKit
     {
         await PublishAsync(1, 3);
         var late = new ProjectionProgress([Orders], TimeSpan.FromMilliseconds(50), TimeProvider.System);
-        var queries = new ReadModelQueries(new(Database, Patience, Parts(late), LogScope.Of(Sys)));
+        var queries = new ReadModelQueries(new(Database, Patience, Parts(late)));
         var missing = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select 1", null, 1, default));
         Assert.StartsWith("read model orders has no table yet", missing.Message);
         using var database = new SqliteDatabase(Database, [Orders]);
@@ -96,7 +96,7 @@ public sealed class ProjectionSpec : FolderTestKit
         Start();
         byte[][] events = [Encoding.UTF8.GetBytes(@"{""id"":""Great \ud83d"",""\ude00"":1}"), [(byte)'"', 0xFC, (byte)'"'], "{\"id\":\"o\"}"u8.ToArray()];
         Assert.Null((await topics.PublishAsync("orders", events.Select(data => new NewEvent("cut", "", data)))).Failure);
-        var queries = new ReadModelQueries(new(Database, Patience, Parts(progress), LogScope.Of(Sys)));
+        var queries = new ReadModelQueries(new(Database, Patience, Parts(progress)));
         var (table, _) = await queries.QueryAsync("select id from orders union all select last_reason from _skipped order by 1", null, 9, default);
         Assert.Equal([@"Great \ud83d", "its data is not UTF-8", "o"], table!.Rows.Select(row => (string)row[0]!));
     }
@@ -136,7 +136,7 @@ public sealed class ProjectionSpec : FolderTestKit
         state.Live.Problem = new ProjectionProblem("damaged", null, null, null);
         state.Control = new ModelControl(state.Declaration, 1, false, "", "", 0);
 
-        var queries = new ReadModelQueries(new(Database, Patience, Parts(starting), LogScope.Of(Sys)));
+        var queries = new ReadModelQueries(new(Database, Patience, Parts(starting)));
         var late = await Assert.ThrowsAsync<ReadUnavailableException>(() => queries.QueryAsync("select id from orders", null, 1, default));
         Assert.Contains("has no table yet", late.Message);
     }
@@ -158,7 +158,7 @@ public sealed class ProjectionSpec : FolderTestKit
         var heard = new ProjectionProgress(models, Patience, TimeProvider.System);
         var actor = Watch(Sys.ActorOf(ReadModelsActor.Props(Parts(heard), Database)));
         var (table, rejection) =
-            await new ReadModelQueries(new(Database, Patience, Parts(heard), LogScope.Of(Sys))).QueryAsync(sql, null, 1, default);
+            await new ReadModelQueries(new(Database, Patience, Parts(heard))).QueryAsync(sql, null, 1, default);
         Sys.Stop(actor);
         ExpectTerminated(actor, Patience);
         return rejection?.Message ?? $"{table!.Rows[0][0]}";

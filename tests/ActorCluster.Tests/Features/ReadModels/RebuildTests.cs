@@ -164,9 +164,9 @@ public sealed class RebuildTests(PostgresServer server)
         Assert.Equal(true, old.Parts.Store.Use(database => database.Ask("SELECT has_table_privilege('pg_monitor', 'm', 'SELECT')")));
 
         // A member that does not answer may still have the newer declaration.
-        await new ReadModelControls(old.Parts with { Peers = () => [(new("n2"), null)] }, null!).TakeBackAsync();
+        await new ReadModelControls(old.Parts with { Peers = FakePeers.Silent("n2") }).TakeBackAsync();
         Assert.Equal("1 2", await old.SettledAsync(All));
-        await new ReadModelControls(old.Parts, null!).TakeBackAsync();
+        await new ReadModelControls(old.Parts).TakeBackAsync();
         Assert.Equal("1", await old.SettledAsync(All));
     }
 

@@ -95,11 +95,11 @@ internal sealed class SteppedNode : IDisposable
         WatchKeys = (_, _, _) => () => { },
         JsonOfSaga = SagaJson.Of,
         ClusterId = () => 1,
-        Peers = () => [],
+        Peers = FakePeers.Silent(),
     };
 
     /// <summary>Every pause is over at once.</summary>
-    private sealed class HastyClock : TimeProvider
+    internal sealed class HastyClock : TimeProvider
     {
         private long _now;
 

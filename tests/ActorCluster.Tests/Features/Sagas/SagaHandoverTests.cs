@@ -29,7 +29,7 @@ public sealed class SagaHandoverTests
     [InlineData(null, 7, false)]
     public void A_successor_is_up_to_date_and_can_run_all_sagas_of_the_leader(string? definitions, long applied, bool isBetter)
     {
-        var report = new MemberReport("n2", "follower", 1, 7, 7, applied) { SagaDefinitions = definitions?.Split(' ') };
+        var report = new Abilities(7, applied) { SagaDefinitions = definitions?.Split(' ') };
         Assert.Equal(isBetter, SagaHandover.IsBetter(report, new HashSet<string> { "own" }, new HashSet<string> { "missing" }, 7));
     }
 }

@@ -54,7 +54,7 @@ public sealed class StateMachineActorSpec : TestKit
     public async Task An_entry_of_a_later_release_stops_the_node_and_nothing_after_it_is_applied()
     {
         _machine.Tell(new MachineMessage.Apply([NoOp(1)]));
-        _machine.Tell(new MachineMessage.Apply([new Entry(Id(2, 2), EntryKind.Command, UpgradeGateTests.OfLaterRelease), Put(2, 3)]));
+        _machine.Tell(new MachineMessage.Apply([new Entry(Id(2, 2), EntryKind.Command, FormatGateTests.OfLaterRelease), Put(2, 3)]));
 
         Assert.Equal(Id(2, 1), _view.Machine.Applied);
         await Sys.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(30));

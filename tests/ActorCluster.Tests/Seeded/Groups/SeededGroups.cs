@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Machine;
@@ -62,9 +61,6 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
         }
     }
 
-    [UnsafeAccessor(UnsafeAccessorKind.Method)]
-    private static extern void OpenFor(UpgradeGate gate, int format);
-
     private static NewEvent EventOf(string type, string key, string id) => new(type, key, "1"u8.ToArray()) { MessageId = id };
 
     private async Task PrepareAsync()
@@ -115,14 +111,25 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
 
     private void StartMembers(SeededNode node)
     {
-        // All nodes are of one release. Asking them for it would leave the seeded thread.
         var topics = node.Running!.Topics;
-        OpenFor(node.Running.Replica.Log.Admission.Upgrades, LogFormat.Known);
-        topics.Calls.RevisedReceives = new MemberConsent(() => Task.FromResult(bug != SeededGroupBug.NoMemberStandsIn), topics.Calls.Time);
+        var replica = node.Running.Replica;
+        if (bug == SeededGroupBug.NoMemberStandsIn)
+        {
+            replica.Intercept((command, _) => command.Has(LogFormat.RevisedReceiveKind) ? ReceiveOwnEventsAsync(replica, command) : null);
+        }
+
         foreach (var group in Groups)
         {
             _loop.Post(node.Process, new ActionRunnable(async () => await ConsumeAsync(topics, group, node.Name.Name)));
         }
+    }
+
+    /// <summary>The member asks again at once, so each round takes some time.</summary>
+    private async Task<ActorCluster.Machine.Wire.Answer> ReceiveOwnEventsAsync(Replica replica, ParsedCommand command)
+    {
+        await replica.Log.DelayAsync(100, default);
+        var receive = TopicChangeTranslation.OperationOf((ReceiveEvents)command.Operations[0].Value);
+        return await replica.Log.ExecuteAsync(CommandBytes.Of(replica.System.Scheduler.Now, receive), default);
     }
 
     private async Task ConsumeAsync(Topics topics, string group, string member)

@@ -89,7 +89,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
     /// <summary>A new group agrees on the log format while all its members answer.</summary>
     private async Task<bool> IsFoundedAsync(Space space) => space.Layout.Stage == SpaceStage.Moving
         || (node.View.Member.LeaderRules?.Followers.All(follower => follower.Match > LogIndex.Zero) == true
-            && await node.Log.AgreeOnFormatAsync(Machine.LogFormat.CheckedOutcomes, CancellationToken.None));
+            && await node.Formats.CanUseAsync(Machine.LogFormat.CheckedOutcomes, CancellationToken.None));
 
     /// <summary>Transfers leadership to the planned leader, if that is in good health.</summary>
     private async Task HandOverAsync(Layout layout)

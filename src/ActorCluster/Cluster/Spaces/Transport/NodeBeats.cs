@@ -73,7 +73,7 @@ internal sealed class NodeBeats(Replica node, Courier courier)
         _latest[node.Name] = (beat, Environment.TickCount64);
         Interlocked.CompareExchange(ref _firstSentMs, Environment.TickCount64, long.MaxValue);
         var bytes = JsonSerializer.SerializeToUtf8Bytes(beat);
-        foreach (var member in node.Log.Admission.OtherMembers)
+        foreach (var member in node.PeerCalls.Others)
         {
             courier.Send(member, new(ParcelKind.Beat, 0, bytes));
         }

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Net.Sockets;
 using ActorCluster.Client;
+using ActorCluster.Peers;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;
@@ -22,6 +23,8 @@ internal enum ModelMove
 /// <param name="IsSharedDone">The asking node has made the move in PostgreSQL, which counts for all nodes.</param>
 internal sealed record ModelQuestion(ulong Cluster, ModelMove Move, string? Name, bool IsSharedDone)
 {
+    public static readonly Question<ModelQuestion, ModelAnswer> Question = new("read-models", TimeSpan.FromSeconds(2));
+
     /// <summary>For a skip: only a member that stands at this change passes over it. Null or empty if no member stood at one.</summary>
     public string? ChangeId { get; init; }
 }

@@ -1,8 +1,7 @@
 using System.ComponentModel;
-using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Core;
-using Akka.Actor;
+using ActorCluster.Peers;
 
 namespace ActorCluster.ReadModels;
 
@@ -13,14 +12,13 @@ namespace ActorCluster.ReadModels;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReadModelControls
 {
-    private static readonly TimeSpan ReportWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ReportWithin = ModelQuestion.Question.Timeout;
     private static readonly TimeSpan MoveWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(200);
 
     private readonly ReadModelParts _parts;
-    private readonly LogScope _scope;
 
-    internal ReadModelControls(ReadModelParts parts, LogScope scope) => (_parts, _scope) = (parts, scope);
+    internal ReadModelControls(ReadModelParts parts) => _parts = parts;
 
     /// <inheritdoc cref="ReadModelsClient.ListAsync"/>
     public Task<ReadModelReports> ListAsync(CancellationToken cancellationToken = default) =>
@@ -45,15 +43,6 @@ public sealed class ReadModelControls
     /// <inheritdoc cref="ReadModelsClient.SkipAsync"/>
     public Task<ReadModelReports> SkipAsync(string name, CancellationToken cancellationToken = default) =>
         AskAsync(ModelMove.Skip, name, cancellationToken);
-
-    /// <summary>Answers another member.</summary>
-    internal async Task<byte[]> AnswerAsync(byte[] json)
-    {
-        // A node of another cluster may have taken a member's address.
-        var question = JsonSerializer.Deserialize<ModelQuestion>(json)!;
-        return JsonSerializer.SerializeToUtf8Bytes(
-            question.Cluster == _parts.ClusterId() ? await new LocalControls(_parts).AnswerAsync(question) : null);
-    }
 
     /// <summary>A change was rolled back if no member has the wanted declaration any more: this node's is then wanted again.</summary>
     internal async Task TakeBackAsync()
@@ -130,7 +119,7 @@ public sealed class ReadModelControls
     }
 
     private Task<(NodeId Node, ModelAnswer? Answer)[]> AskPeersAsync(ModelQuestion question, TimeSpan within, CancellationToken token) =>
-        Task.WhenAll(_parts.Peers().Select(async peer => (peer.Name, await AskAsync(peer.Address, question, within, token))));
+        _parts.Peers.AskOthersAsync(ModelQuestion.Question with { Timeout = within }, question).WaitAsync(token);
 
     /// <summary>A skip is repeated for a member that missed it. The others may stand at a later change by then, which must stay.</summary>
     private async Task<string> EarliestFailedAsync(ModelQuestion question, CancellationToken cancellation)
@@ -141,19 +130,5 @@ public sealed class ReadModelControls
         // A change that fails from now on is not meant. The release before would take null for any change.
         return (await peers).Select(peer => peer.Answer).Append(own).Select(answer => answer?.Failed).OfType<FailedChange>()
             .MinBy(failed => failed.Position)?.Id ?? "";
-    }
-
-    private async Task<ModelAnswer?> AskAsync(Address? member, ModelQuestion question, TimeSpan within, CancellationToken cancellation)
-    {
-        try
-        {
-            return member is null ? null : JsonSerializer.Deserialize<ModelAnswer>(await _scope.System
-                .ActorSelection($"{member}{_scope.PathOf(ReadModelsActor.Name)}")
-                .Ask<byte[]>(JsonSerializer.SerializeToUtf8Bytes(question), within, cancellation));
-        }
-        catch (AskTimeoutException)
-        {
-            return null;
-        }
     }
 }

@@ -1,6 +1,5 @@
-using System.Text.Json;
 using ActorCluster.Core;
-using Akka.Actor;
+using ActorCluster.Peers;
 using Akka.Event;
 
 namespace ActorCluster.ReadModels;
@@ -12,9 +11,8 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 /// <param name="parts">The node's read models.</param>
 /// <param name="databaseFile">This node's read-models.db, which does not exist.</param>
-/// <param name="scope">Reaches the other members.</param>
 /// <param name="log">Hears what became of it.</param>
-internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, LogScope scope, ILoggingAdapter log)
+internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, ILoggingAdapter log)
 {
     private const int MaxRounds = 10;
     private const int AttemptsOfMember = 2;
@@ -25,7 +23,6 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, L
     /// <summary>A donor copies its whole file before it sends the first piece. While its node lives, it has ten minutes.</summary>
     private const int AttemptsOfPiece = 120;
 
-    private static readonly TimeSpan AnswersWithin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(3);
 
     /// <summary>Ends with or without a file.</summary>
@@ -44,18 +41,20 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, L
     private async Task<bool> TryAdoptAsync(string lost, CancellationToken stop)
     {
         List<NodeId> failed = [];
+        var waits = 0;
         for (var round = 0; round < MaxRounds; round++)
         {
             var (donors, isAnySilent) = await DonorsAsync(stop);
-            var (name, address, lacking) = donors.FirstOrDefault(donor => failed.Count(donor.Name.Equals) < AttemptsOfMember);
-            if (isAnySilent && round < RoundsForSilent && (address is null || lacking > 0))
+            var best = donors.FirstOrDefault(donor => failed.Count(donor.Name.Equals) < AttemptsOfMember);
+            if (isAnySilent && waits < RoundsForSilent && best is not { Lacking: 0 })
             {
+                waits++;
                 log.Info("The read models wait for a member that has not answered, because {0}", lost);
             }
-            else if (address is not null)
+            else if (best is { Name: var name })
             {
                 log.Info("The read models wait for a copy of the tables of {0}, because {1}", name, lost);
-                if (await CopyAsync(address, stop) is not { } problem)
+                if (await CopyAsync(name, stop) is not { } problem)
                 {
                     log.Info("The tables of the read models are copied from {0}", name);
                     return true;
@@ -63,6 +62,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, L
 
                 log.Warning("The tables of the read models cannot be copied from {0}: {1}", name, problem);
                 failed.Add(name);
+                waits = 0;
             }
             else if (failed.Count == 0)
             {
@@ -80,10 +80,9 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, L
     /// The members that have tables, the most complete first. Lag is no loss while the source still has the changes. This node's state
     /// decides that, because a member that is catching up may not know of a removal yet.
     /// </summary>
-    private async Task<(IEnumerable<(NodeId Name, Address? Address, long Lacking)> Donors, bool IsAnySilent)> DonorsAsync(
-        CancellationToken stop)
+    private async Task<(IEnumerable<Donor> Donors, bool IsAnySilent)> DonorsAsync(CancellationToken stop)
     {
-        var all = await new ReadModelControls(parts, scope).ListAsync(stop);
+        var all = await new ReadModelControls(parts).ListAsync(stop);
         var (lostThrough, needed) = (new Dictionary<string, long>(), new HashSet<string>());
         foreach (var state in parts.Progress.Models)
         {
@@ -98,14 +97,14 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, L
         var reports = all.ReadModels.Where(model => model is { Database: "sqlite", Position: > 0 } && lostThrough.ContainsKey(model.Name))
             .ToLookup(model => model.Node);
         var donors =
-            from peer in parts.Peers()
-            let tables = reports[peer.Name.Name]
+            from peer in parts.Peers.Others
+            let tables = reports[peer.Name]
             where tables.Any()
             let valuable = tables.Where(model => needed.Contains(model.Name))
             let lacking = valuable.Sum(model => model.Skipped + Math.Max(0, lostThrough[model.Name] - model.Position))
                 + needed.Except(valuable.Select(model => model.Name)).Sum(name => Math.Max(1, lostThrough[name]))
             orderby valuable.Count() descending, lacking, tables.Sum(model => model.Position) descending
-            select (peer.Name, peer.Address, lacking);
+            select new Donor(peer, lacking);
 
         // A member that cannot open its file has told as little as a silent one.
         var isAnyClosed = all.ReadModels.Any(model => model is { State: "failed", Tables: [] } && needed.Contains(model.Name));
@@ -113,16 +112,12 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, L
     }
 
     /// <returns>Null, or why it has failed.</returns>
-    private async Task<string?> CopyAsync(Address member, CancellationToken stop)
+    private async Task<string?> CopyAsync(NodeId member, CancellationToken stop)
     {
         var scratch = $"{databaseFile}.incoming";
         try
         {
-            var parent = scope.System.ActorSelection($"{member}{scope.PathOf(ReadModelsActor.Name)}");
-            var donor = await scope.System.ActorSelection($"{member}{scope.PathOf(ReadModelsActor.Name)}/{TableDonorActor.Name}")
-                .ResolveOne(AnswersWithin, stop);
-            var first = await parent.ResolveOne(AnswersWithin, stop);
-            if (await ReceiveAsync(donor, async () => first.Equals(await parent.ResolveOne(AnswersWithin, stop)), scratch, stop) is { } why)
+            if (await ReceiveAsync(member, scratch, stop) is { } why)
             {
                 return why;
             }
@@ -132,9 +127,9 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, L
             File.Move(scratch, databaseFile);
             return null;
         }
-        catch (Exception cause) when (cause is ActorNotFoundException or AskTimeoutException or IOException or UnauthorizedAccessException)
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            return cause is ActorNotFoundException ? "it does not answer, or runs an earlier release" : cause.Message;
+            return cause.Message;
         }
         finally
         {
@@ -143,42 +138,48 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, L
     }
 
     /// <returns>Null, or why the file is not whole.</returns>
-    private async Task<string?> ReceiveAsync(IActorRef donor, Func<Task<bool>> isSameProcess, string path, CancellationToken stop)
+    private async Task<string?> ReceiveAsync(NodeId donor, string path, CancellationToken stop)
     {
         await using var file = File.Create(path);
-        for (var request = new PieceRequest(parts.ClusterId(), Guid.NewGuid(), 0); ; request = request with { Offset = file.Position })
+        var transfer = Guid.NewGuid();
+        while (true)
         {
-            switch (await AskAsync(donor, isSameProcess, request, stop))
+            var (piece, error) = await AskAsync(donor, new(parts.ClusterId(), transfer, file.Position)).WaitAsync(stop);
+            if (piece is null)
             {
-                case byte[] { Length: > 0 } piece:
-                    await file.WriteAsync(piece, stop);
-                    break;
-                case byte[]:
-                    file.FlushToDisk();
-                    stop.ThrowIfCancellationRequested();
-                    return null;
-                case var refusal:
-                    return $"{refusal}";
+                return error ?? "it does not answer";
+            }
+
+            if (piece.Length == 0)
+            {
+                file.FlushToDisk();
+                stop.ThrowIfCancellationRequested();
+                return null;
+            }
+
+            await file.WriteAsync(piece, stop);
+        }
+    }
+
+    /// <summary>Repeats the request while the silent donor still reports tables.</summary>
+    private async Task<Reply<byte[]>> AskAsync(NodeId donor, PieceRequest request)
+    {
+        var report = ModelQuestion.Question with { Timeout = TableDonor.Question.Timeout };
+        for (var attempt = 1; ; attempt++)
+        {
+            var reply = await parts.Peers.AskAsync(donor, TableDonor.Question, request);
+            if (reply is not (null, null) || attempt == AttemptsOfPiece)
+            {
+                return reply;
+            }
+
+            var (answer, _) = await parts.Peers.AskAsync(donor, report, new(request.Cluster, ModelMove.None, null, IsSharedDone: false));
+            if (answer?.Models.Any(model => model.Position > 0) != true)
+            {
+                return reply;
             }
         }
     }
 
-    /// <returns>The donor's answer, or a text.</returns>
-    private static async Task<object> AskAsync(IActorRef donor, Func<Task<bool>> isSameProcess, PieceRequest piece, CancellationToken stop)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            try
-            {
-                return await donor.Ask<object>(JsonSerializer.SerializeToUtf8Bytes(piece), AnswersWithin, stop);
-            }
-            catch (AskTimeoutException) when (attempt < AttemptsOfPiece)
-            {
-                if (!await isSameProcess())
-                {
-                    return "it has started again";
-                }
-            }
-        }
-    }
+    private sealed record Donor(NodeId Name, long Lacking);
 }

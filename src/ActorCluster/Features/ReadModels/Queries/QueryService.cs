@@ -1,6 +1,5 @@
 using System.Collections.ObjectModel;
 using System.ComponentModel;
-using Akka.Actor;
 
 namespace ActorCluster.ReadModels;
 
@@ -37,8 +36,8 @@ internal sealed class QueryService(string databaseFile, TimeSpan timeout)
     private readonly ReadModelParts? _parts;
 
     /// <summary>Queries that wait for the projections of a node.</summary>
-    public QueryService(string databaseFile, TimeSpan timeout, ReadModelParts parts, LogScope scope)
-        : this(databaseFile, timeout) => (_parts, Controls) = (parts, new ReadModelControls(parts, scope));
+    public QueryService(string databaseFile, TimeSpan timeout, ReadModelParts parts)
+        : this(databaseFile, timeout) => (_parts, Controls) = (parts, new ReadModelControls(parts));
 
     /// <summary>Shows, rebuilds, pauses and resumes the read models of all members.</summary>
     /// <exception cref="InvalidOperationException">This is a database without its node.</exception>

@@ -92,7 +92,7 @@ internal sealed class ResponseEndpoint(Replica replica)
     private Task DropTurnAsync(string token, WorkflowFailure mismatch)
     {
         var end = new WorkflowEvent(WorkflowEventKind.Ended) { Status = WorkflowStatus.Failed, Failure = mismatch };
-        return replica.Log.Admission.AgreedFormat >= WorkflowStore.RevisedFormat
+        return replica.Formats.Agreed >= WorkflowStore.RevisedFormat
             ? _responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]))
             : AbandonAsync(token, WorkKind.Turn, ProtocolValues.ToWire(mismatch)!);
     }

@@ -127,13 +127,13 @@ public sealed class InitialStateTests(SagaHost host)
         throw new TimeoutException();
     }
 
-    private sealed class MixedCluster(IReplica node) : IReplica, IFormatAgreement
+    private sealed class MixedCluster(IReplica node) : IReplica
     {
         public List<int> Formats { get; } = [];
 
         public Core.NodeId Name => node.Name;
 
-        public ValueTask<bool> AgreeOnFormatAsync(int format, CancellationToken cancellationToken) => new(false);
+        FormatGate IReplica.Formats { get; } = FakePeers.MixedCluster();
 
         public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {

@@ -1,6 +1,6 @@
-using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Peers;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
@@ -13,28 +13,15 @@ namespace ActorCluster.Rejoin;
 /// the member that has its name and its address, so a removed member does not return with its data. Only a node with an empty folder is
 /// added without that, and only if both sides have <c>repair.join-when-empty</c>.
 /// </summary>
-internal sealed class RejoinActor(Func<Replica?> started) : UntypedActor
+internal static class RejoinAdmission
 {
-    public const string Name = "actorcluster-rejoin";
+    public static readonly Question<RejoinRequest, RejoinRequest> Question =
+        new("actorcluster-rejoin", TimeSpan.FromSeconds(3)) { IsFromOutside = true };
 
-    public static Props Props(Func<Replica?> started) => Akka.Actor.Props.Create(() => new RejoinActor(started));
+    public static void Answer(Replica replica) =>
+        replica.PeerCalls.Answer(Question, async (request, asker) => await AnswerAsync(replica, request, asker.Address));
 
-    protected override void OnReceive(object message)
-    {
-        if (started() is { } replica && message is byte[] json && JsonSerializer.Deserialize<RejoinRequest>(json) is { } request)
-        {
-            AnswerAsync(replica, request with { Problem = null }, Sender.Path.Address).PipeTo(
-                Sender,
-                success: reply => JsonSerializer.SerializeToUtf8Bytes(reply),
-                failure: cause => JsonSerializer.SerializeToUtf8Bytes(request with { Problem = cause.GetBaseException().Message }));
-        }
-        else
-        {
-            Unhandled(message);
-        }
-    }
-
-    internal static async Task<RejoinRequest> AnswerAsync(Replica replica, RejoinRequest request, Address sender)
+    public static async Task<RejoinRequest> AnswerAsync(Replica replica, RejoinRequest request, Address sender)
     {
         await replica.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
         var self = new MemberInfo(

@@ -9,10 +9,12 @@ internal sealed class ActivityWindow
     /// <summary>A browser lets a hidden tab ask once a minute.</summary>
     private static readonly TimeSpan Longest = TimeSpan.FromSeconds(90);
 
+    private readonly Lock _gate = new();
     private readonly List<(TimeSpan At, long[] Counts, long Failed, long Commit)> _samples = [];
 
     public RecentActivity? Add(TimeSpan now, long[] counts, long failed, long commit)
     {
+        using var held = _gate.EnterScope();
         _samples.RemoveAll(sample => now - sample.At > Longest);
         _samples.RemoveRange(0, Math.Max(0, _samples.FindLastIndex(sample => now - sample.At >= Length)));
         if (_samples.Count == 0 || now - _samples[^1].At >= Step)

@@ -1,0 +1,20 @@
+using ActorCluster.Peers;
+
+namespace ActorCluster;
+
+/// <summary>What a member's release and application can run.</summary>
+/// <param name="LogFormat">The latest format that it can apply; 0 from releases that do not tell.</param>
+/// <param name="Applied">The last entry that it has applied.</param>
+internal sealed record Abilities(int LogFormat, long Applied)
+{
+    /// <summary>The released address of the questions about a member's state.</summary>
+    public const string Address = "report";
+
+    public static readonly Question<NoArguments, Abilities> Question = new(Address, TimeSpan.FromSeconds(1)) { Flag = "WithDefinitions" };
+
+    /// <summary>The names of the saga definitions that it would run as the leader. Null while it stops.</summary>
+    public IReadOnlyCollection<string>? SagaDefinitions { get; init; }
+
+    /// <summary>The topics that its read models follow. Null from releases that do not tell.</summary>
+    public IReadOnlyList<Core.Events.ProjectedOffset>? Projections { get; init; }
+}

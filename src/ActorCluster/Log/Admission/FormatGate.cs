@@ -1,0 +1,200 @@
+using System.Collections.Concurrent;
+using ActorCluster.Core;
+using ActorCluster.Machine.Wire;
+using ActorCluster.Peers;
+using ActorCluster.StateMachine;
+
+namespace ActorCluster.Machine;
+
+/// <summary>
+/// Keeps entries out of the log that a member would skip or apply differently. Before the first command that needs a
+/// <see cref="LogFormat"/>, the log records the latest format that all members know. No node can return to an earlier release afterwards.
+/// While a member is older, such a command is refused. A command whose rules are only revised passes with its earlier meaning.
+/// For a silent member its last answer counts. Safe for use by many threads at once.
+/// </summary>
+/// <param name="peers">Asks the members for their formats.</param>
+/// <param name="agreed">The format of the last agreement that this node has applied, or 0.</param>
+/// <param name="catchUp">Completes once this node has caught up with a majority, and so knows the members.</param>
+/// <param name="record">Submits an agreement to the log.</param>
+internal sealed class FormatGate(
+    IPeerCalls peers, Func<int> agreed, Func<Task> catchUp, Func<Wire.Operation[], Task<Answer>> record)
+{
+    /// <summary>The log has no agreement on an earlier format. Only a member that has answered with a lower one blocks it.</summary>
+    private const int FirstAgreed = LogFormat.CheckedOutcomes;
+
+    /// <summary>A member that has just started may miss the first questions.</summary>
+    private const int MaxRounds = 3;
+
+    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<NodeId, Abilities> _answers = [];
+    private Task _survey = Task.CompletedTask;
+    private Task<int> _attempt = Task.FromResult(0);
+    private volatile int _unopposed = LogFormat.First;
+    private volatile NodeId[] _blockers = [];
+
+    /// <summary>For a named space, the default space's gate. A space goes no further, because it can move to any node.</summary>
+    public FormatGate? Cluster { get; init; }
+
+    /// <summary>Whether every member is known to run this release, as in a simulation.</summary>
+    public bool IsOneRelease { get; init; }
+
+    /// <summary>The format of the last agreement that this node has applied, or 0.</summary>
+    public int Agreed => agreed();
+
+    /// <summary>The members that have blocked an agreement. Requests do not ask them again until a survey finds them upgraded.</summary>
+    public IReadOnlyList<NodeId> Blockers => _blockers;
+
+    private int Ceiling => Cluster is null ? LogFormat.Known : Math.Max(Cluster.Agreed, FirstAgreed);
+
+    /// <summary>Whether a command may enter the log without <see cref="AdmitAsync"/>.</summary>
+    public bool IsOpenFor(ParsedCommand command) => IsOpenFor(LogFormat.Known) || IsOpenFor(Math.Max(command.Format, RevisionOf(command)));
+
+    /// <returns>The refusal; null if the command may enter the log.</returns>
+    public async Task<Answer?> AdmitAsync(ParsedCommand command, CancellationToken token)
+    {
+        try
+        {
+            if (!await CanUseAsync(command.Format, token))
+            {
+                var older = (command.Format > Ceiling ? Cluster! : this).MembersBelow(command.Format);
+                var names = older.Length > 0 ? string.Join(", ", older) : "some members";
+                return Failures.Of(Failure.Types.Code.Unavailable, $"this needs a later release at {names}: upgrade or start them first");
+            }
+
+            await CanUseAsync(RevisionOf(command), token);
+            return null;
+        }
+        catch (ReadUnavailableException alone)
+        {
+            return Failures.Of(Failure.Types.Code.Unavailable, alone.Message);
+        }
+    }
+
+    /// <summary>
+    /// Whether the members can apply a format. The first call that finds this records the agreement. From then on every node answers at
+    /// once, also after a restart and while members are down.
+    /// </summary>
+    /// <exception cref="ReadUnavailableException">Nothing is recorded yet, and no majority answers.</exception>
+    public async ValueTask<bool> CanUseAsync(int format, CancellationToken token)
+    {
+        if (IsOpenFor(format) || format > Ceiling)
+        {
+            return IsOpenFor(format);
+        }
+
+        if (format < FirstAgreed)
+        {
+            await catchUp().WaitAsync(token);
+            await SurveyAsync().WaitAsync(token);
+            return IsOpenFor(format);
+        }
+
+        return !Array.Exists(_blockers, member => IsBelow(member, format)) && await AttemptOnceAsync().WaitAsync(token) >= format;
+    }
+
+    /// <summary>Asks the members that may lack the latest format. Call it regularly: a member may be down when it matters.</summary>
+    public Task SurveyAsync()
+    {
+        lock (_gate)
+        {
+            return _survey = _survey.IsCompleted ? AskAgainAsync() : _survey;
+        }
+
+        async Task AskAgainAsync()
+        {
+            await AskAsync(MembersBelow(LogFormat.Known));
+            _blockers = _blockers.Length > 0 ? MembersBelow(LogFormat.Known) : _blockers;
+        }
+    }
+
+    private static int RevisionOf(ParsedCommand command)
+    {
+        var format = 0;
+        foreach (var operation in command.Operations)
+        {
+            if (operation.Kind.IsRevised(operation.Value, isAlone: command.Operations.Length == 1))
+            {
+                format = Math.Max(format, operation.Kind.RevisedIn);
+            }
+        }
+
+        return format;
+    }
+
+    private bool IsOpenFor(int format) => format <= _unopposed || format <= Agreed;
+
+    /// <summary>After a space's first agreement, which needs answers with the members' read models, the cluster speaks for them.</summary>
+    private int? LastFormatOf(NodeId member) => IsOneRelease ? LogFormat.Known
+        : Cluster is not null && Agreed > 0 ? Cluster.Agreed
+        : _answers.GetValueOrDefault(member)?.LogFormat;
+
+    private bool IsBelow(NodeId member, int format) => (LastFormatOf(member) ?? FirstAgreed - 1) < format;
+
+    private NodeId[] MembersBelow(int format) => [.. peers.Others.Where(member => IsBelow(member, format))];
+
+    private Task<int> AttemptOnceAsync()
+    {
+        lock (_gate)
+        {
+            return _attempt = _attempt.IsCompleted ? AttemptAsync() : _attempt;
+        }
+    }
+
+    /// <returns>The format that is agreed afterwards.</returns>
+    private async Task<int> AttemptAsync()
+    {
+        await catchUp();
+        if (Agreed >= Ceiling)
+        {
+            return Agreed;
+        }
+
+        // All members are asked again, because one may have returned to an earlier release.
+        await AskAsync(IsOneRelease ? [peers.Self] : [peers.Self, .. peers.Others]);
+        for (var round = 1; round < MaxRounds; round++)
+        {
+            await AskAsync([.. peers.Others.Where(member => LastFormatOf(member) is null)]);
+        }
+
+        _blockers = MembersBelow(LogFormat.Known);
+        var common = peers.Others.Select(member => LastFormatOf(member) ?? 0).Append(Ceiling).Min();
+        if (common < FirstAgreed || Agreed >= common)
+        {
+            return Agreed;
+        }
+
+        return (await record(AgreementOn(common))).Failure is { } failure
+            ? throw new ReadUnavailableException($"nothing was applied: the members could not agree on a log format ({failure.Code})")
+            : common;
+    }
+
+    /// <summary>The first agreement names every member's read models, so that retention waits for them from its first event on.</summary>
+    private Wire.Operation[] AgreementOn(int format) =>
+    [
+        LogFormat.OperationOf(format == FirstAgreed ? LogFormat.AgreementKind : LogFormat.SecondAgreementKind, new Events.Wire.Nothing()),
+        .. from member in peers.Others.Append(peers.Self)
+           let projections = _answers.GetValueOrDefault(member)?.Projections
+           where Agreed == 0 && projections is not null
+           select EventKinds.Projections(member.Name, projections),
+    ];
+
+    private async Task AskAsync(NodeId[] members)
+    {
+        await Task.WhenAll(members.Select(async member =>
+        {
+            if ((await peers.AskAsync(member, Abilities.Question, default)).Value is { } abilities)
+            {
+                _answers[member] = abilities;
+            }
+        }));
+        var lowest = peers.Others.Select(LastFormatOf).Append(FirstAgreed - 1).Min()!.Value;
+        _unopposed = Math.Max(LogFormat.First, lowest);
+    }
+}
+
+internal static class ReplicaFormats
+{
+    /// <inheritdoc cref="FormatGate.CanUseAsync"/>
+    public static ValueTask<bool> CanUseFormatAsync(this IReplica replica, int format, CancellationToken cancellationToken) =>
+        replica.Formats?.CanUseAsync(format, cancellationToken) ?? new(true);
+}
