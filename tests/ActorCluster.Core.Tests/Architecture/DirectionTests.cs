@@ -1,3 +1,4 @@
+using Microsoft.CodeAnalysis.CSharp;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Architecture;
@@ -5,6 +6,7 @@ namespace ActorCluster.Core.Tests.Architecture;
 /// <summary>
 /// Projects and folders use each other in one direction. Each table lists a project's folders in layers, the lowest first. A folder may
 /// use only the layers below its own, so there is no circle, and features in the same layer do not know each other.
+/// Folders that are joined by "+" are one part, and may use each other.
 /// </summary>
 public sealed class DirectionTests
 {
@@ -32,16 +34,26 @@ public sealed class DirectionTests
 
     private static readonly string[][] Foundation = [["Text", "IO", "Runtime", "Tls"], ["Hocon", "Remoting", "Telemetry"], ["Settings"]];
 
-    /// <summary>Types that lower layers still use. This list only gets shorter.</summary>
-    private static readonly string[] UsedFromBelow =
+    private static readonly string[][] Log =
     [
-        "AccessTable", "ActorStoreKinds", "AuthKinds", "AuthTranslation", "BackgroundWork", "BreakerState", "BreakerStatus",
-        "ClientWatch", "ClusterNode", "ClusterService", "CommandsApi", "CommitRequest", "EventBodies", "TopicKinds", "EventReply",
-        "EventSelection", "EventStream", "EventsRemovedException", "GrpcServices", "KafkaKinds", "KeyKinds", "KeyPermissions",
-        "KvService", "LeaseTranslation", "Login", "MemberActions", "NodeFeatures", "RegisterProof", "ResponseEndpoint", "Revocations",
-        "Rocks", "SagaHandover", "SagaKinds", "SagaRights", "ScheduleKinds", "SharedBackup", "SpaceChoice", "SpaceKinds",
-        "StoreFolder", "SubscriptionKinds", "UpkeepActor", "WorkflowKinds", "WorkflowPermissions",
+        ["Contracts", "Journal"],
+        ["Store", "View"],
+        ["Snapshots", "Access+Operations"],
+        ["Backups"],
+        ["Replication"],
+        ["StateMachine"],
+        ["Replicas+Admission+Background+Peers"],
     ];
+
+    private static readonly string[][] Features =
+    [
+        ["Auth", "Breakers", "Keys"],
+        ["ActorStores", "Events", "Sagas"],
+        ["ReadModels", "Workflows"],
+        ["Schedules", "Subscriptions", "Commits"],
+    ];
+
+    private static readonly string[][] Cluster = [["Offline", "Backups", "Members+Rejoin"], ["Upkeep"], ["Spaces", "Status"]];
 
     [Fact]
     public void Projects_reference_in_one_direction()
@@ -60,13 +72,38 @@ public sealed class DirectionTests
     public void Folders_of_Core_use_only_lower_layers() => Check("src/ActorCluster.Core", Core);
 
     [Fact]
-    public void Features_of_Core_use_only_lower_layers() => Check("src/ActorCluster.Core/Features", CoreFeatures);
+    public void Features_of_Core_use_only_lower_layers() => Check("src/ActorCluster.Core", CoreFeatures, "Features");
 
     [Fact]
     public void Folders_of_the_node_use_only_lower_layers() => Check("src/ActorCluster", Node);
 
     [Fact]
-    public void Folders_of_the_foundation_use_only_lower_layers() => Check("src/ActorCluster/Foundation", Foundation);
+    public void Folders_of_the_foundation_use_only_lower_layers() => Check("src/ActorCluster", Foundation, "Foundation");
+
+    [Fact]
+    public void Folders_of_the_log_use_only_lower_layers() => Check("src/ActorCluster", Log, "Log");
+
+    [Fact]
+    public void Features_of_the_node_use_only_lower_layers() => Check("src/ActorCluster", Features, "Features");
+
+    [Fact]
+    public void Registers_and_shared_data_do_not_know_each_other() => Check("src/ActorCluster", [["Registers", "Shared"]], "Leaderless");
+
+    [Fact]
+    public void Folders_of_the_cluster_use_only_lower_layers() => Check("src/ActorCluster", Cluster, "Cluster");
+
+    [Fact]
+    public void The_node_has_at_most_nine_top_folders() =>
+        Assert.InRange(SourceFolders.Of("src/ActorCluster").Names.Count(name => name != SourceFolders.Top), 1, 9);
+
+    [Fact]
+    public void Only_Hosting_names_the_facade_of_the_node()
+    {
+        var naming = Repository.SourcesOf("src/ActorCluster").Where(file => CSharpSyntaxTree.ParseText(File.ReadAllText(file))
+            .GetRoot().DescendantTokens().Any(token => token.Text == "ClusterNode")).ToList();
+        Assert.NotEmpty(naming);
+        Assert.Empty(naming.Except(Repository.SourcesOf(Path.Combine("src/ActorCluster", "Hosting"))));
+    }
 
     [Fact]
     public void Folders_of_the_client_use_only_lower_layers() => Check("src/ActorCluster.Client", Client);
@@ -89,6 +126,7 @@ public sealed class DirectionTests
     [InlineData("int M() => Unknown.Call(x => High.Limit);", "High")]
     [InlineData("[High] void M() { }", "High")]
     [InlineData("void M() => 1.Extend();", "Extend")]
+    [InlineData("int M() => 1.Twice;", "Twice")]
     [InlineData("int High => 1; int M() => High; /* High */", null)]
     public void A_use_is_found_without_a_using(string members, string? used)
     {
@@ -97,17 +135,21 @@ public sealed class DirectionTests
             ("Low.cs", $"namespace N; class Low {{ {members} }}"),
             ("Up/High.cs", "namespace N; class High : System.Attribute { public const int Limit = 1; }"),
             ("Up/Extensions.cs", "namespace N; static class Extensions { public static void Extend(this int x) { } }"),
+            ("Up/Properties.cs", "namespace N; static class Properties { extension(int x) { public int Twice => 2 * x; } }"),
         ]);
         Assert.Equal(used is null ? null : $"Low.cs uses Up/{used}", folders.ForbiddenUses((_, _) => false).SingleOrDefault());
     }
 
-    private static void Check(string project, string[][] layers)
+    private static void Check(string project, string[][] layers, string within = SourceFolders.Top)
     {
-        var folders = SourceFolders.Of(project);
-        var layerOf = layers.SelectMany((names, layer) => names.Select(name => (name, layer))).ToDictionary();
-        Assert.Equal(layerOf.Keys.Order(), folders.Names.Order());
-        var forbidden = folders.ForbiddenUses((user, used) => layerOf[used] < layerOf[user])
-            .Where(use => !UsedFromBelow.Contains(use.Split('/')[^1])).ToList();
+        var folders = SourceFolders.Of(project, within);
+        var places = (from layer in layers.Index()
+                      from part in layer.Item
+                      from folder in part.Split('+')
+                      select (folder, (Layer: layer.Index, Part: part))).ToDictionary();
+        Assert.Equal(places.Keys.Order(), folders.Names.Order());
+        var forbidden = folders.ForbiddenUses((user, used) => places[used].Layer < places[user].Layer || places[used] == places[user])
+            .ToList();
         Assert.True(forbidden.Count == 0, string.Join('\n', forbidden));
     }
 
