@@ -16,7 +16,7 @@ internal sealed class Cluster
 
     private Cluster(Replica replica)
     {
-        (Node, Time, Brokers) = (replica, new SchedulerTime(replica.System.Scheduler), new(replica));
+        (Node, Time, Brokers) = (replica, replica.Time, new(replica));
         replica.Scope.Events.Subscribe(
             replica.Scope.ActorOf(Props.Create<GroupChangesActor>(GroupChanges), "actorcluster-kafka"), typeof(KafkaGroupChanged));
     }

@@ -161,5 +161,5 @@ public sealed partial class ClusterNode : IReplica
     Task<Answer> IReplica.ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
         Replica.ExecuteAsync(command, cancellationToken);
 
-    FormatGate IReplica.Formats => Replica.Formats;
+    IFormats IReplica.Formats => Replica.Formats;
 }

@@ -48,7 +48,7 @@ internal static class FeatureList
         new DashboardFeature(),
     ];
 
-    public static OperationCatalog Operations { get; } = new(All);
+    public static OperationCatalog Operations { get; } = new(All.SelectMany(feature => feature.Operations));
 
     /// <summary>Validates the application's definitions, and starts nothing.</summary>
     /// <exception cref="SettingsException">A saga file is not a valid definition.</exception>

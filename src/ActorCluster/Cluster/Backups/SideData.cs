@@ -1,10 +1,9 @@
 using ActorCluster.Backups;
-using ActorCluster.Spaces;
 using Akka.Event;
 
 namespace ActorCluster;
 
-/// <summary>A backup's data beside the log's state: that of each <see cref="IDataBesideLog"/>, and the other spaces.</summary>
+/// <summary>A backup's data beside the log's state: that of each <see cref="IDataBesideLog"/>.</summary>
 /// <param name="Records">The data.</param>
 /// <param name="Gaps">The data that is or may be missing.</param>
 /// <param name="Warning">Names the gaps, and read models that a restore cannot rebuild; empty if there are none.</param>
@@ -13,11 +12,12 @@ internal sealed record SideData(IAsyncEnumerable<SideRecord> Records, IReadOnlyL
     /// <summary>Also logs the warning, because etcd's clients do not show it.</summary>
     public static async Task<SideData> ReadAsync(Replica replica, CancellationToken token, bool allowsStale = false)
     {
-        var parts = await Task.WhenAll(replica.Node.Features.OfType<IDataBesideLog>().Select(each => each.BackUpAsync(replica, token)));
+        var features = replica.Node.Features.OfType<IDataBesideLog>();
+        var parts = await Task.WhenAll(features.Select(feature => feature.BackUpAsync(replica, allowsStale, token)));
         List<string> gaps = [.. parts.SelectMany(part => part.Gaps)];
         SideRecord[] name = replica.Scope.Space is { } space ? [SideRecord.OfSingleSpace(space)] : [];
         var records = name.Concat(parts.SelectMany(part => part.Records)).ToAsyncEnumerable()
-            .Concat(SpaceBackups.ReadAllAsync(replica.Spaces, allowsStale, token));
+            .Concat(parts.ToAsyncEnumerable().SelectMany(part => part.Streamed));
         if (string.Join(" and ", gaps.Concat(parts.SelectMany(part => part.Losses))) is not { Length: > 0 } lacking)
         {
             return new(records, gaps, "");

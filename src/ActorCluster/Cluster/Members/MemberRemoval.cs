@@ -51,8 +51,18 @@ internal sealed class MemberRemoval(Replica replica)
 
     private async Task<RemovalObstacle?> PrepareAsync(Core.NodeId leaving)
     {
-        var features = replica.Node.Features.OfType<IDataBesideLog>();
-        var obstacles = await Task.WhenAll(features.Select(feature => feature.PrepareRemovalAsync(replica, leaving)));
-        return obstacles.FirstOrDefault(obstacle => obstacle is not null);
+        // Later features build on earlier ones, so they are asked first. An obstacle that is known at once spares the copying.
+        List<Task<RemovalObstacle?>> preparing = [];
+        foreach (var feature in replica.Node.Features.OfType<IDataBesideLog>().Reverse())
+        {
+            var task = feature.PrepareRemovalAsync(replica, leaving);
+            preparing.Add(task);
+            if (task is { IsCompletedSuccessfully: true, Result: not null })
+            {
+                break;
+            }
+        }
+
+        return (await Task.WhenAll(preparing)).LastOrDefault(obstacle => obstacle is not null);
     }
 }

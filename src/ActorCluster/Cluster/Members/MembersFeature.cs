@@ -3,7 +3,6 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Rejoin;
 using ActorCluster.Settings;
-using ActorCluster.Spaces;
 
 namespace ActorCluster;
 
@@ -39,16 +38,13 @@ internal static class MemberChanges
         this Replica replica, ConfigurationChange change, CancellationToken cancellation)
     {
         MemberAddress.Check(change);
-        var removal = change as ConfigurationChange.Remove;
-        var objection = MemberAddress.TakenAlias(change, replica.Members)
-            ?? (removal is null ? null : replica.Spaces?.ObjectionToRemoval(removal.Name));
-        if (objection is not null)
+        if (MemberAddress.TakenAlias(change, replica.Members) is { } objection)
         {
             return Task.FromResult(new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.InUse, objection, replica.Members));
         }
 
-        return removal is null
-            ? replica.Log.ChangeAsync(change, cancellation)
-            : new MemberRemoval(replica).RemoveAsync(removal, cancellation);
+        return change is ConfigurationChange.Remove removal
+            ? new MemberRemoval(replica).RemoveAsync(removal, cancellation)
+            : replica.Log.ChangeAsync(change, cancellation);
     }
 }

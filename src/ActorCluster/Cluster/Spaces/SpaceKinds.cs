@@ -25,8 +25,6 @@ internal sealed class SpaceKinds : IOperationSet
     public static Machine.Wire.Operation ToWire(ForwardOperation operation) =>
         LogFormat.OperationOf(ForwardKind, ForwardTable.Encode(operation).Span);
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
-
     private static OperationCost CostOf(SpaceOperation operation) => operation switch
     {
         CreateSpace => Data,

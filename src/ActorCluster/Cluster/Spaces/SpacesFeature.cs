@@ -1,3 +1,6 @@
+using ActorCluster.Backups;
+using ActorCluster.Core;
+using ActorCluster.Core.Raft;
 using ActorCluster.Http.Routing;
 using ActorCluster.Modules;
 using ActorCluster.Telemetry;
@@ -5,7 +8,7 @@ using ActorCluster.Telemetry;
 namespace ActorCluster.Spaces;
 
 /// <summary>Further logs, their placement on the nodes, and the forwarding of events between them.</summary>
-internal sealed class SpacesFeature : ServedFeature
+internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
 {
     public override IEnumerable<IOperationSet> Operations => [new SpaceKinds()];
 
@@ -30,6 +33,17 @@ internal sealed class SpacesFeature : ServedFeature
         replica.Forwarders.Warnings(withCauses).Concat(replica.Spaces?.Warnings(withCauses) ?? []);
 
     public override IEnumerable<Metric> Metrics(Replica replica) => SpaceMetrics.Of(replica);
+
+    public Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving) => Task.FromResult(
+        replica.Spaces?.ObjectionToRemoval(leaving) is { } objection ? new RemovalObstacle(objection, ChangeRefusal.InUse) : null);
+
+    public Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token) =>
+        Task.FromResult(new BackupPart([]) { Streamed = SpaceBackups.ReadAllAsync(replica.Spaces, allowsStale, token) });
+
+    /// <summary>Each space's replica takes its part of the backup when it starts: see <see cref="SpaceBackups"/>.</summary>
+    public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders)
+    {
+    }
 }
 
 internal static class SpaceServices

@@ -23,7 +23,7 @@ internal sealed class UpkeepQuestions(Replica replica)
     /// <summary>Asks for the hash at a revision.</summary>
     public static readonly Question<Numbered, StateHash> Hash = Of<Numbered, StateHash>(topic: 4, timeoutSeconds: 600);
 
-    private readonly Loans<string, SnapshotSource> _offered = new(new SchedulerTime(replica.System.Scheduler));
+    private readonly Loans<string, SnapshotSource> _offered = new(replica.Time);
 
     public void Answer()
     {

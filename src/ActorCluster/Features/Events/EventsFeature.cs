@@ -16,10 +16,9 @@ internal sealed class EventsFeature : ServedFeature
     {
         var scope = replica.Scope;
         var settings = replica.Settings;
-        var time = new SchedulerTime(replica.System.Scheduler);
         var signals = new Signals();
-        var pollingTime = (TimeSetup.Find(replica.System) as Client.SkippingTime)?.ForPolling ?? time;
-        var topics = replica.Services.Add(new TopicService(replica, signals, settings.Events, pollingTime, settings.Memory.TransferBytes));
+        var topics = replica.Services.Add(
+            new TopicService(replica, signals, settings.Events, replica.PollingTime, settings.Memory.TransferBytes));
         topics.Calls.KeyPrefix = scope.KeyPrefix;
         topics.Calls.Warn = warning => replica.System.Log.Warning("{0}", warning);
         scope.OnStop(signals.Close);

@@ -29,8 +29,6 @@ internal sealed class KafkaKinds : IOperationSet
         },
     ];
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
-
     /// <summary>The cost of giving a topic so many partitions.</summary>
     public static HeapGrowth PartitionsOf(string topic, long count) => new(HeapKind.Partitions, counts =>
         (Math.Clamp(count, 1, TopicPartitions.MaxCount) - (counts.FindTopic(topic)?.PartitionCount ?? 1)) * EventWeights.Partition);

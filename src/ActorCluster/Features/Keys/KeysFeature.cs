@@ -12,7 +12,7 @@ internal sealed class KeysFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        replica.Services.Add(new KeyLeases(replica, replica.View.LeaseDeadlines, new SchedulerTime(replica.System.Scheduler)));
+        replica.Services.Add(new KeyLeases(replica, replica.View.LeaseDeadlines, replica.Time));
         if (replica.Settings.Keys.KeepRevisions is > 0 and var kept)
         {
             var compaction = new KeyCompaction(replica, kept);

@@ -36,7 +36,7 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
             TablesFile.KeepUndeclared(file, [.. models.Select(model => model.Name)], replica.System.Log);
         }
 
-        var progress = new ProjectionProgress(models, settings.Requests.Timeout, new SchedulerTime(replica.System.Scheduler));
+        var progress = new ProjectionProgress(models, settings.Requests.Timeout, replica.Time);
         var parts = new ReadModelParts(replica, IModelStore.Of(settings, models), progress)
         {
             WatchKeys = replica.View.KeyFeed.WakeOnce,
@@ -91,7 +91,7 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
     }
 
     /// <summary>A backup has no tables, because read models rebuild them from their sources.</summary>
-    public async Task<BackupPart> BackUpAsync(Replica replica, CancellationToken token) =>
+    public async Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token) =>
         new([]) { Losses = [.. (await replica.QueryService.Controls.DescribeLossesAsync()).Select(model => $"old rows of {model}")] };
 
     public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders)

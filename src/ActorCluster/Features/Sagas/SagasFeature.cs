@@ -34,7 +34,7 @@ internal sealed class SagasFeature : ServedFeature
     public override void Start(Replica replica)
     {
         var scope = replica.Scope;
-        var time = new SchedulerTime(replica.System.Scheduler);
+        var time = replica.Time;
         var log = Logging.GetLogger(replica.System, typeof(CodeCalls));
         var registry = replica.Node.Services.Get<SagaRegistry>();
         var signals = new Signals();

@@ -23,8 +23,6 @@ internal sealed class ScheduleKinds : IOperationSet
     public static Machine.Wire.Operation ToWire(ScheduleOperation operation) =>
         LogFormat.OperationOf(ScheduleKind, ScheduleCoding.Encode(operation).Span);
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
-
     /// <summary>A run is a second operation in the same command, and has its own cost.</summary>
     private static OperationCost CostOf(ScheduleOperation operation) => operation switch
     {

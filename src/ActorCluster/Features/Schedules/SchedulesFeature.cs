@@ -17,7 +17,7 @@ internal sealed class SchedulesFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        var time = new SchedulerTime(replica.System.Scheduler);
+        var time = replica.Time;
         var actions = new ScheduleActions(replica, replica.SagaService, replica.WorkflowService, time);
         var log = Logging.GetLogger(replica.System, typeof(ScheduleRunner));
         var runner = new ScheduleRunner(replica, actions, () => replica.View.Auth.Current.State, time, log);

@@ -24,8 +24,6 @@ internal sealed class SubscriptionKinds : IOperationSet
     public static Machine.Wire.Operation ToWire(SubscriptionOperation operation) =>
         LogFormat.OperationOf(SubscriptionKind, SubscriptionCoding.Encode(operation).Span);
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
-
     private static OperationCost CostOf(SubscriptionOperation operation) => operation switch
     {
         PutSubscription put => Data with

@@ -27,8 +27,6 @@ internal sealed class WorkflowKinds : IOperationSet
         },
     ];
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
-
     private static OperationCost CostOf(WorkflowOperation operation) => operation switch
     {
         GuardedChange change => CostOf(change.Guarded),

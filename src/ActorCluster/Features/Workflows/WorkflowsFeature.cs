@@ -13,13 +13,11 @@ internal sealed class WorkflowsFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        var realTime = new SchedulerTime(replica.System.Scheduler);
-        var time = (TimeSetup.Find(replica.System) as Client.SkippingTime)?.ForPolling ?? realTime;
-        var workflows = replica.Services.Add(new WorkflowService(replica.Log, replica.Settings, time, replica.Breakers));
+        var workflows = replica.Services.Add(new WorkflowService(replica.Log, replica.Settings, replica.PollingTime, replica.Breakers));
         var health = replica.Services.Add(
             new WorkflowHealth(workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.ShowsCauses));
         replica.Scope.OnStop(workflows.Changes.Close);
-        new WorkflowUpkeep(workflows, realTime).Start(replica.Background);
+        new WorkflowUpkeep(workflows, replica.Time).Start(replica.Background);
         if (!replica.IsSimulated)
         {
             replica.Background.Add(

@@ -51,7 +51,7 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
         return replica.IsDefault && !await replica.RegisterService.MoveAsync() ? new(Text, ChangeRefusal.QuorumAtRisk) : null;
     }
 
-    public async Task<BackupPart> BackUpAsync(Replica replica, CancellationToken token)
+    public async Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token)
     {
         if (!replica.IsDefault)
         {

@@ -39,7 +39,7 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
             ? new(problem)
             : null;
 
-    public async Task<BackupPart> BackUpAsync(Replica replica, CancellationToken token)
+    public async Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token)
     {
         var isWhole = replica.SharedParts is not { } parts || await new SharedTransfer(parts, replica.System).GatherAsync(token);
         string[] gaps = isWhole ? [] : ["any writes of shared data that did not reach this node"];

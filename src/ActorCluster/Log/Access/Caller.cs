@@ -4,6 +4,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Modules;
 
 namespace ActorCluster.Auth;
 
@@ -18,7 +19,7 @@ internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> Token
 }
 
 /// <summary>A user who sends a request. Each check throws <see cref="AccessRefusedException"/> if the user's roles fall short.</summary>
-internal sealed class Caller(Login login, AppliedAuth auth, Replica replica, CancellationToken cancellation)
+internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, OperationCatalog operations, CancellationToken cancellation)
 {
     private const int ShownKeyBytes = 256;
 
@@ -64,7 +65,7 @@ internal sealed class Caller(Login login, AppliedAuth auth, Replica replica, Can
     }
 
     /// <summary>Requires the permission that the operation's kind declares.</summary>
-    public ValueTask AuthorizeAsync(Machine.Wire.Operation operation) => replica.Node.Operations.AuthorizeAsync(this, operation);
+    public ValueTask AuthorizeAsync(Machine.Wire.Operation operation) => operations.AuthorizeAsync(this, operation);
 
     /// <summary>Reads this node's state, for a check that depends on it.</summary>
     public async Task<Core.QueryResult?> AskAsync(Core.Query query) =>

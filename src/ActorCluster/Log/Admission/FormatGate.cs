@@ -17,7 +17,7 @@ namespace ActorCluster.Machine;
 /// <param name="catchUp">Completes once this node has caught up with a majority, and so knows the members.</param>
 /// <param name="record">Submits an agreement to the log.</param>
 internal sealed class FormatGate(
-    IPeerCalls peers, Func<int> agreed, Func<Task> catchUp, Func<Wire.Operation[], Task<Answer>> record)
+    IPeerCalls peers, Func<int> agreed, Func<Task> catchUp, Func<Wire.Operation[], Task<Answer>> record) : IFormats
 {
     /// <summary>The log has no agreement on an earlier format. Only a member that has answered with a lower one blocks it.</summary>
     private const int FirstAgreed = LogFormat.CheckedOutcomes;
@@ -38,7 +38,6 @@ internal sealed class FormatGate(
     /// <summary>Whether every member is known to run this release, as in a simulation.</summary>
     public bool IsOneRelease { get; init; }
 
-    /// <summary>The format of the last agreement that this node has applied, or 0.</summary>
     public int Agreed => agreed();
 
     /// <summary>The members that have blocked an agreement. Requests do not ask them again until a survey finds them upgraded.</summary>

@@ -11,25 +11,25 @@ namespace ActorCluster;
 /// <summary>Checks commands before the log: capacity, transaction length, log format.</summary>
 internal sealed class LogAdmission
 {
-    private readonly LogHost _host;
+    private readonly Replica _replica;
     private readonly InFlightRequests _requests;
 
-    public LogAdmission(LogHost host, NodeView view, InFlightRequests requests, Upkeep.DiskReserve? disk)
+    public LogAdmission(Replica replica, NodeView view, InFlightRequests requests, Upkeep.DiskReserve? disk)
     {
-        _host = host;
+        _replica = replica;
         _requests = requests;
-        Formats = new FormatGate(host.PeerCalls, () => view.Counts?.AgreedFormat ?? 0, () => ReadAsync(null, default), RecordAsync)
+        Formats = new FormatGate(replica.PeerCalls, () => view.Counts?.AgreedFormat ?? 0, () => ReadAsync(null, default), RecordAsync)
         {
-            Cluster = host.ClusterFormats,
-            IsOneRelease = !host.HasOwnFolder,
+            Cluster = replica.IsDefault ? null : replica.Node.Default.Formats,
+            IsOneRelease = replica.IsSimulated,
         };
-        var operations = new TxnLimit(host.Settings.Requests.MaxOperations, AppendAsync);
-        Capacity = new NodeCapacity(host.Settings, view, ReadAsync, operations.ExecuteAsync)
+        var operations = new TxnLimit(replica.Settings.Requests.MaxOperations, AppendAsync);
+        Capacity = new NodeCapacity(replica.Settings, view, ReadAsync, operations.ExecuteAsync)
         {
             Disk = disk,
-            HeapProblem = host.HeapProblem,
-            Quota = host.QuotaBytes is { } quota ? new(host.Scope.Space!, quota, view, requests.BytesInFlight) : null,
-            KeyRoom = new(host.Settings.Keys.QuotaBytes, host.Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null),
+            HeapProblem = () => replica.Node.Checkup.Heap?.Problem,
+            Quota = replica.Setup.QuotaBytes is { } quota ? new(replica.Scope.Space!, quota, view, requests.BytesInFlight) : null,
+            KeyRoom = new(replica.Settings.Keys.QuotaBytes, replica.Setup.Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null),
         };
     }
 
@@ -41,18 +41,19 @@ internal sealed class LogAdmission
     public bool TryParse(
         ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Answer? refusal)
     {
-        if (bytes.Length > _host.Settings.Requests.MaxBytes)
+        if (bytes.Length > _replica.Settings.Requests.MaxBytes)
         {
-            (command, refusal) = (null, Failures.TooLarge(bytes.Length, _host.Settings.Requests.MaxBytes));
+            (command, refusal) = (null, Failures.TooLarge(bytes.Length, _replica.Settings.Requests.MaxBytes));
             return false;
         }
 
-        return ParsedCommand.TryParse(_host.Operations, bytes, out command, out refusal);
+        return ParsedCommand.TryParse(_replica.Node.Operations, bytes, out command, out refusal);
     }
 
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) =>
-        _host.Settings.Replica is not null && command.Has(Machine.Wire.Operation.AuthFieldNumber)
-            ? Task.FromResult(Failures.Invalid($"one command cannot span spaces '{_host.Scope.Space}' and 'default', which has the users"))
+        !_replica.IsDefault && command.Has(Machine.Wire.Operation.AuthFieldNumber)
+            ? Task.FromResult(Failures.Invalid(
+                $"one command cannot span spaces '{_replica.Scope.Space}' and 'default', which has the users"))
             : Capacity.ExecuteAsync(command, command.FindLimits(), token);
 
     private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token) =>
@@ -65,5 +66,5 @@ internal sealed class LogAdmission
         _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
 
     private Task<Answer> RecordAsync(Machine.Wire.Operation[] agreement) =>
-        _requests.ExecuteAsync(CommandBytes.Of(_host.System.Scheduler.Now, agreement), CancellationToken.None, isStrict: true);
+        _requests.ExecuteAsync(CommandBytes.Of(_replica.System.Scheduler.Now, agreement), CancellationToken.None, isStrict: true);
 }

@@ -13,7 +13,7 @@ public interface IReplica
     NodeId Name { get; }
 
     /// <summary>Null for a replica without other members, which may use every format.</summary>
-    internal Machine.FormatGate? Formats => null;
+    internal IFormats? Formats => null;
 
     /// <summary>
     /// Replicates and applies a command, whichever node is the leader. Completes when this node has applied the command, or with a

@@ -8,6 +8,6 @@ internal interface IOperationSet
 {
     IEnumerable<OperationKind> Kinds { get; }
 
-    /// <summary>Returns null for a result of another feature.</summary>
-    Machine.Wire.OperationResult? Encode(OperationResult result);
+    /// <summary>Returns null for a result of another feature. A local result needs no encoding.</summary>
+    Machine.Wire.OperationResult? Encode(OperationResult result) => null;
 }

@@ -12,9 +12,9 @@ internal sealed class OperationCatalog
     private readonly Dictionary<int, OperationKind> _byNumber;
 
     /// <exception cref="ArgumentException">Two kinds have the same number.</exception>
-    public OperationCatalog(IEnumerable<Feature> features)
+    public OperationCatalog(IEnumerable<IOperationSet> ofFeatures)
     {
-        _sets = [.. features.SelectMany(feature => feature.Operations), new FormatKinds(), new TimeKinds()];
+        _sets = [.. ofFeatures, new FormatKinds(), new TimeKinds()];
         _byNumber = _sets.SelectMany(set => set.Kinds).ToDictionary(kind => kind.Number);
     }
 

@@ -31,8 +31,6 @@ internal sealed class TimeKinds : IOperationSet
 
     public static WireOperation ToWire(ResetTime reset) => OperationOf(ResetTimeKind, [reset.ToUnixMs]);
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => null;
-
     private static WireOperation OperationOf(int kind, long[] numbers)
     {
         var (content, field) = (new RecordWriter(), new RecordWriter());

@@ -11,8 +11,11 @@ internal interface IDataBesideLog
     /// <returns>Why the member cannot be removed yet; null if it can.</returns>
     Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving);
 
-    /// <summary>Reads the data for a backup. Trouble is a gap and no exception, so that the log can still be saved.</summary>
-    Task<BackupPart> BackUpAsync(Replica replica, CancellationToken token);
+    /// <summary>Reads the data for a backup. Trouble should be a gap and no exception, so that the log can still be saved.</summary>
+    /// <param name="replica">The replica whose log is saved.</param>
+    /// <param name="allowsStale">Whether the caller accepts data that no majority confirms.</param>
+    /// <param name="token">Ends the backup.</param>
+    Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token);
 
     /// <summary>Takes the feature's own records from a backup, while the default space is founded.</summary>
     void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders);
@@ -26,6 +29,9 @@ internal sealed record RemovalObstacle(string Text, ChangeRefusal Refusal = Chan
 /// <param name="Gaps">The data that is or may be missing this time.</param>
 internal sealed record BackupPart(IReadOnlyList<SideRecord> Records, params IReadOnlyList<string> Gaps)
 {
+    /// <summary>Further records, which are read while the backup is written.</summary>
+    public IAsyncEnumerable<SideRecord> Streamed { get; init; } = AsyncEnumerable.Empty<SideRecord>();
+
     /// <summary>The data that no backup holds, and that a restore cannot rebuild.</summary>
     public IReadOnlyList<string> Losses { get; init; } = [];
 }

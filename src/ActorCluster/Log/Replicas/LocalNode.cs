@@ -29,18 +29,22 @@ internal sealed class LocalNode
     {
         Settings = settings;
         System = system;
+        Time = new SchedulerTime(system.Scheduler);
         Peers = peers;
         _definition = definition;
         Checkup = new NodeCheckup(settings, system.Log) { OtherWarnings = () => Default.Check() };
         _heap = new(settings.Memory.StateBytes);
         _buffers = new(settings.Memory.BufferBytes);
-        Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler)));
-        Subscribers = new MemoryBudget(settings.Memory.TransferBytes, new SchedulerTime(system.Scheduler));
+        Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, Time));
+        Subscribers = new MemoryBudget(settings.Memory.TransferBytes, Time);
     }
 
     public NodeSettings Settings { get; }
 
     public ActorSystem System { get; }
+
+    /// <inheritdoc cref="SchedulerTime"/>
+    public TimeProvider Time { get; }
 
     public PeerAccess Peers { get; }
 
@@ -101,7 +105,26 @@ internal sealed class LocalNode
         replica.View.Heap.MoveTo(_heap.Used);
         replica.Scope.OnStop(() => replica.View.Heap.MoveTo(null));
         replica.View.BufferBudget = _buffers;
-        _buffers.Add(replica);
+        var release = replica.Background.Add(
+            new("the release of buffers", TaskRole.ServingReplica, _ => ReleaseBuffersAsync(replica.Log)) { First = NextRun.WhenWoken });
+        _buffers.Add(replica.View, () => release.Wake());
+        replica.Scope.OnStop(() => _buffers.Remove(replica.View));
+    }
+
+    private async Task<NextRun> ReleaseBuffersAsync(ReplicatedLog log)
+    {
+        if (_buffers.IsLarge(log.View))
+        {
+            log.StateMachine.Tell(new StateMachine.StateControl.DropCaches());
+            if (BufferBudget.IsWorthSnapshot(log.View) && !await log.SnapshotAsync(dropsTail: true))
+            {
+                throw new ReadUnavailableException("no snapshot can be written now");
+            }
+
+            _buffers.Report(log.View);
+        }
+
+        return NextRun.WhenWoken;
     }
 
     private void WarmUp()

@@ -31,22 +31,7 @@ internal sealed class Replica : IReplica
         Fault = new NodeFault(Scope);
         Background = new BackgroundRunner(Scope);
         PeerCalls = new PeerCalls(this);
-        Log = new ReplicatedLog(new LogHost(Settings, System, Fault, setup.Peers, setup.Random, setup.Snapshots)
-        {
-            Scope = Scope,
-            Operations = node.Operations,
-            Auth = IsDefault ? new() : new(node.Default.View.Auth, Scope.Space!),
-            QuotaBytes = setup.QuotaBytes,
-            Lookup = setup.Lookup,
-            HasOwnFolder = !IsSimulated,
-            Time = IsSimulated ? new SchedulerTime(System.Scheduler) : TimeProvider.System,
-            Wake = setup.Wake,
-            RestoreSideData = (records, founders) =>
-                node.Features.OfType<IDataBesideLog>().ToList().ForEach(feature => feature.Restore(this, records, founders)),
-            HeapProblem = () => node.Checkup.Heap?.Problem,
-            PeerCalls = PeerCalls,
-            ClusterFormats = IsDefault ? null : node.Default.Formats,
-        });
+        Log = new ReplicatedLog(this);
         Metrics = new NodeMetrics(this);
         Scope.OnStop(Metrics.Dispose);
         _stall = new ApplyStall(View, () => (IsDefault ? node.StepAsideAsync() : StepAsideAsync()).Observe("stepping aside", Scope.Log));
@@ -76,6 +61,11 @@ internal sealed class Replica : IReplica
 
     public ActorSystem System => Node.System;
 
+    public TimeProvider Time => Node.Time;
+
+    /// <summary>The time for waits that repeat for ever, such as long polls. A test's clock does not stop for them.</summary>
+    public TimeProvider PollingTime => (TimeSetup.Find(System) as Client.SkippingTime)?.ForPolling ?? Time;
+
     public bool IsDefault => Scope.Space is null;
 
     /// <summary>A simulated node has no folder, remoting or gossip.</summary>
@@ -91,7 +81,7 @@ internal sealed class Replica : IReplica
 
     public FormatGate Formats => Log.Admission.Formats;
 
-    FormatGate IReplica.Formats => Formats;
+    IFormats IReplica.Formats => Formats;
 
     /// <summary>The members in the latest configuration of the log; empty until the log is read.</summary>
     public Configuration Members => View.Member.Configuration;
@@ -163,7 +153,7 @@ internal sealed class Replica : IReplica
 
     /// <summary>Completes when <see cref="View"/> shows everything that a read at this level would see.</summary>
     public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
-        Log.CatchUpAsync(level, cancellationToken);
+        Log.Requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
 
     /// <summary>Catches up with the leader. A replica that has lost its leader catches up only with its local state.</summary>
     public Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(

@@ -1,3 +1,4 @@
+using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
@@ -18,32 +19,35 @@ internal sealed class ReplicatedLog : IReplica
 {
     private const int SnapshotPollMs = 100;
 
-    private readonly LogHost _host;
+    private readonly Replica _replica;
     private readonly MemberParts _parts;
     private IActorRef _member = ActorRefs.Nobody;
 
     /// <summary>Accepts requests at once. They wait until <see cref="Start"/>.</summary>
-    public ReplicatedLog(LogHost host)
+    public ReplicatedLog(Replica replica)
     {
-        _host = host;
-        var (settings, system, fault, peers, random, snapshots) = host;
-        var lookup = host.Lookup;
+        _replica = replica;
+        var (settings, scope, peers, random, snapshots) = replica.Setup;
+        var fault = replica.Fault;
+        var lookup = replica.Setup.Lookup;
         View = new NodeView(settings.Name)
         {
             KeyCacheBytes = settings.Store.HeapBytes,
-            Auth = host.Auth,
+            Auth = replica.IsDefault ? new() : new(replica.Node.Default.View.Auth, scope.Space!),
             Damage = new() { IsRepairable = settings.Repair.IsAutomatic },
         };
-        Requests = new InFlightRequests(settings, View, system.Scheduler, host.Wake);
-        Disk = host.HasOwnFolder ? new(View, () => DiskSpace.Of(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight } : null;
-        Admission = new LogAdmission(host, View, Requests, Disk);
-        host.Scope.OnStop(() => Requests.Close(Failures.Stopped()));
+        Requests = new InFlightRequests(settings, View, System.Scheduler, replica.Setup.Wake);
+        Disk = replica.IsSimulated
+            ? null
+            : new(View, () => DiskSpace.Of(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight };
+        Admission = new LogAdmission(replica, View, Requests, Disk);
+        scope.OnStop(() => Requests.Close(Failures.Stopped()));
         var stopping = new CancellationTokenSource();
-        host.Scope.OnStop(stopping.Cancel);
+        scope.OnStop(stopping.Cancel);
         var bootstrap = new BootstrapParts(settings, fault, peers.Resolve, lookup, stopping.Token)
         {
             ShowObstacle = text => View.BootstrapObstacle = text,
-            RestoreSideData = host.RestoreSideData,
+            RestoreSideData = RestoreSideData,
         };
         var start = ProcessStart.Draw(random);
         _parts = new MemberParts(
@@ -59,14 +63,14 @@ internal sealed class ReplicatedLog : IReplica
                 fault,
                 isReread,
                 View.Writes),
-            files => StateMachine(host.Operations, View, Requests, fault, settings.Snapshot, files),
+            files => StateMachine(replica.Node.Operations, View, Requests, fault, settings.Snapshot, files),
             snapshots,
             peers.Resolve,
             peers.Watcher)
         {
             Peers = new(settings, peers.Resolve) { Courier = peers.Courier },
             Lookup = lookup is null ? null : asked => lookup(asked, stopping.Token),
-            Mark = host.HasOwnFolder ? new AppliedMark(settings.DataDirectory, View, system.Log) : null,
+            Mark = replica.IsSimulated ? null : new AppliedMark(settings.DataDirectory, View, System.Log),
         };
 
         // These Props expressions use only parameters as arguments. Akka.NET compiles any other argument on every call, which adds several
@@ -81,11 +85,11 @@ internal sealed class ReplicatedLog : IReplica
             Props.Create(() => new JournalActor(bootstrapProps, start, settings, fault, isReread, writes));
 
         static Props StateMachine(
-            OperationCatalog kinds, NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files) =>
-            Props.Create(() => new StateMachineActor(kinds, view, requests, fault, settings, files));
+            OperationCatalog kinds, NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings due, IActorRef files) =>
+            Props.Create(() => new StateMachineActor(kinds, view, requests, fault, due, files));
     }
 
-    public NodeId Name => _host.Settings.Name;
+    public NodeId Name => _replica.Name;
 
     public NodeView View { get; }
 
@@ -93,7 +97,7 @@ internal sealed class ReplicatedLog : IReplica
 
     public LogAdmission Admission { get; }
 
-    FormatGate IReplica.Formats => Admission.Formats;
+    IFormats IReplica.Formats => Admission.Formats;
 
     public PeerDirectory Peers => _parts.Peers;
 
@@ -102,7 +106,7 @@ internal sealed class ReplicatedLog : IReplica
     /// <summary>Null for a simulated node.</summary>
     public DiskReserve? Disk { get; }
 
-    public ISnapshotFolder Snapshots => _host.Snapshots;
+    public ISnapshotFolder Snapshots => _replica.Setup.Snapshots;
 
     public ActorSelection StateMachine => System.ActorSelection(_member.Path / "machine");
 
@@ -115,19 +119,19 @@ internal sealed class ReplicatedLog : IReplica
     /// <summary>Whether the files were checked since this replica's start.</summary>
     public bool HasScrubbed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <inheritdoc cref="LogHost.Time"/>
-    public TimeProvider Time => _host.Time;
+    /// <summary>Times the repairs. Only a simulation replaces it: a test's clock must not start scrubs.</summary>
+    public TimeProvider Time => _replica.IsSimulated ? _replica.Time : TimeProvider.System;
 
     public long NowMs => (long)Time.GetElapsedTime(0).TotalMilliseconds;
 
-    private ActorSystem System => _host.System;
+    private ActorSystem System => _replica.System;
 
     /// <summary>Starts the actors. Subscribe to their notifications first.</summary>
     public void Start()
     {
         View.Replica = this;
         var parts = _parts;
-        _member = _host.Scope.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
+        _member = _replica.Scope.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
     }
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
@@ -138,9 +142,6 @@ internal sealed class ReplicatedLog : IReplica
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
         ? Task.FromException<ReadAnswer>(new ArgumentException(error, nameof(level)))
         : Requests.ReadAsync(new ReadRequest(query, level), cancellationToken);
-
-    public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
-        Requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
 
     public Task DelayAsync(int milliseconds, CancellationToken cancellationToken) =>
         Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancellationToken);
@@ -171,14 +172,14 @@ internal sealed class ReplicatedLog : IReplica
 
         (View.DropsTail, View.HasSnapshotFailed) = (dropsTail, false);
         while (View.Member.Snapshot.Value < index && View is { HasSnapshotFailed: false, Damage.Fatal: null }
-            && !_host.Scope.WhenStopped.IsCompleted)
+            && !_replica.Scope.WhenStopped.IsCompleted)
         {
             RequestSnapshot(new(index), rewriteBytes);
             await DelayAsync(SnapshotPollMs, CancellationToken.None);
         }
 
         // The snapshot actor deletes the replaced files before it replies.
-        await SnapshotActor.Ask(new Identify(index), _host.HasOwnFolder ? _host.Settings.Requests.Timeout : null);
+        await SnapshotActor.Ask(new Identify(index), _replica.IsSimulated ? null : _replica.Settings.Requests.Timeout);
         View.DropsTail = false;
         return View.Member.Snapshot.Value >= index;
     }
@@ -191,7 +192,7 @@ internal sealed class ReplicatedLog : IReplica
     {
         var request = new TransferRequest(to);
         _member.Tell(request, ActorRefs.NoSender);
-        return await Task.WhenAny(request.Task, _host.Scope.WhenStopped) == request.Task
+        return await Task.WhenAny(request.Task, _replica.Scope.WhenStopped) == request.Task
             ? await request.Task
             : new TransferAnswer(TransferOutcome.NotTaken, null, View.Member.Term);
     }
@@ -210,17 +211,25 @@ internal sealed class ReplicatedLog : IReplica
         {
             try
             {
-                await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
+                await _replica.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
                 return;
             }
-            catch (ReadUnavailableException) when (!_host.Scope.WhenStopped.IsCompleted && _host.Fault.Failure is null)
+            catch (ReadUnavailableException) when (!_replica.Scope.WhenStopped.IsCompleted && _replica.Fault.Failure is null)
             {
                 // No majority yet: the other members may still be starting. The next read waits for one again.
             }
-            catch (ReadUnavailableException) when (_host.Fault.Failure is { } failure)
+            catch (ReadUnavailableException) when (_replica.Fault.Failure is { } failure)
             {
                 throw new ReadUnavailableException($"{Name} stopped before it served: {failure.What}");
             }
+        }
+    }
+
+    private void RestoreSideData(IEnumerable<SideRecord> records, Configuration founders)
+    {
+        foreach (var feature in _replica.Node.Features.OfType<IDataBesideLog>())
+        {
+            feature.Restore(_replica, records, founders);
         }
     }
 }

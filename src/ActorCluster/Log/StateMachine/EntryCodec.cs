@@ -44,7 +44,9 @@ internal static class EntryCodec
     /// release let into the log, which every member skips.
     /// </summary>
     public static string? WhyNotSkipped(this OperationCatalog operations, ReadOnlyMemory<byte> entry) =>
-        (CommandBytes.IsStrict(entry.Span) || HasLaterKind(operations, entry)) && !operations.TryDecode(entry, out _, out var error) ? error : null;
+        (CommandBytes.IsStrict(entry.Span) || HasLaterKind(operations, entry)) && !operations.TryDecode(entry, out _, out var error)
+            ? error
+            : null;
 
     /// <summary>Applies an entry whose result no client awaits.</summary>
     /// <returns>Null, or the unknown part of an entry that needs a later release. Such an entry is not applied.</returns>

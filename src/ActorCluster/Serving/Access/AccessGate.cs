@@ -30,7 +30,7 @@ internal sealed class AccessGate
         _view = replica.View.Auth;
         var shared = replica.IsDefault ? null : replica.Node.Default.Gate;
         Passwords = shared?.Passwords ?? new Passwords(replica.Settings.Auth.BcryptCost);
-        Tokens = shared?.Tokens ?? new Tokens(replica.Settings.Auth.TokenTtl, new SchedulerTime(replica.System.Scheduler));
+        Tokens = shared?.Tokens ?? new Tokens(replica.Settings.Auth.TokenTtl, replica.Time);
         Logins = shared?.Logins ?? new Logins(Passwords, Tokens);
     }
 
@@ -78,7 +78,8 @@ internal sealed class AccessGate
         level = await RefreshAsync(level, isDiagnosis, context.RequestAborted);
         await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
         {
-            var caller = new Caller(await Logins.OfAsync(context, certificate, auth.State), auth, _replica, context.RequestAborted);
+            var login = await Logins.OfAsync(context, certificate, auth.State);
+            var caller = new Caller(login, auth, _replica, _replica.Node.Operations, context.RequestAborted);
             SpaceChoice.Confirm(context, auth, caller.Login.User, _replica.Scope.Space);
             await (caller.Grants.IsRoot ? default : check(caller));
             context.Features.Set(caller);
@@ -114,7 +115,7 @@ internal sealed class AccessGate
         var login = stream.Features.Get<Caller>()?.Login
             ?? throw stream.Features.Get<AccessRefusedException>() ?? AccessRefusedException.NoUser();
         var caller = login.HoldsIn(auth.State)
-            ? new Caller(login, auth, _replica, stream.RequestAborted)
+            ? new Caller(login, auth, _replica, _replica.Node.Operations, stream.RequestAborted)
             : throw AccessRefusedException.InvalidToken();
         return caller.Grants.IsRoot ? default : check(caller);
     });

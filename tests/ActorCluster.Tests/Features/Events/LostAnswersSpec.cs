@@ -151,7 +151,7 @@ public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
 
         public TaskCompletionSource Repeated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        ActorCluster.Machine.FormatGate? IReplica.Formats { get; } = isUpgraded ? null : FakePeers.MixedCluster();
+        IFormats? IReplica.Formats { get; } = isUpgraded ? null : FakePeers.MixedCluster();
 
         public async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {

@@ -133,7 +133,7 @@ public sealed class InitialStateTests(SagaHost host)
 
         public Core.NodeId Name => node.Name;
 
-        FormatGate IReplica.Formats { get; } = FakePeers.MixedCluster();
+        IFormats IReplica.Formats { get; } = FakePeers.MixedCluster();
 
         public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Background;
 
 namespace ActorCluster;
 
@@ -16,25 +15,29 @@ internal sealed class BufferBudget(long maxBytes)
     /// <summary>A snapshot leaves a short tail, so freeing less is not worth one.</summary>
     private const long MinShareBytes = 384 << 10;
 
-    private readonly ConcurrentDictionary<NodeView, RunningTask> _releases = [];
+    private readonly ConcurrentDictionary<NodeView, Action> _releases = [];
     private long _bytes;
     private int _count;
 
     /// <summary>The buffers of a single log are bounded by its own settings.</summary>
     private bool IsExceeded => Volatile.Read(ref _bytes) > maxBytes && Volatile.Read(ref _count) > 1;
 
-    public void Add(Replica replica)
+    /// <summary>A snapshot frees too little of a shorter log.</summary>
+    public static bool IsWorthSnapshot(NodeView view) => view.Member.LogBytes > MinShareBytes / 4;
+
+    /// <param name="view">A replica's use.</param>
+    /// <param name="release">Asks the replica to free its buffers. It must not block.</param>
+    public void Add(NodeView view, Action release)
     {
-        var view = replica.View;
-        _releases[view] = replica.Background.Add(
-            new("the release of buffers", TaskRole.ServingReplica, _ => ReleaseAsync(replica.Log)) { First = NextRun.WhenWoken });
+        _releases[view] = release;
         Interlocked.Increment(ref _count);
-        replica.Scope.OnStop(() =>
-        {
-            _releases.TryRemove(view, out _);
-            Interlocked.Decrement(ref _count);
-            Report(view);
-        });
+    }
+
+    public void Remove(NodeView view)
+    {
+        _releases.TryRemove(view, out _);
+        Interlocked.Decrement(ref _count);
+        Report(view);
     }
 
     /// <summary>Takes a replica's current use. Its log counts twice, because the state has a copy of the newest events.</summary>
@@ -51,7 +54,7 @@ internal sealed class BufferBudget(long maxBytes)
         {
             foreach (var (_, release) in _releases.Where(each => IsLarge(each.Key)))
             {
-                release.Wake();
+                release();
             }
         }
     }
@@ -60,22 +63,6 @@ internal sealed class BufferBudget(long maxBytes)
     public bool IsOverrunBy(NodeView view) => Volatile.Read(ref _bytes) / 2 > maxBytes && IsLarge(view);
 
     /// <summary>Those that are not large use at most half of the budget together.</summary>
-    private bool IsLarge(NodeView view) =>
+    public bool IsLarge(NodeView view) =>
         IsExceeded && view.BufferBytes > Math.Max(MinShareBytes, maxBytes / 2 / Math.Max(1, Volatile.Read(ref _count)));
-
-    private async Task<NextRun> ReleaseAsync(ReplicatedLog log)
-    {
-        if (IsLarge(log.View))
-        {
-            log.StateMachine.Tell(new StateMachine.StateControl.DropCaches());
-            if (log.View.Member.LogBytes > MinShareBytes / 4 && !await log.SnapshotAsync(dropsTail: true))
-            {
-                throw new ReadUnavailableException("no snapshot can be written now");
-            }
-
-            Report(log.View);
-        }
-
-        return NextRun.WhenWoken;
-    }
 }
