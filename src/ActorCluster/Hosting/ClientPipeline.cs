@@ -136,7 +136,7 @@ internal sealed class ClientPipeline
     }
 
     /// <summary>These two register with the process. The others stay usable, because a listener may outlive a failed node.</summary>
-    private async Task ReleaseAsync(IServiceProvider services)
+    private async Task ReleaseAsync(ServiceProvider services)
     {
         await _default.Scope.WhenStopped.ConfigureAwait(false);
         services.GetRequiredService<IMeterFactory>().Dispose();

@@ -25,7 +25,8 @@ internal sealed class GrpcEndpoint(LocalNode node)
     private readonly AnswerLimit _answers = new(node.Settings.Memory.JsonBytes);
     private readonly RequestDurations _durations = node.Default.Metrics.Grpc;
 
-    public static bool IsGrpc(HttpRequest request) => request.ContentType?.StartsWith(MediaType, StringComparison.OrdinalIgnoreCase) == true;
+    public static bool IsGrpc(HttpRequest request) =>
+        request.ContentType?.StartsWith(MediaType, StringComparison.OrdinalIgnoreCase) == true;
 
     /// <summary>A call that ends before a message was written has its status in the leading headers ("trailers only").</summary>
     public static void Refuse(HttpContext context, GrpcException refusal)

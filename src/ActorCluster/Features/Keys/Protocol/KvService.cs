@@ -22,7 +22,7 @@ internal sealed class KvService(Replica replica)
         Require(KvRequests.Validate(request));
         var answer = await ReadAsync(new StreamedRangeQuery(KvTranslation.ToCore(request)), request.Serializable, context);
         using var range = answer.Result as StreamedRange;
-        var header = Header(answer.Revision, answer.Term.Value);
+        var header = replica.Header(answer);
         if (range is not null)
         {
             await LargeRange.SendAsync(range, header, new AnswerLimit(replica.Settings.Memory.JsonBytes), context);
@@ -40,7 +40,7 @@ internal sealed class KvService(Replica replica)
         Require(KvRequests.ValidatePut(request));
         var answer = await ExecuteAsync(CommandBytes.Put(request.Span), context.RequestAborted);
         var response = answer.Results[0].Put;
-        response.Header = Header(answer.Revision, answer.Term);
+        response.Header = replica.Header(answer);
         return response;
     }
 
@@ -49,7 +49,7 @@ internal sealed class KvService(Replica replica)
         Require(KvRequests.Validate(DeleteRangeRequest.Parser.ParseFrom(bytes)));
         var answer = await ExecuteAsync(CommandBytes.DeleteRange(Contiguous(bytes).Span), context.RequestAborted);
         var response = answer.Results[0].DeleteRange;
-        response.Header = Header(answer.Revision, answer.Term);
+        response.Header = replica.Header(answer);
         return response;
     }
 
@@ -65,7 +65,7 @@ internal sealed class KvService(Replica replica)
 
         var answer = await ExecuteAsync(CommandBytes.Txn(Contiguous(bytes).Span), context.RequestAborted);
         var response = answer.Results[0].Txn;
-        response.Header = Header(answer.Revision, answer.Term);
+        response.Header = replica.Header(answer);
         FillHeaders(response, answer.Revision);
         return response;
     }
@@ -81,7 +81,7 @@ internal sealed class KvService(Replica replica)
             await replica.View.KeySpace.WhenCompacted.WaitAsync(context.RequestAborted);
         }
 
-        return new CompactionResponse { Header = Header(answer.Revision, answer.Term) };
+        return new CompactionResponse { Header = replica.Header(answer) };
     }
 
     /// <summary>A transaction that only reads is a read, and needs no place in the log.</summary>
@@ -89,7 +89,7 @@ internal sealed class KvService(Replica replica)
     {
         var answer = await ReadAsync(new TxnQuery(txn), isSerializable, context);
         var response = KvTranslation.ToWire(((TxnQueryResult)answer.Result!).Txn);
-        response.Header = Header(answer.Revision, answer.Term.Value);
+        response.Header = replica.Header(answer);
         FillHeaders(response, answer.Revision);
         return response;
     }
@@ -173,8 +173,6 @@ internal sealed class KvService(Replica replica)
             throw new GrpcException(GrpcStatusCode.InvalidArgument, e.Message);
         }
     }
-
-    private ResponseHeader Header(long revision, long term) => replica.Header(revision, term);
 
     private static void Require(Failure? failure)
     {

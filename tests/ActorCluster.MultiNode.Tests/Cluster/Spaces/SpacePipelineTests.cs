@@ -1,0 +1,68 @@
+using System.Net;
+using System.Net.Http.Json;
+using ActorCluster.Client.Wire;
+using ActorCluster.Hosting;
+using ActorCluster.Hosting.InProcess;
+using ActorCluster.Http.Routing;
+using ActorCluster.MultiNode.Tests.Harness;
+using ActorCluster.Tests.Harness;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Spaces;
+
+/// <summary>A node's one pipeline serves its spaces' replicas too.</summary>
+public sealed class SpacePipelineTests(SpaceCluster cluster) : IClassFixture<SpaceCluster>
+{
+    [Theory]
+    [InlineData("held")]
+    [InlineData("relayed")]
+    public async Task Routes_under_an_applications_path_reach_a_named_space(string topic)
+    {
+        await cluster.Client.Spaces.CreateAsync("mapped");
+        var space = await cluster.FindAsync("mapped");
+        var node = topic == "held" ? cluster.With(space) : cluster.Without(space);
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        builder.Services.AddRoutingCore();
+        builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
+        await using var web = builder.Build();
+        node.Node.Pipeline.MapUnder(web.MapGroup("/api/{tenant}"), "/cluster");
+        await web.StartAsync();
+        using var http = new HttpClient { DefaultRequestHeaders = { { SpaceHeader.Name, "mapped" } } };
+        var url = $"{web.Urls.Single()}/api/acme/cluster/v1/topics/{topic}";
+        await Eventually.HoldsAsync(
+            "the node knows the space", async () => (await http.GetAsync(url)).StatusCode == HttpStatusCode.NotFound);
+
+        using var created = await http.PutAsJsonAsync(url, new { });
+        using var inSpace = await http.GetAsync(url);
+        http.DefaultRequestHeaders.Clear();
+        using var inDefault = await http.GetAsync(url);
+
+        Assert.Equal(HttpStatusCode.Created, created.StatusCode);
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.NotFound), (inSpace.StatusCode, inDefault.StatusCode));
+    }
+
+    [Fact]
+    public async Task A_stream_ends_as_unavailable_when_its_spaces_replica_stops()
+    {
+        await cluster.Client.Spaces.CreateAsync("brief");
+        var node = cluster.With(await cluster.FindAsync("brief")).Node;
+        using var own = node.CreateClient(ServedNode.Patience);
+        await own.InSpace("brief").Keys.PutAsync("k", "v");
+        Replica? Running() => node.Replica.Node.Replicas.SingleOrDefault(replica => replica.Scope.Space == "brief");
+        await Eventually.HoldsAsync("the replica runs", () => Task.FromResult(Running() is not null));
+        using var watch = new HttpRequestMessage(HttpMethod.Post, "http://node/v3/watch");
+        var call = new InProcessCall(new InProcessRequest(watch, """{"create_request": {"key": "aw=="}}"""u8.ToArray(), 1000));
+
+        // Not through the router, which would abort the request a second after the stop.
+        var answering = node.Pipeline.AnswerAsync(call.Context, new RequestTarget(Running()!, CancellationToken.None));
+        using var response = await call.Response;
+        await cluster.Client.Spaces.DeleteAsync("brief");
+        await answering;
+        await call.CompleteAsync();
+
+        Assert.Contains("\"grpc_code\":14", await response!.Content.ReadAsStringAsync());
+    }
+}
