@@ -19,7 +19,7 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 
     public async Task<IReadOnlyList<SpaceSummary>> ListAsync(CancellationToken cancellationToken = default)
     {
-        var all = await GetAsync("/v1/spaces", cancellationToken).ConfigureAwait(false);
+        var all = await calls.GetAsync("/v1/spaces", cancellationToken).ConfigureAwait(false);
         return [.. all.GetProperty("spaces").EnumerateArray().Select(SummaryOf)];
     }
 
@@ -52,7 +52,8 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 
     public async Task<IReadOnlyList<TopicForward>> ListForwardsAsync(CancellationToken cancellationToken = default) =>
     [
-        .. from each in (await GetAsync("/v1/forwards", cancellationToken).ConfigureAwait(false)).GetProperty("forwards").EnumerateArray()
+        .. from each in (await calls.GetAsync("/v1/forwards", cancellationToken).ConfigureAwait(false))
+               .GetProperty("forwards").EnumerateArray()
            select new TopicForward(each.Text("sourceSpace")!, each.Text("sourceTopic")!, each.Text("topic")!)
            {
                Position = each.GetProperty("position").GetInt64(),
@@ -77,9 +78,6 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 
     private static string PathOf(TopicForward rule) => $"/v1/topics/{ApiRequest.Escape("topic", rule.Topic)}/forwards/"
         + $"{ApiRequest.Escape("space", rule.SourceSpace)}/{ApiRequest.Escape("topic", rule.SourceTopic)}";
-
-    private Task<JsonElement> GetAsync(string path, CancellationToken cancellation) =>
-        calls.SendAsync(new(HttpMethod.Get, path), Repetition.Read, cancellation);
 
     private Task<JsonElement> PutAsync(string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) =>
         calls.SendAsync(new(HttpMethod.Put, path, body), Repetition.Idempotent, cancellation);

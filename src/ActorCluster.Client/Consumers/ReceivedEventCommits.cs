@@ -40,7 +40,7 @@ public static class ReceivedEventCommits
         var attempts = new Attempts(calls, Repetition.Idempotent) { Call = request.Path };
         try
         {
-            var response = await attempts.RunAsync(node => node.SendAsync(request, cancellation), cancellation).ConfigureAwait(false);
+            var response = await calls.SendAsync(request, attempts, cancellation).ConfigureAwait(false);
             received.EndByCommit(isApplied: true);
             return response.Deserialize<CommitResult>(TopicsClient.BodyOptions)!;
         }

@@ -40,12 +40,12 @@ public sealed record SagaFilter
     /// <summary>They were started before this time.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    internal string Query(string after)
+    internal string Query()
     {
         (string Name, string? Value)[] parameters =
         [
             ("status", $"{Status}"), ("definition", Definition), ("version", $"{Version}"), ("prefix", IdPrefix), ("parent", Parent),
-            ("waiting", Waiting), ("since", $"{Since:O}"), ("until", $"{Until:O}"), ("after", after),
+            ("waiting", Waiting), ("since", $"{Since:O}"), ("until", $"{Until:O}"),
         ];
         var given = parameters.Where(each => !string.IsNullOrEmpty(each.Value));
         return string.Join('&', given.Select(each => $"{each.Name}={Uri.EscapeDataString(each.Value!)}"));

@@ -7,7 +7,7 @@ namespace ActorCluster.Client;
 /// <inheritdoc cref="ISagasClient" />
 public sealed class SagasClient : ISagasClient
 {
-    private const string Route = "/v1/sagas";
+    internal const string Route = "/v1/sagas";
     private static readonly Backoff Pauses = Backoff.OfMilliseconds(50, 1000);
 
     private readonly ClusterCalls _calls;
@@ -57,18 +57,8 @@ public sealed class SagasClient : ISagasClient
     }
 
     /// <inheritdoc />
-    public async Task<Saga?> GetAsync(string id, ReadLevel? level = null, CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            var request = new ApiRequest(HttpMethod.Get, PathOf(id), Level: level);
-            return SagaOf(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false));
-        }
-        catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
-        {
-            return null;
-        }
-    }
+    public async Task<Saga?> GetAsync(string id, ReadLevel? level = null, CancellationToken cancellationToken = default) =>
+        await _calls.FindAsync(PathOf(id), cancellationToken, level).ConfigureAwait(false) is { } found ? SagaOf(found) : null;
 
     /// <inheritdoc />
     public IAsyncEnumerable<Saga> ListAsync(SagaStatus? status = null, CancellationToken cancellationToken = default) =>
@@ -78,40 +68,15 @@ public sealed class SagasClient : ISagasClient
     public async IAsyncEnumerable<Saga> SearchAsync(
         SagaFilter filter, [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var after = "";
-        do
+        await foreach (var saga in _calls.ListAsync($"{Route}?{filter.Query()}", "sagas", cancellationToken).ConfigureAwait(false))
         {
-            var request = new ApiRequest(HttpMethod.Get, $"{Route}?{filter.Query(after)}");
-            var page = await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false);
-            foreach (var saga in page.GetProperty("sagas").EnumerateArray())
-            {
-                cancellationToken.ThrowIfCancellationRequested();
-                yield return SagaOf(saga);
-            }
-
-            after = page.GetProperty("next").GetString();
+            yield return SagaOf(saga);
         }
-        while (after is not null);
     }
 
     /// <inheritdoc />
-    public async Task<Saga> WaitForEndAsync(string id, CancellationToken cancellationToken = default)
-    {
-        for (var attempt = 1; ; attempt++)
-        {
-            // A node of an earlier release answers at once.
-            var next = Task.Delay(Pauses.After(attempt), cancellationToken);
-            var request = new ApiRequest(HttpMethod.Get, $"{PathOf(id)}?wait=1s");
-            var saga = SagaOf(await new Attempts(_calls, Repetition.Read) { Waits = true }
-                .RunAsync(node => node.SendAsync(request, cancellationToken), cancellationToken).ConfigureAwait(false));
-            if (saga.IsEnded || saga.Status == SagaStatus.Stuck)
-            {
-                return saga;
-            }
-
-            await next.ConfigureAwait(false);
-        }
-    }
+    public async Task<Saga> WaitForEndAsync(string id, CancellationToken cancellationToken = default) =>
+        SagaOf(await ReadAtEndAsync(id, cancellationToken).ConfigureAwait(false));
 
     /// <inheritdoc />
     public async Task<string> StartAgainAsync(string earlier, string? id = null, CancellationToken cancellationToken = default)
@@ -135,7 +100,7 @@ public sealed class SagasClient : ISagasClient
 
     /// <inheritdoc />
     public Task<SagaStatus> SkipAsync(string id, string step, object? output = null, CancellationToken cancellationToken = default) =>
-        MoveAsync(id, $"skip?step={Uri.EscapeDataString(step)}", BodyOf(output), cancellationToken);
+        SkipAsync(id, step, BodyOf(output), isAction: false, cancellationToken);
 
     /// <inheritdoc />
     public Task<SagaStatus> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default) =>
@@ -167,7 +132,7 @@ public sealed class SagasClient : ISagasClient
         var (request, attempts) = (new ApiRequest(HttpMethod.Post, $"{PathOf(id)}/retry"), new Attempts(_calls, Repetition.Idempotent));
         try
         {
-            var answer = await attempts.RunAsync(node => node.SendAsync(request, cancellation), cancellation).ConfigureAwait(false);
+            var answer = await _calls.SendAsync(request, attempts, cancellation).ConfigureAwait(false);
             return Saga.StatusOf(answer);
         }
         catch (ActorClusterException e) when (e.Code == ErrorCodes.Conflict && attempts.MayBeDone)
@@ -183,9 +148,35 @@ public sealed class SagasClient : ISagasClient
         return Saga.StatusOf(await _calls.SendAsync(request, Repetition.Idempotent, cancellationToken).ConfigureAwait(false));
     }
 
+    /// <summary>With <paramref name="isAction"/>, it is refused if the saga is being undone by now.</summary>
+    internal Task<SagaStatus> SkipAsync(string id, string step, Bytes? output, bool isAction, CancellationToken cancellation = default) =>
+        MoveAsync(id, $"skip?step={Uri.EscapeDataString(step)}{(isAction ? "&action=true" : "")}", output, cancellation);
+
+    /// <summary>Whether a saga has ended or is stuck.</summary>
+    internal static bool IsAtEnd(JsonElement saga) =>
+        Saga.StatusOf(saga) is SagaStatus.Completed or SagaStatus.Compensated or SagaStatus.Stuck;
+
+    internal async Task<JsonElement> ReadAtEndAsync(string id, CancellationToken cancellation)
+    {
+        var request = new ApiRequest(HttpMethod.Get, $"{PathOf(id)}?wait={_calls.WaitMs(TimeSpan.FromSeconds(1))}ms");
+        for (var attempt = 1; ; attempt++)
+        {
+            // A node of an earlier release answers at once.
+            var next = Task.Delay(Pauses.After(attempt), cancellation);
+            var attempts = new Attempts(_calls, Repetition.Read) { Waits = true };
+            var saga = await _calls.SendAsync(request, attempts, cancellation).ConfigureAwait(false);
+            if (IsAtEnd(saga))
+            {
+                return saga;
+            }
+
+            await next.ConfigureAwait(false);
+        }
+    }
+
     private Bytes? BodyOf(object? value) => value is null ? (Bytes?)null : _calls.Values.WriteInput(value);
 
     private Saga SagaOf(JsonElement json) => new(json) { Values = _calls.Values };
 
-    private static string PathOf(string id) => $"{Route}/{ApiRequest.Escape("saga", id)}";
+    internal static string PathOf(string id) => $"{Route}/{ApiRequest.Escape("saga", id)}";
 }

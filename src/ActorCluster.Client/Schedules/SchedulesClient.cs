@@ -17,15 +17,8 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
 
     public async Task<Schedule?> GetAsync(string name, int next = 5, CancellationToken cancellationToken = default)
     {
-        try
-        {
-            var request = new ApiRequest(HttpMethod.Get, FormattableString.Invariant($"{PathOf(name)}?next={next}"));
-            return new(await calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false));
-        }
-        catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
-        {
-            return null;
-        }
+        var path = FormattableString.Invariant($"{PathOf(name)}?next={next}");
+        return await calls.FindAsync(path, cancellationToken).ConfigureAwait(false) is { } found ? new(found) : null;
     }
 
     public async IAsyncEnumerable<Schedule> ListAsync(
@@ -53,7 +46,7 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
     public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
         calls.DeleteAsync(PathOf(name), cancellationToken);
 
-    private static string PathOf(string name) => $"{Route}/{ApiRequest.Escape("schedule", name)}";
+    public static string PathOf(string name) => $"{Route}/{ApiRequest.Escape("schedule", name)}";
 
     private async Task<Schedule> ChangeAsync(ApiRequest request, CancellationToken cancellation) =>
         new(await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false));

@@ -27,8 +27,7 @@ public sealed class SharedClient : ISharedClient
     /// <inheritdoc />
     public async Task<IReadOnlyList<SharedName>> NamesAsync(CancellationToken cancellationToken = default)
     {
-        var request = new ApiRequest(HttpMethod.Get, Route);
-        var answer = await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false);
+        var answer = await _calls.GetAsync(Route, cancellationToken).ConfigureAwait(false);
         return [.. answer.GetProperty("names").EnumerateArray().Select(each => new SharedName(
             Enum.Parse<SharedKind>(each.GetProperty("kind").GetString()!, ignoreCase: true), each.GetProperty("name").GetString()!))];
     }
@@ -42,11 +41,8 @@ public sealed class SharedClient : ISharedClient
     ISharedMap ISharedClient.Map(string name) => Map(name);
 
     internal async Task<SharedAnswer<T>> ReadAsync<T>(
-        string path, SharedDemand demand, Func<JsonElement, T> valueOf, CancellationToken cancellationToken)
-    {
-        var request = new ApiRequest(HttpMethod.Get, $"{path}{demand.Query}");
-        return SharedAnswer.Read(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false), valueOf);
-    }
+        string path, SharedDemand demand, Func<JsonElement, T> valueOf, CancellationToken cancellationToken) =>
+        SharedAnswer.Read(await _calls.GetAsync($"{path}{demand.Query}", cancellationToken).ConfigureAwait(false), valueOf);
 
     /// <summary>Writes.</summary>
     /// <param name="path">What.</param>

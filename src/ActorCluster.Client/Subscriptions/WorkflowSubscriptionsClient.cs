@@ -24,8 +24,7 @@ internal sealed class WorkflowSubscriptionsClient(ClusterCalls calls) : IWorkflo
 
     public async Task<IReadOnlyList<WorkflowSubscription>> ListAsync(CancellationToken cancellationToken = default)
     {
-        var request = new ApiRequest(HttpMethod.Get, "/v1/workflow-subscriptions");
-        var response = await calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false);
+        var response = await calls.GetAsync("/v1/workflow-subscriptions", cancellationToken).ConfigureAwait(false);
         return
         [
             .. response.GetProperty("subscriptions").EnumerateArray().Select(each =>

@@ -186,9 +186,6 @@ public sealed partial class TopicsClient
         HttpMethod method, string path, object body, Repetition repetition, CancellationToken cancellation) =>
         _calls.SendAsync(new ApiRequest(method, path, JsonSerializer.SerializeToUtf8Bytes(body, BodyOptions)), repetition, cancellation);
 
-    private async Task<T> ReadAsync<T>(string path, string field, CancellationToken cancellation)
-    {
-        var answer = await _calls.SendAsync(new ApiRequest(HttpMethod.Get, path), Repetition.Read, cancellation).ConfigureAwait(false);
-        return answer.GetProperty(field).Deserialize<T>(BodyOptions)!;
-    }
+    private async Task<T> ReadAsync<T>(string path, string field, CancellationToken cancellation) =>
+        (await _calls.GetAsync(path, cancellation).ConfigureAwait(false)).GetProperty(field).Deserialize<T>(BodyOptions)!;
 }

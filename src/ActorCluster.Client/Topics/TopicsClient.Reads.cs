@@ -10,23 +10,13 @@ public sealed partial class TopicsClient
     private const int EventsPerPage = 500;
 
     /// <inheritdoc />
-    public async Task<TopicSummary?> GetAsync(string topic, CancellationToken cancellationToken = default)
-    {
-        try
-        {
-            var found = await GetJsonAsync(PathOf(topic), level: null, cancellationToken).ConfigureAwait(false);
-            return found.Deserialize<TopicSummary>(BodyOptions);
-        }
-        catch (ActorClusterException missing) when (missing.Code == ErrorCodes.NotFound)
-        {
-            return null;
-        }
-    }
+    public async Task<TopicSummary?> GetAsync(string topic, CancellationToken cancellationToken = default) =>
+        (await _calls.FindAsync(PathOf(topic), cancellationToken).ConfigureAwait(false))?.Deserialize<TopicSummary>(BodyOptions);
 
     /// <inheritdoc />
     public async Task<GroupSummary?> GetGroupAsync(string topic, string group, CancellationToken cancellationToken = default)
     {
-        var found = await GetJsonAsync(PathOf(topic, group), level: null, cancellationToken).ConfigureAwait(false);
+        var found = await _calls.GetAsync(PathOf(topic, group), cancellationToken).ConfigureAwait(false);
         return found.GetProperty("exists").GetBoolean() ? found.Deserialize<GroupSummary>(BodyOptions) : null;
     }
 
@@ -39,7 +29,7 @@ public sealed partial class TopicsClient
         long? end = null;
         while (true)
         {
-            var page = await GetJsonAsync($"{path}&from={from}", level, cancellationToken).ConfigureAwait(false);
+            var page = await _calls.GetAsync($"{path}&from={from}", cancellationToken, level).ConfigureAwait(false);
             var (last, next) = (page.GetProperty("lastOffset").GetInt64(), page.GetProperty("nextOffset").GetInt64());
             end ??= last;
             if (last < end)
@@ -68,7 +58,4 @@ public sealed partial class TopicsClient
 
         static string Filter(string name, string? value) => value is null ? "" : $"&{name}={Uri.EscapeDataString(value)}";
     }
-
-    private Task<JsonElement> GetJsonAsync(string path, ReadLevel? level, CancellationToken cancellation) =>
-        _calls.SendAsync(new ApiRequest(HttpMethod.Get, path, Level: level), Repetition.Read, cancellation);
 }

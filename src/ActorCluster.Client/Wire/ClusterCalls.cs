@@ -55,10 +55,10 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>Is told of each failure after which a call goes on, and whether that is the call's first one.</summary>
     public Action<CallFailedException, bool>? OnRetry { get; init; }
 
-    /// <summary>Is given each call of <see cref="SendAsync"/>, for a caller that wants the response behind a typed result.</summary>
+    /// <summary>Is given each HTTP call, for a caller that wants the response behind a typed result.</summary>
     public Action<Task<JsonElement>>? OnSend { get; init; }
 
-    /// <summary>Replace the headers of the requests of <see cref="SendAsync"/> that name no level; null: they keep their own.</summary>
+    /// <summary>Replace the headers of HTTP requests that name no level; null: they keep their own.</summary>
     public IReadOnlyList<(string Name, string Value)>? Headers { get; init; }
 
     public EndpointChoice Choice { get; private init; } = new(probed: []);
@@ -158,10 +158,13 @@ internal sealed record ClusterCalls : IDisposable
 
     /// <summary>Sends an HTTP request and reads the answer, which is JSON.</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
-    public Task<JsonElement> SendAsync(ApiRequest request, Repetition repetition, CancellationToken cancellation)
+    public Task<JsonElement> SendAsync(ApiRequest request, Repetition repetition, CancellationToken cancellation) =>
+        SendAsync(request, new Attempts(this, repetition) { Call = request.Path }, cancellation);
+
+    /// <inheritdoc cref="SendAsync(ApiRequest, Repetition, CancellationToken)"/>
+    public Task<JsonElement> SendAsync(ApiRequest request, Attempts attempts, CancellationToken cancellation)
     {
         var sent = Headers is null ? request : request with { Headers = Headers };
-        var attempts = new Attempts(this, repetition) { Call = request.Path };
         var sending = attempts.RunAsync(node => node.SendAsync(sent, cancellation), cancellation);
         OnSend?.Invoke(sending);
         return sending;

@@ -50,8 +50,7 @@ internal static class HistoryExport
         var path = $"/v1/workflows/{ApiRequest.Escape("workflow", id)}/export?after=";
         for (var after = ""; ;)
         {
-            var request = new ApiRequest(HttpMethod.Get, path + Uri.EscapeDataString(after));
-            var page = await calls.SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false);
+            var page = await calls.GetAsync(path + Uri.EscapeDataString(after), cancellation).ConfigureAwait(false);
             events.AddRange(page.GetProperty("events").EnumerateArray().Select(each => each.GetRawText()));
             if (page.Text("next") is not { } next)
             {

@@ -10,6 +10,20 @@ internal static class ResourceCalls
         this ClusterCalls calls, string path, CancellationToken cancellation, ReadLevel? level = null) =>
         calls.SendAsync(new ApiRequest(HttpMethod.Get, path, Level: level), Repetition.Read, cancellation);
 
+    /// <summary>Returns null if the resource does not exist.</summary>
+    public static async Task<JsonElement?> FindAsync(
+        this ClusterCalls calls, string path, CancellationToken cancellation, ReadLevel? level = null)
+    {
+        try
+        {
+            return await calls.GetAsync(path, cancellation, level).ConfigureAwait(false);
+        }
+        catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
+        {
+            return null;
+        }
+    }
+
     /// <summary>The items of all pages of a list. Each page names the <c>after</c> of the following one in <c>next</c>.</summary>
     /// <param name="calls">The cluster.</param>
     /// <param name="path">The route, with a query string.</param>
@@ -20,10 +34,10 @@ internal static class ResourceCalls
     {
         for (var after = ""; after is not null;)
         {
-            var request = new ApiRequest(HttpMethod.Get, $"{path}&after={Uri.EscapeDataString(after)}");
-            var page = await calls.SendAsync(request, Repetition.Read, cancellation).ConfigureAwait(false);
+            var page = await calls.GetAsync($"{path}&after={Uri.EscapeDataString(after)}", cancellation).ConfigureAwait(false);
             foreach (var item in page.GetProperty(field).EnumerateArray())
             {
+                cancellation.ThrowIfCancellationRequested();
                 yield return item;
             }
 

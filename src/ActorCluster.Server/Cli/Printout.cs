@@ -19,6 +19,9 @@ internal sealed record Printout(object Json, Action Print)
 
     public int ExitCode { get; init; } = ExitCodes.Ok;
 
+    /// <summary>Why the command has failed although it has a result; null if it has not.</summary>
+    public string? Error { get; init; }
+
     public static Printout Of(JsonElement json, Action<JsonElement> print) => new(json, () => print(json));
 
     /// <summary>The answer of a change that has no result.</summary>
@@ -36,7 +39,13 @@ internal sealed record Printout(object Json, Action Print)
             Print();
         }
 
-        return ExitCode;
+        if (Error is null)
+        {
+            return ExitCode;
+        }
+
+        Stdio.Error.WriteLine($"error: {Error}");
+        return ExitCodes.Failed;
     }
 }
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Client.Wire;
 using ActorCluster.ReadModels;
 using ActorCluster.Server.Client;
 
@@ -30,8 +31,8 @@ internal static class QueryCommand
             var path = $"/v1/query?sql={Uri.EscapeDataString(text)}";
             var body = JsonSerializer.Serialize(new { sql = text, parameters, maxRows });
             var answer = parameters.Count == 0 && maxRows is null && path.Length <= LongestPath
-                ? await client.CallAsync(HttpMethod.Get, path, null, cancellation, levels.Metadata(parsed))
-                : await client.CallAsync(HttpMethod.Post, "/v1/query", body, cancellation, levels.Metadata(parsed));
+                ? await levels.Apply(client, parsed).GetAsync(path, cancellation)
+                : await levels.Apply(client, parsed).CallAsync(HttpMethod.Post, "/v1/query", body, cancellation);
             Warn(answer);
             Print(answer, parsed.GetValue(output));
             return ExitCodes.Ok;

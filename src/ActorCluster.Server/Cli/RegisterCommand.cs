@@ -1,7 +1,6 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json;
-using ActorCluster.Client.Wire;
+using ActorCluster.Client;
 using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
@@ -9,80 +8,56 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster register get|set|cas|delete</c>.</summary>
 internal static class RegisterCommand
 {
-    private static readonly Option<string?> Endpoints = CommandRun.EndpointsOption();
-    private static readonly Option<string> Output = CommandRun.OutputOption();
     private static readonly Argument<string> Key = new("key") { Description = "The register" };
     private static readonly Argument<string> Value = new("value") { Description = "The value; '-' reads it from standard input" };
 
-    public static Command Create() => new("register", "Reads and writes registers: single keys that need no leader") { Get(), Set(), CompareAndSet(), Delete() };
+    private static readonly Argument<long> Version =
+        new Argument<long>("version") { Description = "The version that the register must have; 0: it must not exist" }.AtLeast(0);
 
-    private static Command Get()
+    private static readonly Option<long?> IfVersion =
+        new Option<long?>("--version") { Description = "Only if the register has this version" }.AtLeast(0);
+
+    public static Command Create() => new("register", "Reads and writes registers: single keys that need no leader")
     {
-        var command = new Command("get", "Reads a register; exit code 1 where there is none") { Key, Output };
-        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
-        {
-            var answer = await client.CallAsync(HttpMethod.Get, PathOf(parsed), null, cancellation);
-            if (parsed.GetValue(Output) == "json")
+        With(new("get", "Reads a register; exit code 1 where there is none") { Key }, (all, key, _) => all.GetAsync(key), PrintValue),
+        With(
+            new("set", "Writes a register and prints its version") { Key, Value },
+            async (all, key, parsed) => await all.SetAsync(key, await ValueOfAsync(parsed))),
+        With(
+            new("cas", "Writes a register if it has a version, and prints the new one; exit code 1 where it has another")
             {
-                Stdio.Out.WriteLine(answer.GetRawText());
-            }
-            else if (answer.GetProperty("value").GetString() is { } text)
-            {
-                Stdio.Out.WriteLine(text);
-            }
-            else
-            {
-                await Stdio.RawOut.WriteAsync(answer.GetProperty("base64").GetBytesFromBase64(), cancellation);
-            }
+                Key, Version, Value,
+            },
+            async (all, key, parsed) => await all.SetIfVersionAsync(key, await ValueOfAsync(parsed), parsed.GetValue(Version))),
+        With(
+            new("delete", "Deletes a register; exit code 1 where there is none") { Key, IfVersion },
+            (all, key, parsed) => parsed.GetValue(IfVersion) is { } only ? all.DeleteIfVersionAsync(key, only) : all.DeleteAsync(key)),
+    };
 
-            return ExitCodes.Ok;
+    private static Command With(
+        Command command, Func<RegistersClient, string, ParseResult, Task> call, Action<JsonElement>? print = null) =>
+        command.Printing(async (client, parsed, cancellation) =>
+        {
+            var key = ApiCalls.Checked("register", parsed.GetValue(Key)!);
+            var answer = await client.ResponseOfAsync(cluster => call(cluster.Registers, key, parsed)).WaitAsync(cancellation);
+
+            // For the client, a missing register or another version is a result.
+            return answer.Text("error") is { } error
+                ? throw new ActorClusterException(answer.Text("code")!, error)
+                : Printout.Of(answer, print ?? (_ => Stdio.Out.WriteLine(answer.GetProperty("version"))));
         });
-        return command;
-    }
 
-    private static Command Set()
+    private static void PrintValue(JsonElement answer)
     {
-        var command = new Command("set", "Writes a register and prints its version") { Key, Value, Output };
-        command.OnCluster(Endpoints, (client, parsed, cancellation) => WriteAsync(client, parsed, HttpMethod.Put, null, cancellation));
-        return command;
-    }
-
-    private static Command CompareAndSet()
-    {
-        var version = new Argument<long>("version") { Description = "The version that the register must have; 0: it must not exist" }.AtLeast(0);
-        var command = new Command("cas", "Writes a register if it has a version, and prints the new one; exit code 1 where it has another") { Key, version, Value, Output };
-        command.OnCluster(Endpoints, (client, parsed, cancellation) => WriteAsync(client, parsed, HttpMethod.Put, parsed.GetValue(version), cancellation));
-        return command;
-    }
-
-    private static Command Delete()
-    {
-        var version = new Option<long?>("--version") { Description = "Only if the register has this version" }.AtLeast(0);
-        var command = new Command("delete", "Deletes a register; exit code 1 where there is none") { Key, version, Output };
-        command.OnCluster(Endpoints, (client, parsed, cancellation) => WriteAsync(client, parsed, HttpMethod.Delete, parsed.GetValue(version), cancellation));
-        return command;
-    }
-
-    private static async Task<int> WriteAsync(ClusterCalls client, ParseResult parsed, HttpMethod method, long? version, CancellationToken cancellation)
-    {
-        var body = method == HttpMethod.Put ? await BytesOf(parsed.GetValue(Value)!, cancellation) : [];
-        var path = PathOf(parsed) + (version is null ? "" : $"?version={version}");
-        var answer = await client.UploadAsync(method, path, body, cancellation);
-        Stdio.Out.WriteLine(parsed.GetValue(Output) == "json" ? answer.GetRawText() : answer.GetProperty("version").GetRawText());
-        return ExitCodes.Ok;
-    }
-
-    private static string PathOf(ParseResult parsed) => "/v1/registers/" + ApiCalls.PathName("register", parsed.GetValue(Key)!);
-
-    private static async Task<byte[]> BytesOf(string value, CancellationToken cancellation)
-    {
-        if (value != "-")
+        if (answer.Text("value") is { } text)
         {
-            return Encoding.UTF8.GetBytes(value);
+            Stdio.Out.WriteLine(text);
         }
-
-        using var bytes = new MemoryStream();
-        await Stdio.OpenInput().CopyToAsync(bytes, cancellation);
-        return bytes.ToArray();
+        else
+        {
+            Stdio.RawOut.Write(answer.GetProperty("base64").GetBytesFromBase64());
+        }
     }
+
+    private static Task<byte[]> ValueOfAsync(ParseResult parsed) => Stdio.ValueOfAsync(parsed.GetValue(Value)!, CancellationToken.None);
 }

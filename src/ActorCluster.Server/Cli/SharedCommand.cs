@@ -1,127 +1,80 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
-using ActorCluster.Core.Shared;
+using ActorCluster.Client;
 using ActorCluster.Server.Client;
+using CounterState = ActorCluster.Core.Shared.CounterState;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>actorcluster shared list|counter|flag|set|map</c>.</summary>
 internal static class SharedCommand
 {
-    private static readonly Option<string?> Endpoints = CommandRun.EndpointsOption();
-    private static readonly Option<string> Output = CommandRun.OutputOption();
     private static readonly Argument<string> Name = new("name") { Description = "Letters, digits and . - _ :" };
     private static readonly Option<string?> Within = new Option<string?>("--within") { Description = "How long to wait for other nodes, like 500ms or 2s" }.Duration();
     private static readonly Option<string> Level = LevelOption();
+    private static readonly Argument<string> By = new("by") { Description = "How much", DefaultValueFactory = _ => "1" };
+    private static readonly Argument<string> Key = new("key") { Description = "The key" };
+    private static readonly Argument<string> Value = new("value") { Description = "Its value" };
+    private static readonly Argument<string[]> Members = Texts("member");
+    private static readonly Argument<string[]> Keys = Texts("key");
+
+    private delegate Task Call(SharedClient shared, string name, SharedDemand demand, ParseResult parsed);
 
     public static Command Create() => new("shared", "Counters, flags, sets and maps that a node changes also when it is cut off from the others")
     {
-        List(),
+        new Command("list", "Lists all that the node knows of").Calling(
+            (cluster, _) => cluster.Shared.NamesAsync(), answer => EventAnswers.PrintTable(answer.GetProperty("names"), "kind", "name")),
         new Command("counter", "Numbers")
         {
-            Change("increment", "Adds to a counter and prints it", "counter", By(), parsed => Amount(parsed, 1)),
-            Change("decrement", "Takes from a counter and prints it", "counter", By(), parsed => Amount(parsed, -1)),
-            Get("Prints a counter", "counter"),
+            With(new("increment", "Adds to a counter and prints it") { Name, By },
+                (shared, name, demand, parsed) => shared.Counter(name).IncrementAsync(Amount(parsed), demand)),
+            With(new("decrement", "Takes from a counter and prints it") { Name, By },
+                (shared, name, demand, parsed) => shared.Counter(name).DecrementAsync(Amount(parsed), demand)),
+            With(new("get", "Prints a counter") { Name }, (shared, name, demand, _) => shared.Counter(name).GetAsync(demand)),
         },
         new Command("flag", "Flags that stay enabled")
         {
-            Change("enable", "Enables a flag", "flag", null, _ => null),
-            Get("Prints true or false", "flag"),
+            With(new("enable", "Enables a flag") { Name }, (shared, name, demand, _) => shared.Flag(name).EnableAsync(demand)),
+            With(new("get", "Prints true or false") { Name }, (shared, name, demand, _) => shared.Flag(name).GetAsync(demand)),
         },
         new Command("set", "Sets of strings")
         {
-            Change("add", "Adds members and prints all", "set", Texts("member"), parsed => new { add = parsed.GetValue<string[]>("member") }),
-            Change("remove", "Removes members and prints the others", "set", Texts("member"), parsed => new { remove = parsed.GetValue<string[]>("member") }),
-            Get("Prints all members", "set"),
+            With(new("add", "Adds members and prints all") { Name, Members },
+                (shared, name, demand, parsed) => shared.Set(name).ChangeAsync(parsed.GetValue(Members)!, [], demand)),
+            With(new("remove", "Removes members and prints the others") { Name, Members },
+                (shared, name, demand, parsed) => shared.Set(name).ChangeAsync([], parsed.GetValue(Members)!, demand)),
+            With(new("get", "Prints all members") { Name }, (shared, name, demand, _) => shared.Set(name).GetAsync(demand)),
         },
         new Command("map", "Strings by key; the last writer wins")
         {
-            SetKey(),
-            Change("remove", "Removes keys and prints the others", "map", Texts("key"), parsed => new { remove = parsed.GetValue<string[]>("key") }),
-            Get("Prints all keys with their values", "map"),
+            With(new("set", "Sets a key and prints all") { Name, Key, Value },
+                (shared, name, demand, parsed) => shared.Map(name).SetAsync(parsed.GetValue(Key)!, parsed.GetValue(Value)!, demand)),
+            With(new("remove", "Removes keys and prints the others") { Name, Keys }, (shared, name, demand, parsed) =>
+                shared.Map(name).ChangeAsync(new Dictionary<string, string>(), parsed.GetValue(Keys)!, demand)),
+            With(new("get", "Prints all keys with their values") { Name }, (shared, name, demand, _) => shared.Map(name).GetAsync(demand)),
         },
     };
 
-    private static Command List()
-    {
-        var command = new Command("list", "Lists all that the node knows of") { Output };
-        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
-        {
-            var answer = await client.CallAsync(HttpMethod.Get, "/v1/shared", null, cancellation);
-            if (parsed.GetValue(Output) == "json")
-            {
-                Stdio.Out.WriteLine(answer.GetRawText());
-                return ExitCodes.Ok;
-            }
-
-            var table = Tables.Of("kind", "name");
-            foreach (var name in answer.GetProperty("names").EnumerateArray())
-            {
-                table.AddTexts(name.GetProperty("kind").GetString()!, name.GetProperty("name").GetString()!);
-            }
-
-            Tables.Print(table);
-            return ExitCodes.Ok;
-        });
-        return command;
-    }
-
-    private static Command Get(string description, string kind) => On(new Command("get", description) { Name }, HttpMethod.Get, kind, _ => null);
-
-    private static Command SetKey()
-    {
-        var (key, value) = (new Argument<string>("key") { Description = "The key" }, new Argument<string>("value") { Description = "Its value" });
-        return On(new Command("set", "Sets a key and prints all") { Name, key, value }, HttpMethod.Post, "map", parsed => new
-        {
-            set = new Dictionary<string, string> { [parsed.GetValue(key)!] = parsed.GetValue(value)! },
-        });
-    }
-
-    private static Command Change(string verb, string description, string kind, Argument? what, Func<ParseResult, object?> body)
-    {
-        var command = new Command(verb, description) { Name };
-        if (what is not null)
-        {
-            command.Arguments.Add(what);
-        }
-
-        return On(command, HttpMethod.Post, kind, body);
-    }
-
-    private static Command On(Command command, HttpMethod method, string kind, Func<ParseResult, object?> body)
+    private static Command With(Command command, Call call)
     {
         command.Options.Add(Level);
         command.Options.Add(Within);
-        command.Options.Add(Output);
-        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
+        return command.Printing(async (client, parsed, cancellation) =>
         {
-            var path = $"/v1/shared/{kind}s/{ApiCalls.PathName(kind, parsed.GetValue(Name)!)}?level={parsed.GetValue(Level)}";
-            if (parsed.GetValue(Within) is { } within)
-            {
-                path += "&within=" + Uri.EscapeDataString(within);
-            }
-
-            var json = body(parsed) is { } given ? JsonSerializer.Serialize(given) : null;
-            var answer = await client.CallAsync(method, path, json, cancellation);
-            Print(answer, parsed.GetValue(Output) == "json");
-            if (!answer.TryGetProperty("note", out var note))
-            {
-                return ExitCodes.Ok;
-            }
-
-            await Stdio.Error.WriteLineAsync($"error: {note.GetString()}");
-            return ExitCodes.Failed;
+            var name = ApiCalls.Checked(command.Parents.First().Name, parsed.GetValue(Name)!);
+            var within = parsed.GetValue(Within) is { } text ? ReadHeaders.Duration(text) : null;
+            var demand = new SharedDemand(Enum.Parse<SharedLevel>(parsed.GetValue(Level)!, ignoreCase: true), within);
+            var answer = await client.ResponseOfAsync(cluster => call(cluster.Shared, name, demand, parsed)).WaitAsync(cancellation);
+            return Printout.Of(answer, Print) with { Error = answer.Text("note") };
         });
-        return command;
     }
 
-    private static void Print(JsonElement answer, bool asJson)
+    private static void Print(JsonElement answer)
     {
         var value = answer.GetProperty("value");
         IEnumerable<string> lines = value.ValueKind switch
         {
-            _ when asJson => [answer.GetRawText()],
             JsonValueKind.Array => value.EnumerateArray().Select(member => PlainText.OneLine(member.GetString()!)),
             JsonValueKind.Object => value.EnumerateObject().Select(entry => $"{PlainText.OneLine(entry.Name)}\t{PlainText.OneLine(entry.Value.GetString()!)}"),
             _ => [value.GetRawText()],
@@ -132,15 +85,10 @@ internal static class SharedCommand
         }
     }
 
-    private static object Amount(ParseResult parsed, int sign)
-    {
-        var text = parsed.GetValue<string>("by")!;
-        return long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var amount)
-            ? new { add = sign * amount }
-            : throw new FormatException($"by: give a whole number from 0 to {CounterState.MaxValue}, not '{text}'");
-    }
-
-    private static Argument<string> By() => new("by") { Description = "How much", DefaultValueFactory = _ => "1" };
+    private static long Amount(ParseResult parsed) =>
+        long.TryParse(parsed.GetValue(By), NumberStyles.None, CultureInfo.InvariantCulture, out var amount)
+            ? amount
+            : throw new FormatException($"by: give a whole number from 0 to {CounterState.MaxValue}, not '{parsed.GetValue(By)}'");
 
     private static Argument<string[]> Texts(string name) => new(name) { Description = $"One {name} or several", Arity = ArgumentArity.OneOrMore };
 

@@ -7,14 +7,10 @@ using Google.Protobuf;
 
 namespace ActorCluster.Server.Client;
 
-/// <summary>Builds the client's requests for commands that print more of a response than the typed API has.</summary>
+/// <summary>For commands that print more of a response than the typed API has, or whose request it lacks.</summary>
 internal static class ApiCalls
 {
-    /// <summary>A name as it stands in a path.</summary>
-    /// <exception cref="FormatException">It is no name; says why.</exception>
-    public static string PathName(string what, string name) => Uri.EscapeDataString(Checked(what, name));
-
-    /// <summary>A name as it stands in a body.</summary>
+    /// <summary>Returns a name that the user has given.</summary>
     /// <exception cref="FormatException">It is no name, or none that a path can hold later.</exception>
     public static string Checked(string what, string name)
     {
@@ -40,33 +36,12 @@ internal static class ApiCalls
     /// <summary>Sends a request to the HTTP interface, and returns the response's JSON.</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
     public static Task<JsonElement> CallAsync(
-        this ClusterCalls calls, HttpMethod method, string path, string? json, CancellationToken cancellation, GrpcMetadata? level = null)
+        this ClusterCalls calls, HttpMethod method, string path, string? json, CancellationToken cancellation)
     {
-        var request = new ApiRequest(method, path) { Headers = level?.Request ?? [] };
+        var request = new ApiRequest(method, path);
         var repetition = method == HttpMethod.Get ? Repetition.Read : Repetition.OnlyIfNotDone;
         return calls.SendAsync(json is null ? request : request with { Body = Encoding.UTF8.GetBytes(json) }, repetition, cancellation);
     }
-
-    /// <summary>The first items of a list that comes in pages.</summary>
-    /// <exception cref="ActorClusterException">It has failed.</exception>
-    public static async Task<List<JsonElement>> TakeAsync(
-        this ClusterCalls calls, string path, string field, int limit, CancellationToken cancellation)
-    {
-        List<JsonElement> items = [];
-        await using var all = calls.ListAsync(path, field, cancellation).GetAsyncEnumerator(cancellation);
-        while (items.Count < limit && await all.MoveNextAsync())
-        {
-            items.Add(all.Current);
-        }
-
-        return items;
-    }
-
-    /// <summary>Sends bytes of any kind to the HTTP interface, and returns the response's JSON.</summary>
-    /// <exception cref="ActorClusterException">It has failed.</exception>
-    public static Task<JsonElement> UploadAsync(
-        this ClusterCalls calls, HttpMethod method, string path, byte[] body, CancellationToken cancellation) =>
-        calls.SendAsync(new ApiRequest(method, path, body) { BodyType = null }, Repetition.OnlyIfNotDone, cancellation);
 
     /// <summary>Calls a gRPC method that changes something.</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>

@@ -32,11 +32,10 @@ internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterCal
     /// <summary>Prints the table; true where it adds up.</summary>
     public async Task<bool> CloseAsync(long openings, CancellationToken cancellation)
     {
-        var completed = await SagasAsync("completed", cancellation);
-        var compensated = await SagasAsync("compensated", cancellation);
-        var stuck = await SagasAsync("stuck", cancellation);
-        var events = await client.CallAsync(HttpMethod.Get, "/v1/topics", null, cancellation);
-        var published = events.GetProperty("topics").EnumerateArray().Single().GetProperty("lastOffset").GetInt64();
+        var completed = await SagasAsync(SagaStatus.Completed, cancellation);
+        var compensated = await SagasAsync(SagaStatus.Compensated, cancellation);
+        var stuck = await SagasAsync(SagaStatus.Stuck, cancellation);
+        var published = (await new TopicsClient(client).ListAsync(cancellation)).Single().LastOffset;
         var table = Tables.Of("", "counted", "expected", "");
         Row(table, "orders placed", completed.Count + compensated.Count + stuck.Count, orders);
         Row(table, "  completed", completed.Count, Enumerable.Range(1, orders).Count(order => !IsRefused(order)));
@@ -72,18 +71,15 @@ internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterCal
         Row(table, $"{node.Name}: turnover in cents", rows[0][2].GetInt64(), completed.Sum(Amount));
     }
 
-    private async Task<IReadOnlyList<int>> SagasAsync(string status, CancellationToken cancellation)
-    {
-        var answer = await client.CallAsync(HttpMethod.Get, $"/v1/sagas?status={status}&limit={orders + 1}", null, cancellation);
-        return [.. answer.GetProperty("sagas").EnumerateArray().Select(saga => int.Parse(saga.GetProperty("id").GetString()!["order-".Length..]))];
-    }
+    private ValueTask<List<int>> SagasAsync(SagaStatus status, CancellationToken cancellation) => new SagasClient(client)
+        .ListAsync(status, cancellation).Select(saga => int.Parse(saga.Id["order-".Length..])).ToListAsync(cancellation);
 
     private static async Task<JsonElement?> RowsAsync(RunningNode node, string sql, CancellationToken cancellation)
     {
         using var own = ClusterCalls.Probing([node.Client]);
         try
         {
-            var answer = await own.CallAsync(HttpMethod.Get, "/v1/query?sql=" + Uri.EscapeDataString(sql), null, cancellation);
+            var answer = await own.ResponseOfAsync(client => client.QueryAsync(sql, cancellationToken: cancellation));
             return answer.GetProperty("rows");
         }
         catch (ActorClusterException)

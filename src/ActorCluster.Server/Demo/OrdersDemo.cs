@@ -1,9 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.Server.Demo;
@@ -21,6 +19,7 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
     // Orders from the middle on wait until the payment service is back, the last third until the leader is dead: there is work at each blow.
     private readonly TaskCompletionSource paymentBack = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource leaderDead = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly SagasClient _sagas = new(client);
     private int placed;
     private long openingsOfTheKilled;
 
@@ -65,7 +64,9 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
             Enumerable.Range(1, orders), new ParallelOptions { MaxDegreeOfParallelism = Parallel, CancellationToken = cancellation }, PlaceAsync);
         await trouble;
         Stdio.Out.WriteLine("All orders are placed; waiting for the last sagas and projections.");
-        await WhenAsync(async () => await CountAsync("running", cancellation) + await CountAsync("compensating", cancellation) == 0, cancellation);
+        await WhenAsync(
+            async () => await HasNoneAsync(SagaStatus.Running, cancellation) && await HasNoneAsync(SagaStatus.Compensating, cancellation),
+            cancellation);
         var books = new DemoBooks(orders, cluster, client, services);
         await WhenAsync(() => books.AreProjectedAsync(cancellation), cancellation);
         return await books.CloseAsync(openingsOfTheKilled + await OpeningsAsync(cancellation), cancellation) ? ExitCodes.Ok : ExitCodes.Failed;
@@ -76,14 +77,8 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
     {
         if (order > orders / 2) await paymentBack.Task.WaitAsync(cancellation);
         if (order > orders * 2 / 3) await leaderDead.Task.WaitAsync(cancellation);
-        var body = new JsonObject
-        {
-            ["id"] = $"order-{order}",
-            ["definition"] = "order",
-            ["input"] = new JsonObject { ["order"] = order, ["quantity"] = DemoBooks.Quantity(order), ["amount"] = DemoBooks.Amount(order) },
-        };
-        var start = new ApiRequest(HttpMethod.Post, "/v1/sagas", JsonSerializer.SerializeToUtf8Bytes(body));
-        await client.SendAsync(start, Repetition.Idempotent, cancellation);
+        var input = new { order, quantity = DemoBooks.Quantity(order), amount = DemoBooks.Amount(order) };
+        await _sagas.StartAsync("order", input, $"order-{order}", cancellation);
         Interlocked.Increment(ref placed);
         await Task.Delay(Pause, cancellation);
     }
@@ -137,7 +132,7 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
         using var own = ClusterCalls.Probing([node.Client]);
         try
         {
-            return await own.CallAsync(HttpMethod.Get, "/status", null, cancellation);
+            return await own.GetAsync("/status", cancellation);
         }
         catch (ActorClusterException)
         {
@@ -145,11 +140,8 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
         }
     }
 
-    private async Task<int> CountAsync(string status, CancellationToken cancellation)
-    {
-        var answer = await client.CallAsync(HttpMethod.Get, $"/v1/sagas?status={status}&limit=1", null, cancellation);
-        return answer.GetProperty("sagas").GetArrayLength();
-    }
+    private async Task<bool> HasNoneAsync(SagaStatus status, CancellationToken cancellation) =>
+        !await _sagas.ListAsync(status, cancellation).AnyAsync(cancellation);
 
     private static async Task WhenAsync(Func<Task<bool>> condition, CancellationToken cancellation)
     {

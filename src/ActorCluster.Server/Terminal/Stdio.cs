@@ -46,6 +46,19 @@ internal static class Stdio
         return open();
     }
 
+    /// <summary>The bytes of an argument, or all of standard input if it is "-".</summary>
+    public static async Task<byte[]> ValueOfAsync(string argument, CancellationToken cancellation)
+    {
+        if (argument != "-")
+        {
+            return Encoding.UTF8.GetBytes(argument);
+        }
+
+        using var bytes = new MemoryStream();
+        await OpenInput().CopyToAsync(bytes, cancellation);
+        return bytes.ToArray();
+    }
+
     private static TextWriter Utf8(Stream stream) =>
         TextWriter.Synchronized(new StreamWriter(stream, new UTF8Encoding(false)) { AutoFlush = true });
 

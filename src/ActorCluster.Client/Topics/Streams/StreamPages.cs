@@ -40,7 +40,7 @@ internal sealed class StreamPages(ClusterCalls calls)
 
     public async Task<StreamResponse> ReadAsync(string path, ReadLevel? level, CancellationToken cancellation)
     {
-        var json = await calls.SendAsync(new(HttpMethod.Get, path, Level: level), Repetition.Read, cancellation).ConfigureAwait(false);
+        var json = await calls.GetAsync(path, cancellation, level).ConfigureAwait(false);
         var events = json.GetProperty("events").EnumerateArray()
             .Select(each => new StreamEvent(EventWire.EventOf(each), each.GetProperty("version").GetInt64()) { Values = calls.Values });
         return new(

@@ -4,6 +4,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Http;
 using ActorCluster.Http.Spaces;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -49,7 +50,7 @@ internal static class EverySpace
     {
         try
         {
-            var json = await client.SendAsync(new(HttpMethod.Get, "/v1/spaces"), Repetition.Read, stop);
+            var json = await client.ResponseOfAsync(cluster => cluster.Spaces.ListAsync(stop));
             return json.Deserialize<SpaceList>(HttpReplies.Json)!.Spaces;
         }
         catch (ActorClusterException cause) when (cause.Code == ErrorCodes.PermissionDenied)

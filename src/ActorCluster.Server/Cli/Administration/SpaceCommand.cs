@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
-using ActorCluster.Client.Wire;
 using ActorCluster.Http;
 using ActorCluster.Http.Spaces;
 
@@ -16,8 +15,8 @@ internal static class SpaceCommand
     public static Command Create() => new("space", "Creates, shows and deletes spaces: further logs, each on some of the nodes")
     {
         New(),
-        new Command("list", "Shows the spaces, their replicas and the load of each node").Printing(async (client, _, cancellation) =>
-            Printout.Of(await client.SendAsync(new(HttpMethod.Get, "/v1/spaces"), Repetition.Read, cancellation), Print)),
+        new Command("list", "Shows the spaces, their replicas and the load of each node")
+            .Calling((cluster, _) => cluster.Spaces.ListAsync(), Print),
         Quota(),
         new Command("delete", "Deletes a space with all its data") { Name }.Printing(async (client, parsed, cancellation) =>
             await new SpacesClient(client).DeleteAsync(parsed.GetValue(Name)!, cancellation)

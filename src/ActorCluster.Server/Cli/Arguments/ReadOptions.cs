@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 

@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;

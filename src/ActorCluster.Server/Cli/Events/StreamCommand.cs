@@ -1,7 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
@@ -39,7 +38,7 @@ internal static class StreamCommand
         var (path, from) = ($"{PathOf(parsed)}&backwards={parsed.GetValue(Backwards)}", parsed.GetValue(From));
         do
         {
-            var page = await client.CallAsync(HttpMethod.Get, $"{path}&from={from}", null, cancellation);
+            var page = await client.GetAsync($"{path}&from={from}", cancellation);
             foreach (var each in page.GetProperty("events").EnumerateArray().TakeWhile(_ => !printer.IsDone))
             {
                 await printer.PrintAsync(each.GetRawText(), cancellation);

@@ -56,9 +56,8 @@ internal static class TopicCommand
 
     private static async Task<Printout> PublishAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
-        using var input = new MemoryStream();
-        await Stdio.OpenInput().CopyToAsync(input, cancellation);
-        var answer = await client.UploadAsync(HttpMethod.Post, "/v1/events", input.ToArray(), cancellation);
+        var request = new ApiRequest(HttpMethod.Post, "/v1/events", await Stdio.ValueOfAsync("-", cancellation)) { BodyType = null };
+        var answer = await client.SendAsync(request, Repetition.OnlyIfNotDone, cancellation);
         return new Printout(answer, () => PrintTable(answer.GetProperty("batches"), "firstOffset", "lastOffset"));
     }
 }

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
-using ActorCluster.Client.Wire;
 using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
@@ -38,9 +37,9 @@ internal static class TopicSpaceCommands
                 await new SpacesClient(client).AddForwardAsync(RuleOf(parsed), parsed.GetValue(first), stop);
                 return Printout.Done("added");
             }),
-            new Command("list", "Lists the rules that forward into this space").Printing(async (client, _, stop) => Printout.Of(
-                await client.SendAsync(new(HttpMethod.Get, "/v1/forwards"), Repetition.Read, stop),
-                all => EventAnswers.PrintTable(all.GetProperty("forwards"), "topic", "sourceSpace", "sourceTopic", "position"))),
+            new Command("list", "Lists the rules that forward into this space").Calling(
+                (cluster, _) => cluster.Spaces.ListForwardsAsync(),
+                all => EventAnswers.PrintTable(all.GetProperty("forwards"), "topic", "sourceSpace", "sourceTopic", "position")),
             new Command("delete", "Ends a forwarding") { Topic, From, Source }.Printing(async (client, parsed, stop) =>
                 await new SpacesClient(client).DeleteForwardAsync(RuleOf(parsed), stop)
                     ? Printout.Done("deleted")

@@ -6,6 +6,7 @@ using System.Text.Unicode;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server.Client;
 using Google.Protobuf;
+using KeysClient = ActorCluster.Client.KeysClient;
 
 namespace ActorCluster.Server.Cli;
 
@@ -25,18 +26,14 @@ internal static class KvCommand
     {
         var value = new Argument<string>("value") { Description = "The value; '-' reads it from standard input" };
         var lease = new Option<string?>("--lease") { Description = "Delete the key when this lease ends", HelpName = "ID" };
-        var command = new Command("put", "Writes a key") { Key, value, lease, Output };
-        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
+        return new Command("put", "Writes a key") { Key, value, lease }.Printing(async (client, parsed, cancellation) =>
         {
-            var text = parsed.GetValue(value)!;
-            var bytes = text == "-" ? await ByteString.FromStreamAsync(Stdio.OpenInput(), cancellation) : ByteString.CopyFromUtf8(text);
-            var request = new PutRequest { Key = ByteString.CopyFromUtf8(parsed.GetValue(Key)!), Value = bytes };
-            request.Lease = parsed.GetValue(lease) is { } id ? LeaseCommand.ParseId(id) : 0;
-            var response = await client.WriteAsync("/etcdserverpb.KV/Put", request, PutResponse.Parser, cancellation);
-            Print(parsed, new { revision = response.Header.Revision }, "OK");
-            return ExitCodes.Ok;
+            var key = Encoding.UTF8.GetBytes(parsed.GetValue(Key)!);
+            var bytes = await Stdio.ValueOfAsync(parsed.GetValue(value)!, cancellation);
+            var id = parsed.GetValue(lease) is { } given ? LeaseCommand.ParseId(given) : 0;
+            var revision = await new KeysClient(client).PutWithLeaseAsync(key, bytes, id, cancellation);
+            return new Printout(new { revision }, "OK");
         });
-        return command;
     }
 
     private static Command Get()
@@ -76,19 +73,14 @@ internal static class KvCommand
         return command;
     }
 
-    private static Command Delete()
-    {
-        var command = new Command("del", "Deletes a key and prints how many keys were deleted") { Key, Prefix, Output };
-        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
+    private static Command Delete() => new Command("del", "Deletes a key and prints how many keys were deleted") { Key, Prefix }.Printing(
+        async (client, parsed, cancellation) =>
         {
             var (key, end) = Range(parsed);
             var request = new DeleteRangeRequest { Key = key, RangeEnd = end };
             var response = await client.WriteAsync("/etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.Parser, cancellation);
-            Print(parsed, new { revision = response.Header.Revision, deleted = response.Deleted }, response.Deleted.ToString());
-            return ExitCodes.Ok;
+            return new Printout(new { revision = response.Header.Revision, deleted = response.Deleted }, $"{response.Deleted}");
         });
-        return command;
-    }
 
     private static Command Compact()
     {
@@ -141,7 +133,4 @@ internal static class KvCommand
         var keys = parsed.GetValue(Prefix) ? Core.Kv.KeyRange.Prefix(key) : Core.Kv.KeyRange.Single(key);
         return (ByteString.CopyFrom(keys.Key.Span), ByteString.CopyFrom(keys.End.Span));
     }
-
-    private static void Print(ParseResult parsed, object json, string text) =>
-        Stdio.Out.WriteLine(parsed.GetValue(Output) == "json" ? JsonSerializer.Serialize(json) : text);
 }

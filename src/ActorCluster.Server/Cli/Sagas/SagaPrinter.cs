@@ -50,14 +50,8 @@ internal static class SagaPrinter
         return shown.Length < output.Length ? $"{shown}…" : output;
     }
 
-    internal static void Print(JsonElement saga, bool asJson)
+    internal static void Print(JsonElement saga)
     {
-        if (asJson)
-        {
-            Stdio.Out.WriteLine(saga.GetRawText());
-            return;
-        }
-
         Stdio.Out.WriteLine($"{Text(saga, "id")}  {Text(saga, "definition")}  {Text(saga, "status")}");
         if (saga.TryGetProperty("stuck", out _))
         {

@@ -6,6 +6,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Http;
 using ActorCluster.Http.Schedules;
 using ActorCluster.Server.Client;
+using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
 
@@ -17,9 +18,14 @@ internal static class ScheduleCommand
     public static Command Create() => new("schedule", "Starts workflows or sagas, or publishes events, at given times")
     {
         Put(), List(), Show(),
-        Change("pause", "Stops a schedule from firing"),
-        Change("resume", "Lets a schedule fire again from now on"),
-        Trigger(), Delete(),
+        new Command("pause", "Stops a schedule from firing") { Name }
+            .Calling((cluster, parsed) => cluster.Schedules.PauseAsync(NameOf(parsed)), Print),
+        new Command("resume", "Lets a schedule fire again from now on") { Name }
+            .Calling((cluster, parsed) => cluster.Schedules.ResumeAsync(NameOf(parsed)), Print),
+        new Command("trigger", "Fires a schedule now, and prints the run's ID") { Name }.Calling(
+            (cluster, parsed) => cluster.Schedules.TriggerAsync(NameOf(parsed)),
+            reply => Stdio.Out.WriteLine(PlainText.OneLine(reply.Text("runId")!))),
+        Delete(),
     };
 
     private static Command Put()
@@ -54,7 +60,8 @@ internal static class ScheduleCommand
                 Of(workflow) is { } name ? new(name, data, Of(version)) : null,
                 Of(topic) is { } to ? new(to, Of(type), Of(key), data) : null,
                 Of(overlap), Of(missed));
-            var request = new ApiRequest(HttpMethod.Put, PathOf(parsed), JsonSerializer.SerializeToUtf8Bytes(body, HttpReplies.Json));
+            var path = SchedulesClient.PathOf(NameOf(parsed));
+            var request = new ApiRequest(HttpMethod.Put, path, JsonSerializer.SerializeToUtf8Bytes(body, HttpReplies.Json));
             return Printout.Of(await client.SendAsync(request, Repetition.Idempotent, cancellation), Print);
 
             string? Of(Option<string?> option) => parsed.GetValue(option);
@@ -68,7 +75,7 @@ internal static class ScheduleCommand
         return command.Printing(async (client, parsed, stop) =>
         {
             var path = $"/v1/schedules?prefix={Uri.EscapeDataString(parsed.GetValue(prefix) ?? "")}";
-            var schedules = await client.TakeAsync(path, "schedules", int.MaxValue, stop);
+            var schedules = await client.ListAsync(path, "schedules", stop).ToListAsync(stop);
             return new Printout(new { schedules }, () =>
             {
                 var table = Tables.Of("schedule", "status", "when", "does", "next", "latest");
@@ -88,24 +95,13 @@ internal static class ScheduleCommand
     {
         var next = new Option<int>("--next") { Description = "How many occurrences to list", DefaultValueFactory = _ => 5 };
         var command = new Command("show", "Shows a schedule with its next and its latest runs") { Name, next.Between(0, 1000) };
-        return command.Printing(async (client, parsed, cancellation) => Printout.Of(
-            await client.CallAsync(HttpMethod.Get, $"{PathOf(parsed)}?next={parsed.GetValue(next)}", null, cancellation), Print));
+        return command.Calling((cluster, parsed) => cluster.Schedules.GetAsync(NameOf(parsed), parsed.GetValue(next)), Print);
     }
-
-    private static Command Change(string verb, string description) => new Command(verb, description) { Name }.Printing(
-        async (client, parsed, cancellation) =>
-            Printout.Of(await client.CallAsync(HttpMethod.Post, $"{PathOf(parsed)}/{verb}", null, cancellation), Print));
-
-    private static Command Trigger() => new Command("trigger", "Fires a schedule now, and prints the run's ID") { Name }.Printing(
-        async (client, parsed, cancellation) =>
-        {
-            var reply = await client.CallAsync(HttpMethod.Post, $"{PathOf(parsed)}/trigger", null, cancellation);
-            return new Printout(reply, reply.Text("runId")!);
-        });
 
     private static Command Delete() => new Command("delete", "Deletes a schedule; its runs go on") { Name }.Printing(
         async (client, parsed, cancellation) => new Printout(
-            await client.CallAsync(HttpMethod.Delete, PathOf(parsed), null, cancellation), $"schedule {parsed.GetValue(Name)} is deleted"));
+            await client.ResponseOfAsync(cluster => cluster.Schedules.DeleteAsync(NameOf(parsed), cancellation)),
+            $"schedule {parsed.GetValue(Name)} is deleted"));
 
     private static void Print(JsonElement json)
     {
@@ -137,7 +133,5 @@ internal static class ScheduleCommand
 
     private static string Time(DateTimeOffset time) => time.ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture);
 
-    private static Option<string?> Text(string name, string description) => new(name) { Description = description };
-
-    private static string PathOf(ParseResult parsed) => $"/v1/schedules/{ApiCalls.PathName("schedule", parsed.GetValue(Name)!)}";
+    private static string NameOf(ParseResult parsed) => ApiCalls.Checked("schedule", parsed.GetValue(Name)!);
 }

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using ActorCluster.Client;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -48,19 +47,17 @@ internal static class WorkflowSubscriptionCommands
                 : throw new ActorClusterException(ErrorCodes.NotFound, $"no workflow is subscribed as group '{group}' of topic '{topic}'");
         });
 
-    public static Command List() => new Command("subscriptions", "Lists the topics that start or signal workflows").Printing(
-        async (client, _, cancellation) =>
+    public static Command List() => new Command("subscriptions", "Lists the topics that start or signal workflows").Calling(
+        (cluster, _) => cluster.WorkflowSubscriptions.ListAsync(),
+        json =>
         {
-            return Printout.Of(await client.CallAsync(HttpMethod.Get, "/v1/workflow-subscriptions", null, cancellation), json =>
+            string[] fields = ["topic", "group", "action", "workflow", "eventType", "owner"];
+            var table = Tables.Of("topic", "group", "action", "workflow", "event type", "owner");
+            foreach (var each in json.GetProperty("subscriptions").EnumerateArray())
             {
-                string[] fields = ["topic", "group", "action", "workflow", "eventType", "owner"];
-                var table = Tables.Of("topic", "group", "action", "workflow", "event type", "owner");
-                foreach (var each in json.GetProperty("subscriptions").EnumerateArray())
-                {
-                    table.AddTexts(fields.Select(field => PlainText.OneLine(each.Text(field) ?? "")));
-                }
+                table.AddTexts(fields.Select(field => PlainText.OneLine(each.Text(field) ?? "")));
+            }
 
-                Tables.Print(table);
-            });
+            Tables.Print(table);
         });
 }

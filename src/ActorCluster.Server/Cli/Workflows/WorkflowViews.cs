@@ -3,7 +3,6 @@ using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
 using ActorCluster.Http.Workflows;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -21,7 +20,7 @@ internal static class WorkflowViews
         .WithFilter().Printing(async (client, parsed, cancellation) =>
         {
             var path = $"/v1/workflows?{WorkflowFilter.QueryOf(parsed)}";
-            var workflows = await client.TakeAsync(path, "workflows", parsed.GetValue(Limit), cancellation);
+            var workflows = await client.ListAsync(path, "workflows", cancellation).Take(parsed.GetValue(Limit)).ToListAsync(cancellation);
             return new Printout(new { workflows }, () => PrintTable<WorkflowReply>(
                 workflows,
                 ["id", "workflow", "status", "created", "updated", "problem", "waits for"],
@@ -35,7 +34,7 @@ internal static class WorkflowViews
     public static Command Show() => new Command("show", "Shows an instance with what it waits for") { WorkflowCommand.Id }.Printing(
         async (client, parsed, cancellation) =>
         {
-            var json = await client.CallAsync(HttpMethod.Get, WorkflowCommand.PathOf(parsed), null, cancellation);
+            var json = await client.GetAsync(WorkflowCommand.PathOf(parsed), cancellation);
             var found = json.Deserialize<WorkflowReply>(HttpReplies.Json)!;
             var waits = found.Waits ?? []; // A node of an earlier release sends none.
             return new Printout(json, () => Fields.Print(
@@ -56,7 +55,7 @@ internal static class WorkflowViews
         return command.Printing(async (client, parsed, cancellation) =>
         {
             var path = $"/v1/entities?prefix={Uri.EscapeDataString(parsed.GetValue(prefix) ?? "")}&locked={parsed.GetValue(locked)}";
-            var entities = await client.TakeAsync(path, "entities", parsed.GetValue(Limit), cancellation);
+            var entities = await client.ListAsync(path, "entities", cancellation).Take(parsed.GetValue(Limit)).ToListAsync(cancellation);
             return new Printout(new { entities }, () => PrintTable<EntityReply>(
                 entities,
                 ["id", "updated", "messages", "locked by", "waits for"],
@@ -74,7 +73,7 @@ internal static class WorkflowViews
         return new Command("entity", "Shows an entity with its state and lock") { id }.Printing(async (client, parsed, cancellation) =>
         {
             var path = $"/v1/entities/{ApiRequest.Escape("entity", parsed.GetValue(id)!)}";
-            var json = await client.CallAsync(HttpMethod.Get, path, null, cancellation);
+            var json = await client.GetAsync(path, cancellation);
             var found = json.Deserialize<EntityReply>(HttpReplies.Json)!;
             return new Printout(json, () => Fields.Print(
             [
@@ -88,7 +87,8 @@ internal static class WorkflowViews
     public static Command History() => new Command("history", "Lists what an instance has done") { WorkflowCommand.Id }.Printing(
         async (client, parsed, cancellation) =>
         {
-            var events = await client.TakeAsync($"{WorkflowCommand.PathOf(parsed)}/history?", "events", int.MaxValue, cancellation);
+            var path = $"{WorkflowCommand.PathOf(parsed)}/history?";
+            var events = await client.ListAsync(path, "events", cancellation).ToListAsync(cancellation);
             return new Printout(new { events }, () => PrintTable<HistoryEventReply>(
                 events.Where(each => each.GetProperty("kind").GetString() != "turnStarted"),
                 ["time", "event", "task", "name", "data"],
@@ -101,14 +101,14 @@ internal static class WorkflowViews
 
     public static Command Parked() => new Command("parked", "Lists the work that keeps losing its workers").Printing(
         async (client, _, cancellation) => Printout.Of(
-            await client.CallAsync(HttpMethod.Get, $"/v1/parked-work?limit={MaxParkedShown}", null, cancellation),
+            await client.GetAsync($"/v1/parked-work?limit={MaxParkedShown}", cancellation),
             json => PrintTable<ParkedItemReply>(
                 json.GetProperty("items").EnumerateArray(),
                 ["id", "kind", "name", "reason"],
                 each => [each.Id, each.Kind, each.Name, each.Reason])));
 
     public static Command Workers() => new Command("workers", "Lists the connected workers, with the work that each holds").Printing(
-        async (client, _, cancellation) => Printout.Of(await client.CallAsync(HttpMethod.Get, "/v1/workers", null, cancellation), json =>
+        async (client, _, cancellation) => Printout.Of(await client.GetAsync("/v1/workers", cancellation), json =>
         {
             PrintTable<WorkerReply>(
                 json.GetProperty("workers").EnumerateArray(),

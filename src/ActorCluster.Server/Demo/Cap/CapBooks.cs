@@ -1,7 +1,5 @@
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
-using Google.Protobuf;
 using Spectre.Console;
 
 namespace ActorCluster.Server.Demo.Cap;
@@ -37,9 +35,7 @@ internal sealed class CapBooks(IReadOnlyList<Writer> writers, IReadOnlyDictionar
 
     private async Task LogRowAsync(string node, ClusterCalls client)
     {
-        var all = new RangeRequest { Key = ByteString.CopyFromUtf8(LogWriter.Prefix), RangeEnd = ByteString.CopyFromUtf8("cap0"), KeysOnly = true };
-        var keys = (await Patient(client).ReadAsync("/etcdserverpb.KV/Range", all, RangeResponse.Parser, CancellationToken.None))
-            .Kvs.Select(kv => kv.Key.ToStringUtf8()).ToHashSet();
+        var keys = await new KeysClient(Patient(client)).ListAsync(LogWriter.Prefix).Select(each => each.Key.ToString()).ToHashSetAsync();
         var acknowledged = writers.OfType<LogWriter>().SelectMany(writer => writer.Keys).ToList();
         var lost = acknowledged.Count(key => !keys.Contains(key));
         Row($"keys in the log, read at {node}", acknowledged.Count, UnknownOf<LogWriter>(), keys.Count, lost == 0, $"{lost} lost");
@@ -79,11 +75,8 @@ internal sealed class CapBooks(IReadOnlyList<Writer> writers, IReadOnlyDictionar
         }
     }
 
-    private static async Task<long> ValueAsync(ClusterCalls client)
-    {
-        var answer = await Patient(client).CallAsync(HttpMethod.Get, CounterWriter.Path, null, CancellationToken.None);
-        return answer.GetProperty("value").GetInt64();
-    }
+    private static async Task<long> ValueAsync(ClusterCalls client) =>
+        (await new SharedClient(Patient(client)).Counter(CounterWriter.Counter).GetAsync()).Value;
 
     /// <summary>The node that was killed may still start.</summary>
     private static ClusterCalls Patient(ClusterCalls client) => client.WithTimeout(null) with { RetryFor = Patience };

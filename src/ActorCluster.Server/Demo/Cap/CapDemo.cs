@@ -1,8 +1,6 @@
 using System.Diagnostics;
-using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.Server.Demo.Cap;
@@ -120,7 +118,7 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
     {
         try
         {
-            return (await client.CallAsync(HttpMethod.Get, "/status", null, cancellation)).GetProperty("role").GetString();
+            return (await client.GetAsync("/status", cancellation)).GetProperty("role").GetString();
         }
         catch (ActorClusterException)
         {

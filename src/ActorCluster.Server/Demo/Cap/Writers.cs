@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Demo.Cap;
 
@@ -60,11 +59,11 @@ internal sealed class RegisterWriter(ClusterCalls client) : Writer("register", c
 internal sealed class CounterWriter(ClusterCalls client) : Writer("shared", client)
 {
     /// <summary>The counter.</summary>
-    public const string Path = "/v1/shared/counters/cap";
+    public const string Counter = "cap";
 
     protected override async Task<WriteResult> WriteAsync()
     {
-        await Client.CallAsync(HttpMethod.Post, Path, """{"add": 1}""", CancellationToken.None);
+        await new SharedClient(Client).Counter(Counter).IncrementAsync();
         return WriteResult.Done;
     }
 }
