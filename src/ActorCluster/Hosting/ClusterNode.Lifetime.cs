@@ -94,7 +94,6 @@ public sealed partial class ClusterNode
                 Claim = claim,
                 Wake = InFlightRequests.WakeAfterQueuedWork,
             });
-            replica.Spaces?.Start();
             return new ClusterNode(replica);
         }
         catch

@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Core.Spaces;
 using Akka.Event;
 
@@ -14,31 +15,31 @@ internal sealed class Balancer(Replica node, PlanView view, NodeBeats beats)
             new PlacementNode(name, beats.ZoneOf(name), beats.Of(name) is { IsAside: false }, plan.Draining.Contains(name))),
     ];
 
-    public async Task RunOnceAsync()
+    public async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
         var plan = view.Current;
         var nodes = NodesOf(node, plan, beats);
-        if (node.View.Member.LeaderRules is null || !beats.IsComplete || (plan == _balanced.Plan && nodes.SequenceEqual(_balanced.Nodes)))
+        if (!beats.IsComplete || (plan == _balanced.Plan && nodes.SequenceEqual(_balanced.Nodes)))
         {
-            return;
+            return NextRun.WhenWoken;
         }
 
-        plan = await view.ReadAsync(Consistency.Linearizable);
+        plan = await view.ReadAsync(Consistency.Linearizable, cancellation);
         nodes = NodesOf(node, plan, beats);
         foreach (var gone in plan.Draining.Where(name => node.Members.Find(name) is null))
         {
-            await view.ChangeAsync(new SetDraining(gone.Name, IsDraining: false));
+            await view.ChangeAsync(new SetDraining(gone.Name, IsDraining: false), cancellation);
         }
 
         var next = Placement.Next(plan.Spaces, nodes, node.ClusterId, node.Settings.Spaces.MaxMoves);
         await Task.WhenAll(next.Select(RecordAsync));
         _balanced = next.Count == 0 ? (plan, nodes) : (null, []);
+        return NextRun.WhenWoken;
     }
 
     private async Task RecordAsync(Space space)
     {
-        await view.PlaceAsync(space, space.Layout);
-        if (space.Layout.Stage != SpaceStage.Settled)
+        if (await view.TryPlaceAsync(space, space.Layout) && space.Layout.Stage != SpaceStage.Settled)
         {
             node.System.Log.Info("Space {0} goes to {1}", space.Name, string.Join(", ", space.Layout.Replicas.Select(each => each.Node)));
         }

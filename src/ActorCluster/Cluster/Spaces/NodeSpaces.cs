@@ -1,8 +1,7 @@
-using System.Threading.Channels;
+using ActorCluster.Background;
 using ActorCluster.Contracts;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Machine;
 using ActorCluster.Replication;
 using Akka.Actor;
 
@@ -16,22 +15,27 @@ internal sealed class NodeSpaces : IParcelReceiver
     /// <summary>While a space is created or moved.</summary>
     private const int BusyTickMs = 100;
 
-    private readonly Channel<bool> _kicks = Channel.CreateBounded<bool>(1);
-    private readonly Chore _reading;
-    private readonly Chore _balancing;
-    private readonly Chore _forwarding;
-    private readonly Balancer _balancer;
-    private volatile bool _isPlanOutdated = true;
+    private readonly RunningTask _ticking;
+    private readonly RunningTask _balancing;
     private long _beatDueMs;
 
     public NodeSpaces(Replica root)
     {
-        var log = root.System.Log;
-        (Root, Plan, Courier) = (root, new(root), new(root, this));
-        (Beats, Access, Backups) = (new(root, Courier), new(this), new(root.Settings));
-        (Relay, Replicas, Starter) = (new(Courier, Access.ServeAsync), new(this), new(this));
-        (_reading, _balancing, _forwarding) = (new("Reading the spaces", log), new("Placing spaces", log), new("Forwarding", log));
-        _balancer = new(root, Plan, Beats);
+        Root = root;
+        Plan = new(root);
+        Courier = new(root, this);
+        Beats = new(root, Courier);
+        Access = new(this);
+        Backups = new(root.Settings);
+        Relay = new(Courier, Access.ServeAsync, root.Setup.Random);
+        Replicas = new(this);
+        Starter = new(this);
+        _ticking = root.Background.Add(new("the care of the spaces", TaskRole.Replica, TickAsync));
+        _balancing = root.Background.Add(new("the placing of spaces", TaskRole.Leader, new Balancer(root, Plan, Beats).RunAsync));
+        var reading = root.Background.Add(new("the reading of the spaces' plan", TaskRole.Replica, ReadPlanAsync));
+        root.Background.Add(BackgroundTask.Once("the confirming of the spaces' plan", TaskRole.ServingReplica, reading.Wake));
+        root.Background.On<PlanChanged>(_ => reading.Wake());
+        root.Background.On<StateReplaced>(_ => reading.Wake());
     }
 
     public Replica Root { get; }
@@ -54,28 +58,19 @@ internal sealed class NodeSpaces : IParcelReceiver
 
     public IEnumerable<Replica> Awake => Replicas.All.Select(replica => replica.Node).OfType<Replica>();
 
-    /// <summary>Completes when the node has stopped, and all replicas have closed their files.</summary>
-    public Task WhenEnded { get; private set; } = Task.CompletedTask;
-
-    public void Start()
+    /// <summary>Called when the node has stopped. Completes when all replicas have closed their files.</summary>
+    public async Task EndAsync()
     {
-        Courier.Start();
-        var listener = Root.System.ActorOf(Props.Create<Listener>(this));
-        foreach (var type in new[] { typeof(PlanChanged), typeof(StateReplaced), typeof(LeadershipChanged), typeof(ForwardsChanged) })
-        {
-            Root.Scope.Events.Subscribe(listener, type);
-        }
-
-        Root.Scope.OnStop(() => _kicks.Writer.TryComplete());
-        _ = Root.WhenServing.ContinueWith(_ => Reread(), TaskScheduler.Default);
-        WhenEnded = Task.Run(RunAsync);
+        await _ticking.WhenEnded;
+        Relay.AbortWith(_ => true);
+        await Replicas.RetireAllAsync();
     }
 
     /// <summary>Sends the next beat at once, so that the other replicas of a space wake too.</summary>
     public void Announce()
     {
         Volatile.Write(ref _beatDueMs, 0);
-        _kicks.Writer.TryWrite(true);
+        _ticking.Wake();
     }
 
     public IEnumerable<string> Warnings(bool withCauses) => SpaceHealth.Warnings(this, withCauses);
@@ -93,7 +88,7 @@ internal sealed class NodeSpaces : IParcelReceiver
                 var isNew = !Beats.IsUp(from);
                 if (Beats.Take(from, item.Bytes).Wanted.Any(group => Replicas.Find(group) is { Node: null }) || isNew)
                 {
-                    _kicks.Writer.TryWrite(true);
+                    _ticking.Wake();
                 }
 
                 break;
@@ -108,57 +103,26 @@ internal sealed class NodeSpaces : IParcelReceiver
 
     void IParcelReceiver.Broken(NodeId peer) => Relay.AbortWith(other => other == peer);
 
-    private void Reread()
+    private Task<NextRun> TickAsync(CancellationToken cancellation)
     {
-        _isPlanOutdated = true;
-        _kicks.Writer.TryWrite(true);
-    }
-
-    private async Task RunAsync()
-    {
-        var ticking = new Chore("Looking after the spaces", Root.System.Log);
-        using var timer = new Timer(_ => _kicks.Writer.TryWrite(true), null, 0, Timeout.Infinite);
-        await foreach (var _ in _kicks.Reader.ReadAllAsync())
+        Replicas.Tick(cancellation);
+        var plan = Plan.Current;
+        if (plan.Spaces.Count > 0 && OwnBeat() is var beat
+            && (Root.Log.NowMs + BusyTickMs >= Volatile.Read(ref _beatDueMs) || !beat.HasRolesOf(Beats.Of(Root.Name))))
         {
-            ticking.Begin(TickAsync);
-            await ticking.Running;
-            var plan = Plan.Current;
-            var isIdle = plan is { Spaces: [], Draining: [] } && !_isPlanOutdated && Replicas.IsClean && !Root.Forwarders.HasRules;
-            var isBusy = _isPlanOutdated || plan.Spaces.Any(space => space.Layout.Stage != SpaceStage.Settled);
-            timer.Change(isIdle && _reading.Running.IsCompleted ? Timeout.Infinite : isBusy ? BusyTickMs : BeatMs, Timeout.Infinite);
-        }
-
-        Relay.AbortWith(_ => true);
-        await Replicas.RetireAllAsync();
-    }
-
-    private Task TickAsync()
-    {
-        if (_isPlanOutdated)
-        {
-            _reading.Begin(ReadPlanAsync);
-        }
-
-        Replicas.Tick();
-        if (Plan.Current.Spaces.Count > 0 && OwnBeat() is var beat
-            && (Environment.TickCount64 + BusyTickMs >= Volatile.Read(ref _beatDueMs) || !beat.HasRolesOf(Beats.Of(Root.Name))))
-        {
-            Volatile.Write(ref _beatDueMs, Environment.TickCount64 + BeatMs);
+            Volatile.Write(ref _beatDueMs, Root.Log.NowMs + BeatMs);
             Beats.Send(beat);
         }
 
         Relay.AbortWith(peer => peer != Root.Name && !Beats.IsUp(peer) && Beats.IsComplete);
-        if (Plan.Current is not { Spaces: [], Draining: [] })
+        if (plan is { Spaces: [], Draining: [] } && Replicas.IsClean)
         {
-            _balancing.Begin(_balancer.RunOnceAsync);
+            return Task.FromResult(NextRun.WhenWoken);
         }
 
-        if (Plan.IsConfirmed)
-        {
-            _forwarding.Begin(() => Root.Forwarders.FollowAsync(this));
-        }
-
-        return Task.CompletedTask;
+        _balancing.Wake();
+        var isBusy = plan.Spaces.Any(space => space.Layout.Stage != SpaceStage.Settled);
+        return Task.FromResult(NextRun.After(TimeSpan.FromMilliseconds(isBusy ? BusyTickMs : BeatMs)));
     }
 
     private NodeBeat OwnBeat()
@@ -185,24 +149,10 @@ internal sealed class NodeSpaces : IParcelReceiver
         return beat;
     }
 
-    private async Task ReadPlanAsync()
+    private async Task<NextRun> ReadPlanAsync(CancellationToken cancellation)
     {
-        _isPlanOutdated = false;
-        try
-        {
-            await Plan.ReadAsync(Consistency.Local);
-        }
-        catch
-        {
-            _isPlanOutdated = true;
-            throw;
-        }
-
-        _kicks.Writer.TryWrite(true);
-    }
-
-    private sealed class Listener(NodeSpaces spaces) : UntypedActor
-    {
-        protected override void OnReceive(object message) => spaces.Reread();
+        await Plan.ReadAsync(Consistency.Local, cancellation);
+        _ticking.Wake();
+        return NextRun.WhenWoken;
     }
 }

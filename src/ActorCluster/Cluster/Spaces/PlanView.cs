@@ -56,6 +56,18 @@ internal sealed class PlanView(Replica node)
         (await node.ExecuteAsync(command, cancellation)).EnsureSuccess();
     }
 
+    /// <summary>Returns false if the space has changed meanwhile.</summary>
     /// <inheritdoc cref="ChangeAsync"/>
-    public Task PlaceAsync(Space space, Layout next) => ChangeAsync(new PlaceSpace(space.Name, space.Id, next));
+    public async Task<bool> TryPlaceAsync(Space space, Layout next)
+    {
+        try
+        {
+            await ChangeAsync(new PlaceSpace(space.Name, space.Id, next));
+            return true;
+        }
+        catch (CommandFailedException failure) when (failure.Code == Machine.Wire.Failure.Types.Code.Conflict)
+        {
+            return false;
+        }
+    }
 }

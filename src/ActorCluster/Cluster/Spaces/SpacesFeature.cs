@@ -14,13 +14,14 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
 
     public override void Start(Replica replica)
     {
-        replica.Services.Add(new Forwarders(replica));
-        if (replica is { IsDefault: true, IsSimulated: false })
+        if (replica.IsDefault)
         {
             var spaces = replica.Services.Add(new NodeSpaces(replica));
             replica.Gate.SpreadRevocation = cancellation => Revocations.SpreadAsync(spaces, cancellation);
-            replica.HoldFolder(() => spaces.WhenEnded);
+            replica.HoldFolder(spaces.EndAsync);
         }
+
+        Forwarder.FollowRules(replica, replica.Node.Default.Spaces!);
     }
 
     public override void Declare(RouteTable routes)
@@ -29,8 +30,7 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
         Http.Spaces.ForwardsApi.Declare(routes);
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica.Forwarders.Warnings(withCauses).Concat(replica.Spaces?.Warnings(withCauses) ?? []);
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.Spaces?.Warnings(withCauses) ?? [];
 
     public override IEnumerable<Metric> Metrics(Replica replica) => SpaceMetrics.Of(replica);
 
@@ -50,9 +50,7 @@ internal static class SpaceServices
 {
     extension(Replica replica)
     {
-        /// <summary>Null in a named space, and in a simulation.</summary>
+        /// <summary>Null in a named space.</summary>
         public NodeSpaces? Spaces => replica.Services.Find<NodeSpaces>();
-
-        public Forwarders Forwarders => replica.Services.Get<Forwarders>();
     }
 }

@@ -17,14 +17,20 @@ internal sealed class LogScope
 
     private readonly string _prefix;
     private readonly ConcurrentStack<Action> _onStop = [];
-    private readonly ConcurrentQueue<(IActorRef Actor, Task Ended)> _actors = [];
-    private readonly TaskCompletionSource _stop = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly IActorRef _reaper = ActorRefs.Nobody;
+    private volatile bool _isStopping;
 
     private LogScope(ActorSystem system, string? space, string prefix)
     {
         (System, Space, _prefix) = (system, space, prefix);
         Events = space is null ? system.EventStream : new EventStream(debug: false);
-        WhenStopped = space is null ? system.WhenTerminated : RunAsync();
+        WhenStopped = system.WhenTerminated;
+        if (space is not null)
+        {
+            var ended = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _reaper = system.ActorOf(Props.Create<Reaper>(ended));
+            WhenStopped = EndAsync(ended.Task);
+        }
     }
 
     public ActorSystem System { get; }
@@ -69,8 +75,8 @@ internal sealed class LogScope
         var actor = System.ActorOf(Space is null ? props : ForgettableProps.Wrap(props, this), _prefix + name);
         if (Space is not null)
         {
-            _actors.Enqueue((actor, actor.WatchAsync()));
-            if (_stop.Task.IsCompleted)
+            _reaper.Tell(actor, ActorRefs.NoSender);
+            if (_isStopping)
             {
                 System.Stop(actor);
             }
@@ -82,19 +88,25 @@ internal sealed class LogScope
     public void OnStop(Action action) => (Space is null ? System.RegisterOnTermination : (Action<Action>)_onStop.Push)(action);
 
     /// <summary>Begins to stop the actors.</summary>
-    public void Stop() => _ = Space is null ? System.Terminate() : Task.FromResult(_stop.TrySetResult());
+    public void Stop()
+    {
+        _isStopping = true;
+        _reaper.Tell(Reaper.StopAll, ActorRefs.NoSender);
+        if (Space is null)
+        {
+            System.Terminate();
+        }
+    }
 
     private ILoggingAdapter Naming(ILoggingAdapter log) => Space is null ? log : new SpaceLogger(log, Space);
 
-    private async Task RunAsync()
+    private async Task EndAsync(Task<bool> haveActorsEnded)
     {
-        await Task.WhenAny(_stop.Task, System.WhenTerminated).ConfigureAwait(false);
-        foreach (var (actor, _) in _actors)
+        if (!await haveActorsEnded)
         {
-            System.Stop(actor);
+            await System.WhenTerminated;
         }
 
-        await Task.WhenAny(Task.WhenAll(_actors.Select(each => each.Ended)), System.WhenTerminated).ConfigureAwait(false);
         Open.GetOrCreateValue(System).TryRemove(new(_prefix, this));
         while (_onStop.TryPop(out var action))
         {
@@ -102,5 +114,38 @@ internal sealed class LogScope
         }
 
         (System.Scheduler as SleepingScheduler)?.DropCancelled();
+    }
+
+    /// <summary>Stops a space's actors, and ends after the last one. Its result is false if the whole system stops it earlier.</summary>
+    private sealed class Reaper(TaskCompletionSource<bool> ended) : UntypedActor
+    {
+        public static readonly object StopAll = new();
+
+        private readonly List<IActorRef> _actors = [];
+        private bool _isStopping;
+
+        protected override void OnReceive(object message)
+        {
+            switch (message)
+            {
+                case IActorRef actor:
+                    _actors.Add(Context.Watch(actor));
+                    break;
+                case Terminated gone:
+                    _actors.Remove(gone.ActorRef);
+                    break;
+                default:
+                    _isStopping = true;
+                    _actors.ForEach(Context.System.Stop);
+                    break;
+            }
+
+            if (_isStopping && _actors.Count == 0)
+            {
+                Context.Stop(Self);
+            }
+        }
+
+        protected override void PostStop() => ended.SetResult(_isStopping && _actors.Count == 0);
     }
 }

@@ -192,9 +192,13 @@ internal sealed class ReplicatedLog : IReplica
     {
         var request = new TransferRequest(to);
         _member.Tell(request, ActorRefs.NoSender);
-        return await Task.WhenAny(request.Task, _replica.Scope.WhenStopped) == request.Task
-            ? await request.Task
+        var answered = AnswerAsync();
+        return await Task.WhenAny(answered, _replica.Scope.WhenStopped) == answered
+            ? await answered
             : new TransferAnswer(TransferOutcome.NotTaken, null, View.Member.Term);
+
+        // WhenAny would follow the request's own task on the thread pool, and so leave the context of a seeded run.
+        async Task<TransferAnswer> AnswerAsync() => await request.Task;
     }
 
     public Task<MembershipAnswer> ChangeAsync(ConfigurationChange change, CancellationToken cancellationToken)

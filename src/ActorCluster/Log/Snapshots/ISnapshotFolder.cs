@@ -9,6 +9,9 @@ internal interface ISnapshotFolder
     /// <summary>Opens the stores of loaded states; null if they are in memory.</summary>
     Storage.StoreFolder? Stores => null;
 
+    /// <summary>The folder of another replica on the same disk.</summary>
+    ISnapshotFolder Beside(string path, Storage.StoreFolder? stores) => new DiskFolder(path) { Stores = stores };
+
     /// <summary>The files in it; empty where the folder is not there yet.</summary>
     IReadOnlyList<string> Names();
 

@@ -7,6 +7,7 @@ namespace ActorCluster.Tests.Snapshots;
 internal sealed class SeededFolder(string name) : ISnapshotFolder
 {
     private readonly SortedDictionary<string, SeededFile> _files = new(StringComparer.Ordinal);
+    private readonly SortedDictionary<string, SeededFolder> _beside = new(StringComparer.Ordinal);
 
     public string Path => $"/seeded/{name}";
 
@@ -14,6 +15,9 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
     public int WritesUntilFailure { get; set; } = -1;
 
     public bool IsFull { get; set; }
+
+    public ISnapshotFolder Beside(string path, ActorCluster.Storage.StoreFolder? stores) =>
+        _beside.TryGetValue(path, out var folder) ? folder : _beside[path] = new($"{name}/{_beside.Count}");
 
     public IReadOnlyList<string> Names() => [.. _files.Keys];
 
@@ -78,6 +82,7 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
             file.Flushed = (int)file.Length;
         }
 
+        _beside.Values.ToList().ForEach(folder => folder.Crash(random));
         WritesUntilFailure = -1;
     }
 

@@ -136,10 +136,10 @@ internal sealed class SeededLoop
     }
 
     /// <summary>Goes on from an await.</summary>
-    public void Continue(SeededProcess? process, IRunnable run)
+    public void Continue(SeededProcess? process, IRunnable run, object? awaiter)
     {
         // Nobody could catch what is thrown on a thread of the pool; the run itself ends with its next turn.
-        if (IsHere())
+        if (IsHere(awaiter))
         {
             Post(process, run);
         }
@@ -155,12 +155,12 @@ internal sealed class SeededLoop
         _posted = _runnable.Count;
     }
 
-    private bool IsHere()
+    private bool IsHere(object? awaiter = null)
     {
         var isHere = Environment.CurrentManagedThreadId == _thread;
         if (!isHere)
         {
-            Interlocked.CompareExchange(ref _leak, Environment.StackTrace, null);
+            Interlocked.CompareExchange(ref _leak, $"{awaiter?.GetType()}\n{Environment.StackTrace}", null);
         }
 
         return isHere;
@@ -250,7 +250,8 @@ internal sealed class SeededLoop
 /// <param name="process">With which they end; null for the world around.</param>
 internal sealed class SeededContext(SeededLoop loop, SeededProcess? process) : SynchronizationContext
 {
-    public override void Post(SendOrPostCallback d, object? state) => loop.Continue(process, new ActionRunnable(() => d(state)));
+    public override void Post(SendOrPostCallback d, object? state) =>
+        loop.Continue(process, new ActionRunnable(() => d(state)), (state as Delegate)?.Target ?? state);
 
     public override void Send(SendOrPostCallback d, object? state) =>
         throw new NotSupportedException("nobody may block in a seeded run");

@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
@@ -12,7 +13,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
 
     private static readonly TimeSpan LeaderlessWarningAfter = TimeSpan.FromSeconds(10);
 
-    private readonly Chore _following = new($"Moving space {replica.Space.Name}", node.System.Log);
+    private RunningTask? _following;
     private volatile IReadOnlyList<string> _warnings = [];
     private long _transferAtMs;
 
@@ -49,11 +50,12 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
         string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. node.Breakers.Warnings(node.ShowsCauses)];
         string[] leaderless = node.View.WithoutLeader > LeaderlessWarningAfter ? ["it has no leader"] : [];
         _warnings = [.. leaderless, .. node.Status().Warnings.Concat(node.Check()).Except(ofNode)];
-        await node.Forwarders.FollowAsync(spaces);
-        if (node.View.Member.LeaderRules is not null)
+        _following ??= node.Background.Add(new("the moving of the space", TaskRole.Leader, async _ =>
         {
-            _following.Begin(FollowPlanAsync);
-        }
+            await FollowPlanAsync();
+            return NextRun.WhenWoken;
+        }));
+        _following.Wake();
     }
 
     private async Task FollowPlanAsync()
@@ -82,7 +84,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
         }
         else if (space.Layout.Stage != SpaceStage.Settled && ReplicaChanges.IsSettled(members, space.Layout) && await IsFoundedAsync(space))
         {
-            await spaces.Plan.PlaceAsync(space, space.Layout.Settled());
+            await spaces.Plan.TryPlaceAsync(space, space.Layout.Settled());
         }
     }
 
@@ -94,10 +96,10 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
     /// <summary>Transfers leadership to the planned leader, if that is in good health.</summary>
     private async Task HandOverAsync(Layout layout)
     {
-        if (layout.Leader != node.Name && Environment.TickCount64 >= _transferAtMs && spaces.Beats.Of(layout.Leader) is { IsAside: false }
+        if (layout.Leader != node.Name && node.Log.NowMs >= _transferAtMs && spaces.Beats.Of(layout.Leader) is { IsAside: false }
             && spaces.Beats.Of(layout.Leader, layout.Group) is { IsServing: true, Warnings: [] })
         {
-            _transferAtMs = Environment.TickCount64 + TransferPauseMs;
+            _transferAtMs = node.Log.NowMs + TransferPauseMs;
             await node.Log.TransferLeadershipAsync(layout.Leader);
         }
     }

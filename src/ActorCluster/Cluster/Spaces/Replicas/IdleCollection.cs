@@ -15,15 +15,15 @@ internal sealed class IdleCollection
     private readonly HashSet<ulong> _woken = [];
     private long _dueMs;
 
-    public void Tick(IEnumerable<SpaceReplica> replicas)
+    public void Tick(IEnumerable<SpaceReplica> replicas, long nowMs)
     {
         foreach (var awake in replicas.Where(replica => replica.Node is not null))
         {
             _woken.Add(awake.Space.Layout.Group);
-            _dueMs = Environment.TickCount64 + QuietMs;
+            _dueMs = nowMs + QuietMs;
         }
 
-        if (_woken.Count >= MinSleepers && Environment.TickCount64 >= _dueMs && GC.GetTotalMemory(false) <= MaxHeapBytes)
+        if (_woken.Count >= MinSleepers && nowMs >= _dueMs && GC.GetTotalMemory(false) <= MaxHeapBytes)
         {
             _woken.Clear();
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);

@@ -1,30 +1,40 @@
 using System.Collections.Concurrent;
+using ActorCluster.Background;
 using ActorCluster.Core.Spaces;
 
 namespace ActorCluster.Spaces;
 
 /// <summary>Keeps this node's replicas and their folders in line with the plan. Any thread may read; one at a time may tick.</summary>
-internal sealed class LocalReplicas(NodeSpaces spaces)
+internal sealed class LocalReplicas
 {
     /// <summary>How many sleeping replicas are woken at once to be checked.</summary>
     private const int MaxChecks = 2;
 
     private readonly ConcurrentDictionary<ulong, SpaceReplica> _byGroup = [];
-    private readonly Chore _cleaning = new("Disposing of the replicas that this node no longer holds", spaces.Root.System.Log);
-    private readonly ReplicaDisposal _disposal = new(spaces.Root);
+    private readonly NodeSpaces _spaces;
+    private readonly RunningTask _cleaning;
+    private readonly ReplicaDisposal _disposal;
     private readonly Lock _admitting = new();
     private readonly List<Task> _retiring = [];
     private readonly IdleCollection _collection = new();
     private (SpacePlan? Plan, bool IsConfirmed) _followed;
     private int _retirements = 1;
+    private volatile int _retirementsToClean;
     private int _cleanedRetirements;
+
+    public LocalReplicas(NodeSpaces spaces)
+    {
+        _spaces = spaces;
+        _disposal = new(Root);
+        _cleaning = Root.Background.Add(new("the disposal of former replicas", TaskRole.Replica, CleanAsync) { First = NextRun.WhenWoken });
+    }
 
     public IEnumerable<SpaceReplica> All => _byGroup.Select(each => each.Value);
 
     /// <summary>Whether no folder waits for its deletion.</summary>
     public bool IsClean => Volatile.Read(ref _cleanedRetirements) == _retirements;
 
-    private Replica Root => spaces.Root;
+    private Replica Root => _spaces.Root;
 
     public SpaceReplica? Find(ulong group) => _byGroup.TryGetValue(group, out var replica) ? replica : null;
 
@@ -52,13 +62,13 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
         }
     }
 
-    public void Tick()
+    public void Tick(CancellationToken lifetime)
     {
-        var isConfirmed = spaces.Plan.IsConfirmed;
-        if (_followed.Plan != spaces.Plan.Current || _followed.IsConfirmed != isConfirmed)
+        var isConfirmed = _spaces.Plan.IsConfirmed;
+        if (_followed.Plan != _spaces.Plan.Current || _followed.IsConfirmed != isConfirmed)
         {
-            _followed = (spaces.Plan.Current, isConfirmed);
-            Follow(_followed.Plan, isConfirmed);
+            _followed = (_spaces.Plan.Current, isConfirmed);
+            Follow(_followed.Plan, isConfirmed, lifetime);
         }
 
         var checks = All.Count(replica => replica is { Sleep.IsChecking: true, Node: not null } or { Shortage: not null });
@@ -72,18 +82,24 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
             replica.Tick();
         }
 
-        _collection.Tick(All);
-        _retiring.RemoveAll(task => task.IsCompleted);
+        _collection.Tick(All, Root.Log.NowMs);
+        if (_retiring.Find(task => task.IsFaulted) is { } failed)
+        {
+            _retiring.Remove(failed);
+            throw failed.Exception!;
+        }
+
+        _retiring.RemoveAll(task => task.IsCompletedSuccessfully);
         if (isConfirmed && _retiring.Count == 0 && (!IsClean || _disposal.HasMoreToDelete))
         {
-            var retirements = _retirements;
-            _cleaning.Begin(() => CleanAsync(retirements));
+            _retirementsToClean = _retirements;
+            _cleaning.Wake();
         }
     }
 
     public Task RetireAllAsync() => Task.WhenAll([.. _retiring, .. All.Select(replica => replica.RetireAsync())]);
 
-    private void Follow(SpacePlan plan, bool isConfirmed)
+    private void Follow(SpacePlan plan, bool isConfirmed, CancellationToken lifetime)
     {
         var held = plan.Spaces.Where(space => space.Layout.Cluster == Root.ClusterId && space.Layout.At(Root.Name) is not null)
             .ToDictionary(space => space.Layout.Group, space => (Space: space, Folder: FolderOf(space, space.Layout.At(Root.Name)!.Value)));
@@ -110,17 +126,18 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
 
         foreach (var (group, (space, folder)) in held.Where(each => Find(each.Key) is null && (isConfirmed || each.Value.Folder.Exists)))
         {
-            _byGroup[group] = new(spaces, space, folder, stopping.GetValueOrDefault(group, Task.CompletedTask));
+            _byGroup[group] = new(_spaces, space, folder, stopping.GetValueOrDefault(group, Task.CompletedTask), lifetime);
         }
     }
 
     /// <summary>Lists the folders before it reads the plan, so a folder that the plan lacks is older than the plan.</summary>
-    private async Task CleanAsync(int retirements)
+    private async Task<NextRun> CleanAsync(CancellationToken cancellation)
     {
+        var retirements = _retirementsToClean;
         if (ReplicaFolder.AllIn(Root.Settings.DataDirectory) is [_, ..] folders)
         {
             var running = All.Select(replica => replica.Folder).ToList();
-            var plan = await spaces.Plan.ReadAsync(Consistency.Linearizable);
+            var plan = await _spaces.Plan.ReadAsync(Consistency.Linearizable, cancellation);
             var planned =
                 from space in plan.Spaces
                 from replica in space.Layout.All
@@ -130,6 +147,7 @@ internal sealed class LocalReplicas(NodeSpaces spaces)
         }
 
         Volatile.Write(ref _cleanedRetirements, retirements);
+        return NextRun.WhenWoken;
     }
 
     private ReplicaFolder FolderOf(Space space, Seat replica) => ReplicaFolder.Of(Root.Settings.DataDirectory, space, replica);

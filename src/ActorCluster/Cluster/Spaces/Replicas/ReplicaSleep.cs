@@ -1,14 +1,13 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Settings;
 using ActorCluster.Upkeep;
 
 namespace ActorCluster.Spaces;
 
 /// <summary>Knows whether a replica has a reason of its own to be awake. Thread-safe.</summary>
-/// <param name="settings">The node's.</param>
+/// <param name="root">The default space's replica, which has the node's settings and clocks.</param>
 /// <param name="folder">The replica's, before its first start in this process.</param>
-internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
+internal sealed class ReplicaSleep(Replica root, ReplicaFolder folder)
 {
     /// <summary>Waking replays the entries after the last snapshot.</summary>
     private const int MaxReplayedEntries = 1000;
@@ -20,22 +19,22 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
     private volatile bool _isErasing;
     private volatile bool _isReclaiming;
     private long _usedUntilMs;
-    private long _checkDueMs = folder.Exists ? 0 : Environment.TickCount64 + (long)settings.Repair.CompareEvery.TotalMilliseconds;
+    private long _checkDueMs = folder.Exists ? 0 : root.Log.NowMs + (long)root.Settings.Repair.CompareEvery.TotalMilliseconds;
 
     /// <summary>Whether the replica is awake so that it catches up and its files are scrubbed.</summary>
     public bool IsChecking => _isChecking;
 
-    public bool IsCheckDue => !_isChecking && Environment.TickCount64 >= Volatile.Read(ref _checkDueMs);
+    public bool IsCheckDue => !_isChecking && root.Log.NowMs >= Volatile.Read(ref _checkDueMs);
 
     public void BeginCheck() => _isChecking = true;
 
-    public void NoteUse() => Volatile.Write(ref _usedUntilMs, Environment.TickCount64 + (long)settings.Spaces.SleepAfter.TotalMilliseconds);
+    public void NoteUse() => Volatile.Write(ref _usedUntilMs, root.Log.NowMs + (long)root.Settings.Spaces.SleepAfter.TotalMilliseconds);
 
     /// <summary>Another space needs the room: lets the replica sleep before its time, unless it was just used.</summary>
     public void GiveWay()
     {
         var until = Volatile.Read(ref _usedUntilMs);
-        if (Environment.TickCount64 > until - (long)settings.Spaces.SleepAfter.TotalMilliseconds + MinIdleMs)
+        if (root.Log.NowMs > until - (long)root.Settings.Spaces.SleepAfter.TotalMilliseconds + MinIdleMs)
         {
             Interlocked.CompareExchange(ref _usedUntilMs, 0, until);
         }
@@ -43,8 +42,8 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
 
     /// <param name="node">The replica; null while it sleeps.</param>
     public bool IsNeeded(Replica? node) =>
-        _isChecking || _isErasing || _isReclaiming || _activity.HasWork || Environment.TickCount64 < Volatile.Read(ref _usedUntilMs)
-        || _activity.DueUnixMs <= DateTimeOffset.UtcNow.ToUnixTimeMilliseconds()
+        _isChecking || _isErasing || _isReclaiming || _activity.HasWork || root.Log.NowMs < Volatile.Read(ref _usedUntilMs)
+        || _activity.DueUnixMs <= root.System.Scheduler.Now.ToUnixTimeMilliseconds()
         || (node is not null && IsBusy(node));
 
     public async Task LookAsync(Replica node)
@@ -58,7 +57,7 @@ internal sealed class ReplicaSleep(NodeSettings settings, ReplicaFolder folder)
 
         if (node.Log.HasScrubbed)
         {
-            Volatile.Write(ref _checkDueMs, Environment.TickCount64 + (long)settings.Repair.CompareEvery.TotalMilliseconds);
+            Volatile.Write(ref _checkDueMs, root.Log.NowMs + (long)root.Settings.Repair.CompareEvery.TotalMilliseconds);
             _isChecking = false;
         }
     }

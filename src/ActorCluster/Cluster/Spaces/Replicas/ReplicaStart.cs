@@ -18,19 +18,21 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
     public async Task<Replica> StartAsync(Space space, ReplicaFolder folder, ReplicaRoom room, Func<long> quotaBytes)
     {
         var (settings, group) = (SettingsOf(space, folder, room), space.Layout.Group);
-        var claim = DataDirectory.Claim(settings);
         var scope = LogScope.Begin(Root.System, space.Name, group);
+        IDisposable? claim = null;
         try
         {
+            OwnerOnly.CreateFolder(folder.Path);
+            claim = Root.IsSimulated ? null : DataDirectory.Claim(settings);
             await spaces.Backups.PrepareAsync(space, settings);
             var stores = Storage.StoreFolder.Of(settings, scope.Log, Root.Log.Snapshots.Stores);
-            var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = stores };
+            var snapshots = Root.Log.Snapshots.Beside(DataDirectory.SnapshotsFolder(settings), stores);
             var peers = Root.Node.Peers.Within(scope, envelope => spaces.Courier.Send(group, envelope));
-            return Root.Node.Start(new(settings, scope, peers, Random.Shared, snapshots)
+            return Root.Node.Start(new(settings, scope, peers, Root.Setup.Random, snapshots)
             {
                 Lookup = (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
                 Claim = claim,
-                Wake = InFlightRequests.WakeAfterQueuedWork,
+                Wake = Root.Setup.Wake,
                 QuotaBytes = quotaBytes,
             });
         }
@@ -38,7 +40,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
         {
             scope.Stop();
             await scope.WhenStopped;
-            claim.Dispose();
+            claim?.Dispose();
             throw;
         }
     }
@@ -91,7 +93,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
                 return known;
             }
 
-            await Task.Delay(LookupPause, stopping);
+            await Task.Delay(LookupPause, Root.Log.Time, stopping);
         }
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Background;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Storage;
 using ActorCluster.Settings;
@@ -21,27 +22,29 @@ internal readonly struct ReplicaUse(Replica node, SpaceReplica? replica) : IDisp
 /// <param name="space">The space at first.</param>
 /// <param name="folder">The replica's files.</param>
 /// <param name="predecessor">Completes when this node's earlier replica of the space has stopped.</param>
-internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder folder, Task predecessor)
+/// <param name="lifetime">Cancelled when the node stops.</param>
+internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder folder, Task predecessor, CancellationToken lifetime)
 {
-    private const long MaxRestartPauseMs = 60_000;
+    private static readonly Backoff Restarts = Backoff.OfMilliseconds(1000, 60_000);
 
     private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(100);
 
     private readonly SemaphoreSlim _turn = new(1);
-    private readonly Chore _chore = new($"The care of space {space.Name}", spaces.Root.System.Log);
+    private readonly CancellationTokenSource _retired = CancellationTokenSource.CreateLinkedTokenSource(lifetime);
+    private RunningTask? _care;
     private volatile Running? _running;
     private volatile NodeFailure? _failure;
     private volatile bool _isRetired;
     private int _uses;
     private long? _sleptBytes = folder.SleptBytes;
     private long _restartAtMs;
-    private long _restartPauseMs;
+    private int _failures;
 
     public Space Space { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = space;
 
     public ReplicaFolder Folder => folder;
 
-    public ReplicaSleep Sleep { get; } = new(spaces.Root.Settings, folder);
+    public ReplicaSleep Sleep { get; } = new(spaces.Root, folder);
 
     /// <summary>Null unless it runs, starts or stops.</summary>
     public ReplicaRoom? Room { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
@@ -79,7 +82,7 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         var node = Node ?? await WakeAsync();
         for (var left = spaces.Root.Settings.Requests.Timeout; node is null && Shortage is not null && left > RoomPause; left -= RoomPause)
         {
-            await Task.Delay(RoomPause);
+            await Task.Delay(RoomPause, spaces.Root.Log.Time);
             node = await WakeAsync();
         }
 
@@ -102,16 +105,32 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     /// <summary>Starts, stops or looks after the replica, as it needs. Returns at once.</summary>
     public void Tick()
     {
-        if (_running is not null || _failure is not null || IsWantedAnywhere)
+        if (_running is null && _failure is null && !IsWantedAnywhere)
         {
-            _chore.Begin(CareAsync);
+            return;
         }
+
+        if (_care is null)
+        {
+            var task = new BackgroundTask("the care of space", TaskRole.Replica, CareAsync) { Subject = $"'{Space.Name}'" };
+            _care = spaces.Root.Background.AddMember(task);
+            _care.Begin(_retired.Token);
+        }
+
+        _care.Wake();
     }
 
     /// <summary>Stops the replica for good.</summary>
     public async Task RetireAsync()
     {
         _isRetired = true;
+        _retired.Cancel();
+        _retired.Dispose();
+        if (_care is not null)
+        {
+            spaces.Root.Background.RemoveMember(_care);
+        }
+
         await predecessor;
         await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
     }
@@ -120,16 +139,16 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     {
         await InTurnAsync(async () =>
         {
-            if (_running is null && !_isRetired && Environment.TickCount64 >= _restartAtMs)
+            if (_running is null && !_isRetired && spaces.Root.Log.NowMs >= _restartAtMs)
             {
                 await predecessor;
-                await Task.Run(StartAsync);
+                await StartAsync();
             }
         });
         return Node;
     }
 
-    private async Task CareAsync()
+    private async Task<NextRun> CareAsync(CancellationToken cancellation)
     {
         if (_running is { Node: { Fault.Failure: { } failure } failed })
         {
@@ -139,8 +158,10 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
 
         if (_failure is { } known && !IsGivenUp && GroupDuties.IsReplaceable(spaces, this, known.Kind))
         {
-            await spaces.Plan.PlaceAsync(Space, Space.Layout.WithoutFailed(new(spaces.Root.Name, folder.MemberId)));
-            spaces.Root.System.Log.Warning("This node's replica of space {0} is replaced with a new one.", Space.Name);
+            if (await spaces.Plan.TryPlaceAsync(Space, Space.Layout.WithoutFailed(new(spaces.Root.Name, folder.MemberId))))
+            {
+                spaces.Root.System.Log.Warning("This node's replica of space {0} is replaced with a new one.", Space.Name);
+            }
         }
         else if (_running is not var (node, duties))
         {
@@ -152,6 +173,8 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
             await duties.RunOnceAsync();
             await (!IsWantedAnywhere && await Sleep.PrepareAsync(node) ? InTurnAsync(FallAsleepAsync) : Task.CompletedTask);
         }
+
+        return NextRun.WhenWoken;
     }
 
     private async Task StartAsync()
@@ -214,8 +237,9 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
 
     private void Fail(NodeFailure failure)
     {
-        _restartPauseMs = _failure is null ? 1000 : Math.Min(2 * _restartPauseMs, MaxRestartPauseMs);
-        _restartAtMs = failure.Kind == NodeFailureKind.Removed ? long.MaxValue : Environment.TickCount64 + _restartPauseMs;
+        _failures = _failure is null ? 1 : _failures + 1;
+        var pauseMs = (long)Restarts.After(_failures).TotalMilliseconds;
+        _restartAtMs = failure.Kind == NodeFailureKind.Removed ? long.MaxValue : spaces.Root.Log.NowMs + pauseMs;
         _failure = failure;
         Room = null;
     }

@@ -26,17 +26,31 @@ internal sealed class Courier
 
     private readonly ConcurrentDictionary<NodeId, Link> _links = [];
     private readonly Replica _node;
-    private readonly Lazy<IActorRef> _actor;
+    private readonly IActorRef _actor;
+    private readonly SynchronizationContext? _seeded = SynchronizationContext.Current;
     private ulong _lastGroup;
     private long _inRow;
 
     public Courier(Replica node, IParcelReceiver receiver)
     {
         _node = node;
-        _actor = new(() => node.System.ActorOf(Props.Create<Inbox>(this, receiver), Name));
+        _actor = node.System.ActorOf(Props.Create<Inbox>(this, receiver), Name);
     }
 
-    public void Start() => _ = _actor.Value;
+    public Akka.Event.ILoggingAdapter Log => _node.System.Log;
+
+    /// <summary>Runs work after all that is queued already: on the thread pool, or in the context of a seeded run.</summary>
+    public void Queue(Action work)
+    {
+        if (_seeded is null)
+        {
+            ThreadPool.UnsafeQueueUserWorkItem(static run => run(), work, preferLocal: false);
+        }
+        else
+        {
+            _seeded.Post(_ => work(), null);
+        }
+    }
 
     public void Send(NodeId to, ParcelItem item) => LinkTo(to).Add(item, isUrgent: false);
 
@@ -55,12 +69,12 @@ internal sealed class Courier
 
     private Link LinkTo(NodeId to) => _links.GetOrAdd(to, static (peer, courier) => new(courier, peer), this);
 
-    private sealed class Link(Courier courier, NodeId peer) : IThreadPoolWorkItem
+    private sealed class Link(Courier courier, NodeId peer)
     {
         private readonly Lock _gate = new();
         private List<ParcelItem> _items = [];
         private long _bytes;
-        private long _number = Random.Shared.NextInt64(1 << 22) << NumberBits;
+        private long _number = courier._node.Setup.Random.NextInt64(1 << 22) << NumberBits;
         private (Address? Address, IActorRef? Actor) _target;
 
         public void Add(ParcelItem item, bool isUrgent)
@@ -81,12 +95,12 @@ internal sealed class Courier
                 }
                 else if (_items.Count == 1)
                 {
-                    ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+                    courier.Queue(FlushQueued);
                 }
             }
         }
 
-        public void Execute()
+        private void FlushQueued()
         {
             lock (_gate)
             {
@@ -99,7 +113,7 @@ internal sealed class Courier
             if (_items.Count > 0)
             {
                 var node = courier._node;
-                Target(node)?.Tell(new Parcel(node.Name, peer, node.ClusterId, _number++, _items), courier._actor.Value);
+                Target(node)?.Tell(new Parcel(node.Name, peer, node.ClusterId, _number++, _items), courier._actor);
                 (_items, _bytes) = ([], 0);
             }
         }
@@ -111,7 +125,7 @@ internal sealed class Courier
                 _target = (address, node.Peers.ActorOf(peer, $"/user/{Name}"));
             }
 
-            return peer == node.Name ? courier._actor.Value : _target.Actor;
+            return peer == node.Name ? courier._actor : _target.Actor;
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class NodeBeats(Replica node, Courier courier)
 
     /// <summary>Whether each node that runs has had time to be heard.</summary>
     public bool IsComplete =>
-        Environment.TickCount64 - UpForMs > Volatile.Read(ref _firstSentMs) || node.Members.Members.All(member => IsUp(member.Name));
+        node.Log.NowMs - UpForMs > Volatile.Read(ref _firstSentMs) || node.Members.Members.All(member => IsUp(member.Name));
 
     public bool IsUp(NodeId peer) => Of(peer) is not null;
 
@@ -70,8 +70,8 @@ internal sealed class NodeBeats(Replica node, Courier courier)
 
     public void Send(NodeBeat beat)
     {
-        _latest[node.Name] = (beat, Environment.TickCount64);
-        Interlocked.CompareExchange(ref _firstSentMs, Environment.TickCount64, long.MaxValue);
+        _latest[node.Name] = (beat, node.Log.NowMs);
+        Interlocked.CompareExchange(ref _firstSentMs, node.Log.NowMs, long.MaxValue);
         var bytes = JsonSerializer.SerializeToUtf8Bytes(beat);
         foreach (var member in node.PeerCalls.Others)
         {
@@ -80,7 +80,7 @@ internal sealed class NodeBeats(Replica node, Courier courier)
     }
 
     public NodeBeat Take(NodeId from, ReadOnlyMemory<byte> bytes) =>
-        (_latest[from] = (JsonSerializer.Deserialize<NodeBeat>(bytes.Span)!, Environment.TickCount64)).Item1;
+        (_latest[from] = (JsonSerializer.Deserialize<NodeBeat>(bytes.Span)!, node.Log.NowMs)).Item1;
 
-    private static long AgeMs(long atMs) => Environment.TickCount64 - atMs;
+    private long AgeMs(long atMs) => node.Log.NowMs - atMs;
 }

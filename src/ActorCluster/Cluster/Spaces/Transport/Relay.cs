@@ -21,10 +21,11 @@ internal enum RelayProtocol : byte
 /// </summary>
 /// <param name="courier">Carries the calls.</param>
 /// <param name="serve">Serves a call to a group at this node, and disposes of it.</param>
-internal sealed class Relay(Courier courier, Func<ulong, RelayProtocol, RelayCall, Task> serve)
+/// <param name="random">Gives each process other IDs than its predecessor had.</param>
+internal sealed class Relay(Courier courier, Func<ulong, RelayProtocol, RelayCall, Task> serve, Random random)
 {
     private readonly ConcurrentDictionary<(NodeId Peer, long Id), RelayCall> _calls = [];
-    private long _lastId = Random.Shared.NextInt64(1L << 48);
+    private long _lastId = random.NextInt64(1L << 48);
 
     /// <param name="peer">The node, which may be this one.</param>
     /// <param name="group">The space's group; 0 for the default space.</param>
@@ -45,7 +46,7 @@ internal sealed class Relay(Courier courier, Func<ulong, RelayProtocol, RelayCal
         {
             var reader = new CompactReader(item.Bytes);
             var (group, protocol, call) = ((ulong)reader.Number(), (RelayProtocol)reader.Octet(), Add(from, item.Id));
-            ThreadPool.UnsafeQueueUserWorkItem(_ => _ = serve(group, protocol, call), null);
+            courier.Queue(() => serve(group, protocol, call).Observe("a relayed call", courier.Log));
         }
         else if (_calls.TryGetValue((from, item.Id), out var call))
         {
@@ -55,12 +56,12 @@ internal sealed class Relay(Courier courier, Func<ulong, RelayProtocol, RelayCal
 
     public void AbortWith(Func<NodeId, bool> isLost)
     {
-        foreach (var ((peer, _), call) in _calls.Where(each => isLost(each.Key.Peer)))
+        foreach (var ((peer, _), call) in _calls.Where(each => isLost(each.Key.Peer)).OrderBy(each => each.Key.Id))
         {
             call.Abort(new($"the connection to {peer} was lost"));
         }
     }
 
-    private RelayCall Add(NodeId peer, long id) =>
-        _calls[(peer, id)] = new((kind, bytes) => courier.Send(peer, new(kind, -id, bytes)), () => _calls.TryRemove((peer, id), out _));
+    private RelayCall Add(NodeId peer, long id) => _calls[(peer, id)] = new(
+        (kind, bytes) => courier.Send(peer, new(kind, -id, bytes)), () => _calls.TryRemove((peer, id), out _), courier.Queue);
 }

@@ -19,7 +19,8 @@ internal sealed class RelayException(string message, bool isUntouched = false) :
 /// </summary>
 /// <param name="send">Sends an item of this call to the other end.</param>
 /// <param name="forget">Called once the call needs no more items.</param>
-internal sealed class RelayCall(Action<ParcelKind, ReadOnlyMemory<byte>> send, Action forget) : IDisposable
+/// <param name="queue">Runs work on another stack than the caller's.</param>
+internal sealed class RelayCall(Action<ParcelKind, ReadOnlyMemory<byte>> send, Action forget, Action<Action> queue) : IDisposable
 {
     private const int WindowBytes = 256 << 10;
 
@@ -135,7 +136,7 @@ internal sealed class RelayCall(Action<ParcelKind, ReadOnlyMemory<byte>> send, A
 
         _inbox.Writer.TryComplete();
         _credited.Release();
-        _ = _aborted.CancelAsync();
+        queue(_aborted.Cancel);
         return true;
     }
 }

@@ -287,7 +287,8 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             Timers.StartSingleTimer(nameof(JoinIsLate), new JoinIsLate(), settings.Repair.JoinTimeout);
         }
 
-        ClusterJoin.BeginAsync(settings, _parts.Lookup, _parts.Stopping).PipeTo(Self, success: events => new JournalBegun(events));
+        ClusterJoin.BeginAsync(settings, _parts.Lookup, _parts.Stopping)
+            .PipeTo(Self, useConfigureAwait: true, success: events => new JournalBegun(events));
     }
 
     private sealed record JoinIsLate : INoSerializationVerificationNeeded;

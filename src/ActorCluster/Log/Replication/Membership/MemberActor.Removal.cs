@@ -130,6 +130,7 @@ internal sealed partial class MemberActor
         Timers.StartSingleTimer(nameof(MemberMessage.Quarantined), new MemberMessage.QuarantineAnswered(by, null), AsksWhetherRemovedFor);
         lookup(SettingsToAsk(_reported.Configuration)).PipeTo(
             Self,
+            useConfigureAwait: true,
             success: cluster => new MemberMessage.QuarantineAnswered(by, cluster),
             failure: cause => new MemberMessage.QuarantineAnswered(by, null, cause));
     }
