@@ -101,11 +101,7 @@ internal sealed class ProduceQueue(Session session, string? space)
         }
         catch (Exception cause)
         {
-            // A full disk or heap can pass, so the producer should try again.
-            var failure = cause is KafkaException { Error: KafkaError.PolicyViolation }
-                ? new KafkaException(KafkaError.StorageError, cause.Message)
-                : cause;
-            command.ForEach(each => each.Waiting.Fail(failure));
+            command.ForEach(each => each.Waiting.Fail(cause));
         }
     }
 

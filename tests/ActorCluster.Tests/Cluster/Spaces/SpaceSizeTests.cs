@@ -1,9 +1,12 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Hosting;
 using ActorCluster.Machine;
 using ActorCluster.Modules;
+using ActorCluster.Sagas;
 using ActorCluster.Spaces;
 using ActorCluster.Workflows;
 using Xunit;
@@ -81,6 +84,27 @@ public sealed class SpaceSizeTests : IAsyncLifetime
         await Eventually.HoldsAsync("it goes on", () => !IsWaiting());
 
         bool IsWaiting() => Space.Node!.Status().Warnings.Any(text => text.Contains("topic t waits for room: new data is refused"));
+    }
+
+    [Fact, Long]
+    public async Task In_a_full_space_a_running_saga_publishes_and_ends_while_a_schedule_waits()
+    {
+        await StartAsync("");
+        using var use = await Space.UseAsync();
+        var sagas = use.Node.SagaService;
+        var definition = """
+            {"name": "d", "steps": [{"name": "wait", "signal": "go"}, {"name": "tell", "action": {"publish": {"topic": "t", "type": "e"}}}]}
+            """u8.ToArray();
+        (await sagas.StartAsync("s", definition, "{}")).EnsureSuccess();
+        var everySecond = new ScheduleSpec(new("", EveryMs: 1000), new(ActionKind.Workflow, "name", "1"));
+        (await ExecuteAsync(ScheduleKinds.ToWire(new PutSchedule("tick", everySecond, "")))).EnsureSuccess();
+        await FillAsync();
+
+        (await sagas.SignalAsync("s", "go")).EnsureSuccess();
+
+        Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
+        await Eventually.HoldsAsync(
+            "the schedule waits", () => use.Node.Status().Warnings.Any(text => text.Contains("1 schedule cannot fire while new data")));
     }
 
     [Theory, Long]

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Modules.Declaring;
 using ActorCluster.Sagas;
 using Xunit;
 using Actors = ActorCluster.ActorStores;
@@ -99,6 +100,20 @@ public sealed class NodeCapacityTests
             view.KeySpace = new(0, []);
             return Task.FromResult<ReadAnswer>(null!);
         }
+    }
+
+    [Theory]
+    [InlineData(2, 66, false)]
+    [InlineData(2, 67, true)]
+    [InlineData(100, 200, false)]
+    [InlineData(100, 201, true)]
+    public void Large_results_may_take_the_quota_once_more_and_at_least_64_MiB(long quotaMiB, long sizeMiB, bool isRefused)
+    {
+        var view = new NodeView(Replication.Given.N1) { KeySpace = new(sizeMiB << 20, []) };
+        var quota = new SpaceQuota("a", () => quotaMiB << 20, view, () => 0);
+
+        Assert.Equal(isRefused, quota.ProblemOf(OperationCost.ContinuesWork.LimitsFor(5000)) is not null);
+        Assert.Null(quota.ProblemOf(OperationCost.ContinuesWork.LimitsFor(100)));
     }
 
     [Theory]
