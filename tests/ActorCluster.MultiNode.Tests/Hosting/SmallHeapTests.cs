@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.Net.Sockets;
+using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Kafka;
@@ -96,7 +97,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output) : IAsyncLifetime
             refusal = failures.FirstOrDefault(failure => failure is not null);
         }
 
-        Assert.Matches($"{kind}.*actorcluster.memory.state-bytes", refusal.Message);
+        Assert.True(Regex.IsMatch(refusal.Message, $"{kind}.*actorcluster.memory.state-bytes"), $"{kind}: {refusal.Message}");
         await _client.Keys.PutAsync("kind", kind);
 
         await KillAsync();

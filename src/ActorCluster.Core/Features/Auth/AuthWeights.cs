@@ -2,11 +2,13 @@ using static ActorCluster.Core.Auth.AuthOperation;
 
 namespace ActorCluster.Core.Auth;
 
-/// <summary>The heap bytes of users and roles.</summary>
+/// <summary>The heap bytes of users and roles. A snapshot copies each of them whole, into a buffer that grows by doubling.</summary>
 internal static class AuthWeights
 {
     /// <summary>A bcrypt hash, which a new password only replaces.</summary>
     private const int HashBytes = 60;
+
+    private const long Copies = 6;
 
     public static long Of(AuthState state) =>
         state.Users.Keys.Sum(user => OfUser(state, user)) + state.Roles.Keys.Sum(role => OfRole(state, role));
@@ -27,8 +29,8 @@ internal static class AuthWeights
 
     public static long GrowthBy(AuthOperation operation) => operation switch
     {
-        AddUser add => Of(add.User) + add.PasswordHash.Length,
-        ChangePassword change => Math.Max(0, change.PasswordHash.Length - HashBytes),
+        AddUser add => Of(add.User) + (Copies * add.PasswordHash.Length),
+        ChangePassword change => Copies * (change.PasswordHash.Length - HashBytes),
         GrantRole grant => Of(grant.Role),
         AddRole add => Of(add.Role),
         GrantPermission grant => Of(grant.Permission),
@@ -36,11 +38,11 @@ internal static class AuthWeights
     };
 
     private static long OfUser(AuthState state, string name) =>
-        state.Users.TryGetValue(name, out var user) ? Of(name) + user.PasswordHash.Length + user.Roles.Sum(Of) : 0;
+        state.Users.TryGetValue(name, out var user) ? Of(name) + (Copies * user.PasswordHash.Length) + user.Roles.Sum(Of) : 0;
 
     private static long OfRole(AuthState state, string name) => state.Roles.TryGetValue(name, out var held) ? Of(name) + held.Sum(Of) : 0;
 
-    private static long Of(string name) => 320 + (2L * name.Length);
+    private static long Of(string name) => 320 + (Copies * name.Length);
 
-    private static long Of(KeyPermission permission) => 320L + permission.Keys.Key.Length + permission.Keys.End.Length;
+    private static long Of(KeyPermission permission) => 320 + (Copies * (permission.Keys.Key.Length + permission.Keys.End.Length));
 }

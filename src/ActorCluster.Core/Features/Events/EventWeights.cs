@@ -8,6 +8,9 @@ internal static class EventWeights
     public const int Member = 800;
     public const int Unsettled = 320;
 
+    /// <summary>A snapshot copies each group whole, into a buffer that grows by doubling.</summary>
+    private const int Character = 6;
+
     /// <summary>The leader runs a sender for each webhook.</summary>
     private const int Webhook = 16 << 10;
 
@@ -26,10 +29,10 @@ internal static class EventWeights
         Of(options?.Filter) + (options?.Webhook is null ? 0 : Webhook) + (2 * (options?.DeadLetterTopic?.Length ?? 0));
 
     public static long Of(GroupFilter? filter, IEnumerable<string> handledTypes) =>
-        Member + Of(filter) + handledTypes.Sum(type => 96L + (2 * type.Length));
+        Member + Of(filter) + handledTypes.Sum(type => 96L + (Character * type.Length));
 
     public static int Of(OpenEvent open) =>
-        Unsettled + (open.History.Count == 0 ? 0 : open.History.Sum(failed => 128 + (2 * (failed.Member.Length + failed.Reason.Length))));
+        Unsettled + (open.History.Count == 0 ? 0 : open.History.Sum(each => 128 + (Character * (each.Member.Length + each.Reason.Length))));
 
     private static long Of(GroupFilter? filter) => filter is null
         ? 0
