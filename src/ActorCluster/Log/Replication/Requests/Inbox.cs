@@ -11,7 +11,21 @@ internal sealed class Inbox<T>(Action wake)
 {
     private readonly ConcurrentQueue<T> _waiting = new();
     private readonly Lock _taking = new();
+
+    /// <summary>The oldest item, once it was looked at. After a peek, a concurrent queue keeps up to 32 taken items alive.</summary>
+    private readonly Stack<T> _putBack = new();
     private int _isWoken;
+
+    private bool IsEmpty
+    {
+        get
+        {
+            lock (_taking)
+            {
+                return _putBack.Count == 0 && _waiting.IsEmpty;
+            }
+        }
+    }
 
     public void Add(T item)
     {
@@ -28,20 +42,20 @@ internal sealed class Inbox<T>(Action wake)
     /// </summary>
     public bool HasAny()
     {
-        if (_waiting.IsEmpty)
+        if (IsEmpty)
         {
             // Clear the flag, then check again: an item added between the two checks may have found the flag set and not woken the role.
             Interlocked.Exchange(ref _isWoken, 0);
         }
 
-        return !_waiting.IsEmpty;
+        return !IsEmpty;
     }
 
     public bool TryTake([System.Diagnostics.CodeAnalysis.MaybeNullWhen(false)] out T item)
     {
         lock (_taking)
         {
-            return _waiting.TryDequeue(out item);
+            return _putBack.TryPop(out item) || _waiting.TryDequeue(out item);
         }
     }
 
@@ -50,9 +64,13 @@ internal sealed class Inbox<T>(Action wake)
     {
         lock (_taking)
         {
-            while (_waiting.TryPeek(out var item) && hasEnded(item))
+            while (TryTake(out var item))
             {
-                _waiting.TryDequeue(out _);
+                if (!hasEnded(item))
+                {
+                    _putBack.Push(item);
+                    return;
+                }
             }
         }
     }

@@ -15,9 +15,12 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
     private readonly ConcurrentQueue<ReadRequest> _reads = new();
     private readonly ConcurrentQueue<ReadRequest> _boundedReads = new();
     private readonly List<ReadRequest> _slowReads = [];
+
+    /// <summary>The command before those in the queue. After a peek, the queue would keep up to 32 answered commands alive.</summary>
+    private PendingCommand? _oldest;
     private int _isLooking;
 
-    private bool IsEmpty => _commands.IsEmpty && _reads.IsEmpty && _boundedReads.IsEmpty;
+    private bool IsEmpty => _oldest is null && _commands.IsEmpty && _reads.IsEmpty && _boundedReads.IsEmpty;
 
     /// <summary>Starts the request's timeout. False if the node has stopped, and with it its timers.</summary>
     public bool TryWatch(PendingCommand pending)
@@ -79,9 +82,10 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
     {
         var now = scheduler.HighResMonotonicClock;
         var timeout = settings.Requests.Timeout;
-        while (_commands.TryPeek(out var pending) && (pending.IsCompleted || now - pending.ArrivedAt >= timeout))
+        while ((_oldest is not null || _commands.TryDequeue(out _oldest)) && (_oldest.IsCompleted || now - _oldest.ArrivedAt >= timeout))
         {
-            _commands.TryDequeue(out _);
+            var pending = _oldest;
+            _oldest = null;
             if (!pending.IsCompleted)
             {
                 requests.Complete(pending, pending.TryWithdraw() ? Failures.NoLeader(timeout) : Failures.TimedOut(timeout));
