@@ -45,7 +45,7 @@ internal sealed class ClientPipeline
         _services = new GrpcServices(services);
         _grpc = new GrpcGuard(AnswerAdmittedAsync);
         _http = new ApplicationBuilder(services).UseRouting().Use(HttpEndpoint.ExplainMissingRouteAsync).UseEndpoints(MapOwn).Build();
-        _ = ReleaseAsync(services);
+        ReleaseAsync(services).Observe("the release of the request pipeline", node.System.Log);
     }
 
     /// <summary>Answers a request that has arrived at one of the node's own servers.</summary>

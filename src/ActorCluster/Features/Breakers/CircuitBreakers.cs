@@ -56,7 +56,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
         string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken)
     {
         // Sagas can name services without end. Their calls are not refused, so the result does not matter.
-        _ = MakeRoomFor(dependency);
+        MakeRoomFor(dependency);
         var breaker = Of(dependency);
         breaker.IsOfLeader = true;
         return breaker.CallAsync(call, isLimited: false, cancellationToken);

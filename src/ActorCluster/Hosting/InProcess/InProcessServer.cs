@@ -33,7 +33,7 @@ internal sealed class InProcessServer(Func<ClientPipeline> pipeline, Replica rep
         OwnCaller.Mark(call.Context);
 
         // As over the network, the node must not run in the caller's synchronization context, ambient transaction or culture.
-        ThreadPool.UnsafeQueueUserWorkItem(begun => _ = AnswerAsync(begun, closed), call, preferLocal: false);
+        ThreadPool.UnsafeQueueUserWorkItem(begun => AnswerAsync(begun, closed).Observe("an in-process request"), call, preferLocal: false);
         return call;
     }
 

@@ -105,7 +105,7 @@ internal static class HttpRelay
         var (body, limit) = (new Pipe(new(useSynchronizationContext: false)), new BodyLimit(replica.Served.MaxBodyBytes));
         var inner = RelayedHead.Read(await call.RequireAsync(), body.Reader);
         inner.Context.Features.Set<IHttpMaxRequestBodySizeFeature>(limit);
-        _ = ReceiveBodyAsync(call, body.Writer, limit);
+        ReceiveBodyAsync(call, body.Writer, limit).Observe("the receiving of a relayed body");
         var answering = new InProcessServer(() => pipeline, replica).AnswerAsync(inner, call.Aborted);
         try
         {

@@ -128,7 +128,7 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
         {
             if (message is byte[] json)
             {
-                _ = calls.RespondAsync(address, json, Sender);
+                calls.RespondAsync(address, json, Sender).Observe("the response to a peer");
             }
             else
             {

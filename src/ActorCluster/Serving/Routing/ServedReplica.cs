@@ -17,7 +17,7 @@ internal sealed class ServedReplica
     public ServedReplica(Replica replica)
     {
         _replica = replica;
-        _ = EndRequestsAsync();
+        EndRequestsAsync().Observe("the ending of requests", replica.Scope.Log);
     }
 
     /// <summary>The limit for a request: the largest command, and room for what surrounds it.</summary>
