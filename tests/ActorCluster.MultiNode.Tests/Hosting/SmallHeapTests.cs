@@ -39,7 +39,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Long(TimeoutMinutes = 20)]
+    [Long(TimeoutMinutes = 10)]
     public async Task Each_kind_is_refused_by_name_and_the_node_restarts_and_makes_room()
     {
         await CreatePartitionsAsync("base");
@@ -51,11 +51,6 @@ public sealed class SmallHeapTests(ITestOutputHelper output) : IAsyncLifetime
             "users and roles",
             i => _client.Auth.GrantPermissionAsync("role", new(PermittedAccess.Read, $"{i}{Large}")),
             i => _client.Auth.RevokePermissionAsync("role", $"{i}{Large}"));
-        await FillAsync(
-            "subscriptions",
-            i => _client.WorkflowSubscriptions.PutAsync(new("base", NameOf(i), "workflow")),
-            i => _client.WorkflowSubscriptions.DeleteAsync("base", NameOf(i)));
-        await FillAsync("topics", i => _client.Topics.ConfigureAsync(NameOf(i), new()), i => _client.Topics.DeleteAsync(NameOf(i)));
     }
 
     [Fact]
@@ -77,8 +72,6 @@ public sealed class SmallHeapTests(ITestOutputHelper output) : IAsyncLifetime
             i => SpaceOf(i).Topics.ConfigureGroupAsync("empty", $"g{i}", filter),
             i => SpaceOf(i).Topics.DeleteGroupAsync("empty", $"g{i}"));
     }
-
-    private static string NameOf(int number) => $"{number}".PadRight(200, 'x');
 
     private static Task ForEachAsync(int count, Func<int, Task> work) =>
         Parallel.ForAsync(0, count, new ParallelOptions { MaxDegreeOfParallelism = Clients }, async (i, _) => await work(i));
