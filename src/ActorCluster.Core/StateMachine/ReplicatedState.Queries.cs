@@ -26,6 +26,19 @@ public sealed partial class ReplicatedState
     /// <param name="maxKeyBytes">The memory that keys in the result may take.</param>
     internal (QueryResult? Result, Rejection? Rejection) BeginQuery(Query query, long maxKeyBytes)
     {
+        EventArchive.QueryingThread = Environment.CurrentManagedThreadId;
+        try
+        {
+            return Route(query, maxKeyBytes);
+        }
+        finally
+        {
+            EventArchive.QueryingThread = 0;
+        }
+    }
+
+    private (QueryResult? Result, Rejection? Rejection) Route(Query query, long maxKeyBytes)
+    {
         switch (query)
         {
             case RuleQuery rule:
@@ -35,11 +48,11 @@ public sealed partial class ReplicatedState
             case ActorQuery actors:
                 return (_actors.Begin(actors), null);
             case StateCopy copy:
-                return (copy.Next(this), null);
+                return (copy.Begin(this), null);
             case EventsQuery topicEvents:
-                return _events.Ask(topicEvents);
+                return _events.Begin(topicEvents);
             case EventQuery events:
-                return _events.Ask(events);
+                return _events.Begin(events);
             case TopicsQuery topics:
                 return (_events.Ask(topics), null);
             case GroupQuery group:

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Storage;
+
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
@@ -8,14 +10,23 @@ public sealed record StateCopy : Query
 {
     private const int PieceBytes = 256 << 10;
 
+    /// <summary>A call may give up while the piece of a call that has timed out is still being read.</summary>
+    private readonly Lock _gate = new();
     private StateCursor? _cursor;
 
     public bool IsGivenUp { get; set; }
 
-    internal StatePiece Next(ReplicatedState state)
+    internal DeferredResult Begin(ReplicatedState state)
     {
+        _cursor ??= IsGivenUp ? null : state.BeginSnapshot();
+        return new(Next);
+    }
+
+    private StatePiece Next()
+    {
+        using var reading = _gate.EnterScope();
         List<ReadOnlyMemory<byte>> blocks = [];
-        for (var bytes = 0; !IsGivenUp && bytes < PieceBytes && (_cursor ??= state.BeginSnapshot()).Next() is { } block;)
+        for (var bytes = 0; !IsGivenUp && bytes < PieceBytes && _cursor?.Next() is { } block;)
         {
             blocks.Add(block);
             bytes += block.Length;

@@ -1,19 +1,30 @@
 namespace ActorCluster.Core.Storage;
 
-/// <summary>A query's result that is yet to be read from a snapshot, off the applying thread. Either run it or dispose it.</summary>
+/// <summary>A query's result that is yet to be read from a frozen view, off the applying thread. Run it or dispose it.</summary>
 internal sealed record DeferredResult : QueryResult, IDisposable
 {
-    private readonly IStoreSnapshot _rows;
-    private readonly Func<IStoreSnapshot, (QueryResult? Result, Rejection? Rejection)> _read;
+    private readonly IStoreSnapshot? _rows;
+    private readonly Func<(QueryResult? Result, Rejection? Rejection)> _read;
+
+    /// <summary>A brief read that needs no rows.</summary>
+    /// <param name="read">May use only frozen and thread-safe values.</param>
+    public DeferredResult(Func<QueryResult> read)
+    {
+        _read = () => (read(), null);
+        IsBrief = true;
+    }
 
     /// <param name="store">The store to freeze.</param>
     /// <param name="read">
     /// May use only the snapshot and thread-safe values. If its result is disposable, that result takes over the snapshot.
     /// </param>
-    public DeferredResult(IStore store, Func<IStoreSnapshot, (QueryResult? Result, Rejection? Rejection)> read) =>
-        (_rows, _read) = (store.Snapshot(), read);
+    public DeferredResult(IStore store, Func<IStoreSnapshot, (QueryResult? Result, Rejection? Rejection)> read)
+    {
+        _rows = store.Snapshot();
+        _read = () => read(_rows);
+    }
 
-    /// <summary>Whether it reads only a few rows, and so need not queue behind scans.</summary>
+    /// <summary>Whether it reads at most one page of rows or events, and so need not queue behind scans.</summary>
     public bool IsBrief { get; init; }
 
     /// <summary>Runs the answer on this thread if it is deferred.</summary>
@@ -25,7 +36,7 @@ internal sealed record DeferredResult : QueryResult, IDisposable
         (QueryResult? Result, Rejection? Rejection) answer = default;
         try
         {
-            return answer = _read(_rows);
+            return answer = _read();
         }
         finally
         {
@@ -36,5 +47,5 @@ internal sealed record DeferredResult : QueryResult, IDisposable
         }
     }
 
-    public void Dispose() => _rows.Dispose();
+    public void Dispose() => _rows?.Dispose();
 }

@@ -16,7 +16,10 @@ internal abstract record RuleOperation : Operation
     public abstract OperationResult Apply(RuleContext context);
 }
 
-/// <summary>A query that carries its own rule. It runs on the applying thread, so its work must be bounded.</summary>
+/// <summary>
+/// A query that carries its own rule. It runs on the applying thread, where it may read memory and a few rows. For a scan or for events
+/// in files it returns a <see cref="DeferredResult"/>.
+/// </summary>
 internal abstract record RuleQuery : Query
 {
     public abstract (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context);

@@ -9,7 +9,7 @@ namespace ActorCluster.Kafka.Apis;
 /// <summary>Reads partitions from this node's own state, which has only committed records.</summary>
 internal static class FetchApi
 {
-    /// <summary>Writes wait while the state is read.</summary>
+    /// <summary>Bounds the memory of one fetch, and its time on a reader's thread.</summary>
     private const int MaxBytes = 2 << 20;
     private const int MaxWaitMs = 60_000;
 

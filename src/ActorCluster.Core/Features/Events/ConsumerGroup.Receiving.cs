@@ -22,9 +22,12 @@ internal sealed partial class ConsumerGroup
 
     private bool NeedsShortScan => CanScan && topic.Log.IsLargerThan(4 * ShortScanBytes, Backlog.Scanned + 1, MaxScannedAtOnce);
 
-    /// <summary>Each waiting member peeks at the new events. If they are many or large, one entry that scans them all costs less.</summary>
-    private bool IsTooMuchToPeek =>
-        topic.Log.Last - Backlog.Scanned > MaxPeeked || topic.Log.IsLargerThan(MaxPeekedBytes, Backlog.Scanned + 1, MaxPeeked);
+    /// <summary>
+    /// Each waiting member peeks at the new events. If they are many, large or in a file, one entry that scans them all costs less.
+    /// </summary>
+    private bool IsTooMuchToPeek => topic.Log.Last - Backlog.Scanned > MaxPeeked
+        || topic.Log.IsLargerThan(MaxPeekedBytes, Backlog.Scanned + 1, MaxPeeked)
+        || !topic.Log.IsRecent(Backlog.Scanned + 1);
 
     public Rejection? CheckMember(string member) =>
         Options.Webhook is not null && member != Webhook.Member

@@ -66,9 +66,11 @@ internal sealed record FilterProblemQuery(string Topic, GroupFilter Filter) : Ru
         }
 
         var log = context.Get<EventStore>().TopicOf(Topic).Log;
-        var newest = new Lazy<List<Event>>(
-            () => log.Slice(Math.Max(log.First, log.Last - SampledEvents + 1), SampledEvents, EventStore.MaxDeliveryBytes));
-        return (new FilterProblem(new FilterRules(Filter).NameComparedWithNumbers(newest)), null);
+        var from = Math.Max(log.First, log.Last - SampledEvents + 1);
+        return (log.Read(from, Sample), null);
+
+        FilterProblem Sample(EventLog events) => new(new FilterRules(Filter).NameComparedWithNumbers(
+            new(() => events.Slice(from, SampledEvents, EventStore.MaxDeliveryBytes))));
     }
 }
 

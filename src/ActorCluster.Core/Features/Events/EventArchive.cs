@@ -14,6 +14,7 @@ public sealed class EventArchive
 
     private readonly Func<IEnumerable<EventLog>> _logs;
     private readonly Dictionary<IEventFile, long> _usedBytes = [];
+    private readonly Lock _cacheGate = new();
     private readonly Dictionary<EventChunk, Event[]> _cache = [];
     private readonly Queue<EventChunk> _cached = [];
     private long _cachedBytes;
@@ -28,6 +29,9 @@ public sealed class EventArchive
 
     /// <summary>The bytes added to topics beyond those of commands, since this state was made or loaded: dead letters and traces.</summary>
     public long CopiedBytes { get; internal set; }
+
+    /// <summary>The thread that is beginning a query, or 0. Writes wait for that thread, so it must not read a file.</summary>
+    internal int QueryingThread { get; set; }
 
     /// <summary>The files that the state still needs.</summary>
     public IReadOnlyList<IEventFile> Files => [.. _usedBytes.Keys];
@@ -108,23 +112,40 @@ public sealed class EventArchive
         }
     }
 
+    /// <summary>Any thread may ask. No lock is held while a file is read.</summary>
     internal Event[] EventsOf(EventChunk chunk)
     {
-        if (_cache.TryGetValue(chunk, out var events))
+        // Also if the chunk is cached, so that the mistake shows in every test.
+        if (chunk.Place is not null && QueryingThread == Environment.CurrentManagedThreadId)
         {
-            return events;
+            throw new InvalidOperationException("a query must read event files through EventLog.Read or a frozen log");
         }
 
-        while (_cachedBytes > MaxCachedBytes)
+        lock (_cacheGate)
         {
-            var oldest = _cached.Dequeue();
-            _cache.Remove(oldest);
-            _cachedBytes -= WeightOf(oldest);
+            if (_cache.TryGetValue(chunk, out var cached))
+            {
+                return cached;
+            }
         }
 
-        _cache[chunk] = events = chunk.Decode();
-        _cached.Enqueue(chunk);
-        _cachedBytes += WeightOf(chunk);
+        var events = chunk.Decode();
+        lock (_cacheGate)
+        {
+            while (_cachedBytes > MaxCachedBytes)
+            {
+                var oldest = _cached.Dequeue();
+                _cache.Remove(oldest);
+                _cachedBytes -= WeightOf(oldest);
+            }
+
+            if (_cache.TryAdd(chunk, events))
+            {
+                _cached.Enqueue(chunk);
+                _cachedBytes += WeightOf(chunk);
+            }
+        }
+
         return events;
     }
 

@@ -1,3 +1,7 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using ActorCluster.Core.Storage;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>
@@ -10,10 +14,17 @@ internal sealed class EventLog(EventArchive archive)
     private const int TraceBytes = 56;
     private const int LargestFrameBytes = 1024;
 
-    private readonly List<EventChunk> _chunks = [];
+    /// <summary>Live readers are behind by at most a batch, and a change of thread would delay each of their events.</summary>
+    private const int RecentChunks = 16;
+
+    /// <summary>Frozen copies share it, so that only one of them has to read the first chunk.</summary>
+    private readonly StrongBox<Outline?> _outline = new();
+    private ImmutableList<EventChunk> _chunks = [];
     private List<Event> _tail = [];
     private long _tailBytes;
-    private (long First, (long AtUnixMs, long Bytes)[] Events) _outline = (0, []);
+
+    /// <summary>The index of the chunk that was read last. It may be out of date.</summary>
+    private int _hint;
 
     public long First { get; private set => field = Counted(field, value, -FrameBytes); } = 1;
 
@@ -35,7 +46,10 @@ internal sealed class EventLog(EventArchive archive)
     /// <summary>When the first event was published; there must be one.</summary>
     public long OldestUnixMs => Ceilings.Limit(First, OutlineOf(First).AtUnixMs);
 
-    public List<TimeCeiling> Ceilings { get; } = [];
+    /// <summary>As <see cref="OldestUnixMs"/>; null if a chunk would have to be read.</summary>
+    public long? KnownOldestUnixMs => KnownOutlineOf(First) is { } oldest ? Ceilings.Limit(First, oldest.AtUnixMs) : null;
+
+    public List<TimeCeiling> Ceilings { get; private set; } = [];
 
     private long TailFirst => Last - _tail.Count + 1;
 
@@ -48,12 +62,50 @@ internal sealed class EventLog(EventArchive archive)
                 return _tail[(int)(offset - TailFirst)];
             }
 
-            var chunk = _chunks[FirstChunkWith(offset, static chunk => chunk.Last)];
+            var chunk = ChunkOf(offset);
             return archive.EventsOf(chunk)[offset - chunk.First];
         }
     }
 
     public Event? Find(long offset) => offset >= First && offset <= Last ? this[offset] : null;
+
+    /// <summary>Whether the events from an offset on are few and in memory, so that a query may read them on the applying thread.</summary>
+    public bool IsRecent(long from)
+    {
+        for (var at = _chunks.Count - 1; from < TailFirst && at >= 0 && _chunks[at].Last >= from; at--)
+        {
+            if (_chunks[at].Place is not null || _chunks.Count - at > RecentChunks)
+            {
+                return false;
+            }
+        }
+
+        return true;
+    }
+
+    /// <summary>Answers a query about the events from an offset on: at once if they are recent, and otherwise from a frozen copy.</summary>
+    public QueryResult Read(long from, Func<EventLog, QueryResult> read)
+    {
+        if (IsRecent(from))
+        {
+            return read(this);
+        }
+
+        var frozen = Freeze();
+        return new DeferredResult(() => read(frozen));
+    }
+
+    /// <summary>
+    /// A copy that one other thread may read while this log changes. It does not keep its files from being deleted: a read that misses
+    /// one is repeated on the current state.
+    /// </summary>
+    public EventLog Freeze()
+    {
+        var frozen = (EventLog)MemberwiseClone();
+        frozen._tail = [.. _tail];
+        frozen.Ceilings = [.. Ceilings];
+        return frozen;
+    }
 
     /// <summary>Whether some events have more than so many bytes. It reads no file, and counts chunks and the tail whole.</summary>
     public bool IsLargerThan(long bytes, long from, int count)
@@ -127,11 +179,11 @@ internal sealed class EventLog(EventArchive archive)
             }
         }
 
-        _chunks.RemoveRange(0, passed);
+        _chunks = _chunks.RemoveRange(0, passed);
         if (First > Last)
         {
-            (_tail, _tailBytes, _outline) = ([], 0, (0, []));
-            _chunks.TrimExcess();
+            (_tail, _tailBytes) = ([], 0);
+            _outline.Value = null;
         }
     }
 
@@ -160,7 +212,7 @@ internal sealed class EventLog(EventArchive archive)
                 bytes += size;
             }
 
-            _chunks.Add(new EventChunk(TailFirst + begin, end - begin, _tail[end - 1].AtUnixMs, bytes, writer.Take()));
+            _chunks = _chunks.Add(new EventChunk(TailFirst + begin, end - begin, _tail[end - 1].AtUnixMs, bytes, writer.Take()));
         }
 
         (_tail, _tailBytes) = ([], 0);
@@ -174,7 +226,7 @@ internal sealed class EventLog(EventArchive archive)
         {
             if (same.Key < _chunks.Count)
             {
-                _chunks[same.Key] = _chunks[same.Key].Erasing(same);
+                _chunks = _chunks.SetItem(same.Key, _chunks[same.Key].Erasing(same));
                 continue;
             }
 
@@ -188,12 +240,12 @@ internal sealed class EventLog(EventArchive archive)
     /// <param name="places">By <see cref="EventChunk.Original"/>: the chunks that were written, and where.</param>
     public void Move(IReadOnlyDictionary<EventChunk, KeyValuePair<EventChunk, ChunkPlace>> places)
     {
-        for (var i = 0; i < _chunks.Count; i++)
+        foreach (var (i, chunk) in _chunks.Index())
         {
-            if (places.TryGetValue(_chunks[i].Original, out var written))
+            if (places.TryGetValue(chunk.Original, out var written))
             {
-                archive.Forget(_chunks[i]);
-                _chunks[i] = _chunks[i].MovedTo(written.Value, written.Key);
+                archive.Forget(chunk);
+                _chunks = _chunks.SetItem(i, chunk.MovedTo(written.Value, written.Key));
                 archive.Use(_chunks[i]);
             }
         }
@@ -207,7 +259,7 @@ internal sealed class EventLog(EventArchive archive)
 
     public void Restore(EventChunk chunk)
     {
-        _chunks.Add(chunk);
+        _chunks = _chunks.Add(chunk);
         archive.Use(chunk);
         (Last, Bytes) = (chunk.Last, Bytes + chunk.Bytes);
     }
@@ -247,24 +299,36 @@ internal sealed class EventLog(EventArchive archive)
 
     /// <summary>
     /// The time and size of an event. Retention asks at every publish, and the archive's cache cannot hold the oldest chunks of hundreds
-    /// of topics, so those of one chunk are remembered here.
+    /// of topics, so those of the first chunk are remembered here.
     /// </summary>
     private (long AtUnixMs, long Bytes) OutlineOf(long offset)
     {
-        if (offset >= TailFirst)
+        if (KnownOutlineOf(offset) is { } known)
         {
-            return Of(this[offset]);
+            return known;
         }
 
-        if (offset < _outline.First || offset >= _outline.First + _outline.Events.Length)
+        if (offset == First)
         {
-            var chunk = _chunks[FirstChunkWith(offset, static chunk => chunk.Last)];
-            _outline = (chunk.First, Array.ConvertAll(archive.EventsOf(chunk), Of));
+            var chunk = ChunkOf(offset);
+            _outline.Value = new(chunk.First, Array.ConvertAll(archive.EventsOf(chunk), Outline.Of));
         }
 
-        return _outline.Events[offset - _outline.First];
+        return Outline.Of(this[offset]);
+    }
 
-        static (long, long) Of(Event each) => (each.AtUnixMs, EventChunk.SizeOf(each));
+    private (long AtUnixMs, long Bytes)? KnownOutlineOf(long offset) =>
+        offset >= TailFirst ? Outline.Of(this[offset]) : _outline.Value?.Find(offset);
+
+    private EventChunk ChunkOf(long offset)
+    {
+        if (_hint < _chunks.Count && _chunks[_hint] is var hinted && hinted.First <= offset && offset <= hinted.Last)
+        {
+            return hinted;
+        }
+
+        _hint = FirstChunkWith(offset, static chunk => chunk.Last);
+        return _chunks[_hint];
     }
 
     private int FirstChunkWith(long atLeast, Func<EventChunk, long> valueOf)
@@ -284,5 +348,13 @@ internal sealed class EventLog(EventArchive archive)
     {
         archive.RetainedBytes += (after - before) * bytesEach;
         return after;
+    }
+
+    private sealed record Outline(long First, (long AtUnixMs, long Bytes)[] Events)
+    {
+        public static (long AtUnixMs, long Bytes) Of(Event each) => (each.AtUnixMs, EventChunk.SizeOf(each));
+
+        public (long AtUnixMs, long Bytes)? Find(long offset) =>
+            offset >= First && offset < First + Events.Length ? Events[offset - First] : null;
     }
 }

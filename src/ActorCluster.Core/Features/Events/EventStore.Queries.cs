@@ -1,3 +1,5 @@
+using ActorCluster.Core.Storage;
+
 namespace ActorCluster.Core.Events;
 
 /// <content>What can be asked.</content>
@@ -10,19 +12,8 @@ public sealed partial class EventStore
 
     public (EventsResult? Result, Rejection? Rejection) Ask(EventsQuery query)
     {
-        if ((EventRules.Check(query) ?? TopicOf(query.Topic).SpreadRejection) is { } rejection)
-        {
-            return (null, rejection);
-        }
-
-        var log = TopicOf(query.Topic).Log;
-        if (query.From.Value < log.First && !query.SkipsRemoved)
-        {
-            return (null, EventRules.Removed(query.Topic, query.From, new(log.First)));
-        }
-
-        var events = log.Slice(Math.Max(log.First, query.From.Value), query.MaxEvents, query.MaxBytes, countsTexts: true);
-        return (new EventsResult(events, new(log.Last)) { First = new(log.First) }, null);
+        var (result, rejection) = DeferredResult.Resolve(Begin(query));
+        return ((EventsResult?)result, rejection);
     }
 
     public TopicsResult Ask(TopicsQuery query) => new([.. Existing.Select(InfoOf)]);
@@ -38,7 +29,29 @@ public sealed partial class EventStore
         };
     }
 
-    public (QueryResult? Result, Rejection? Rejection) Ask(EventQuery query)
+    public (QueryResult? Result, Rejection? Rejection) Ask(EventQuery query) => DeferredResult.Resolve(Begin(query));
+
+    internal (QueryResult? Result, Rejection? Rejection) Begin(EventsQuery query)
+    {
+        if ((EventRules.Check(query) ?? TopicOf(query.Topic).SpreadRejection) is { } rejection)
+        {
+            return (null, rejection);
+        }
+
+        var log = TopicOf(query.Topic).Log;
+        if (query.From.Value < log.First && !query.SkipsRemoved)
+        {
+            return (null, EventRules.Removed(query.Topic, query.From, new(log.First)));
+        }
+
+        var from = Math.Max(log.First, query.From.Value);
+        return (log.Read(from, Page), null);
+
+        EventsResult Page(EventLog events) =>
+            new(events.Slice(from, query.MaxEvents, query.MaxBytes, countsTexts: true), new(events.Last)) { First = new(events.First) };
+    }
+
+    internal (QueryResult? Result, Rejection? Rejection) Begin(EventQuery query)
     {
         var rejection = query switch
         {
@@ -92,30 +105,35 @@ public sealed partial class EventStore
         GroupStatusQuery(var name, _) all => new GroupStatuses(
             [.. Named(TopicOf(name).GroupNames(), each => each, all.Prefix, all.From).Take(all.Limit).Select(TopicOf(name).StatusOf)!],
             LastOf(name)),
-        OffsetQuery(var name, var start) => new OffsetResult(new(TopicOf(name).Log.OffsetOf(start)), new(TopicOf(name).Log.First)),
+        OffsetQuery(var name, var start) => TopicOf(name).Log.Read(
+            start.Kind == StartKind.Time ? 0 : long.MaxValue, log => new OffsetResult(new(log.OffsetOf(start)), new(log.First))),
         ReceiveDueQuery(var name, var group, var member) => GroupOf(name, group).DueFor(member),
         HeldDeliveriesQuery(var name, var group, var member, var offsets) => GroupOf(name, group).DeliveriesAt(member, offsets),
-        TopicDutiesQuery => new TopicDuties(
-            [.. _topics.Values.Select(topic => (topic.Name, topic.DueUnixMs)).Where(due => due.DueUnixMs < long.MaxValue)],
-            [.. _topics.Values.SelectMany(topic => topic.Groups.Values.Select(each => HookOf(topic.Name, each))).OfType<WebhookGroup>()])
-        {
-            RedeliveryAtUnixMs = _topics.Values.SelectMany(topic => topic.Groups.Values).Select(each => each.Backlog.NextDue?.DueUnixMs)
-                .Concat(_topics.Values.Select(topic => (long?)topic.Delayed.NextDueUnixMs)).Min() ?? long.MaxValue,
-            AwaitedAtUnixMs = _topics.Values.Min(topic => (long?)topic.AwaitedAtUnixMs) ?? long.MaxValue,
-            Pauses =
-            [
-                .. from topic in _topics.Values
-                   from each in topic.Groups.Values
-                   where each.Options.Webhook is not null
-                   let paused = each.Backlog.LongestPaused?.AsFailing()
-                   where paused is not null
-                   select (topic.Name, each.Name, paused),
-            ],
-        },
+        TopicDutiesQuery => Duties(),
         ReportedProjectionsQuery(var member) => Projections.Of(member),
         StoredOptionsQuery(var name, var group) =>
             new StoredOptions(TopicOf(name).Options, TopicOf(name).Groups.GetValueOrDefault(group)?.Options),
         WebhookQuery(var name, var group) => new WebhookResult(HookOf(name, GroupOf(name, group))),
         _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about events"),
     };
+
+    private QueryResult Duties()
+    {
+        var groups = _topics.Values.SelectMany(topic => topic.Groups.Values, (topic, group) => (Topic: topic.Name, Group: group));
+        var duties = new TopicDuties([], [.. groups.Select(each => HookOf(each.Topic, each.Group)).OfType<WebhookGroup>()])
+        {
+            RedeliveryAtUnixMs = groups.Select(each => each.Group.Backlog.NextDue?.DueUnixMs)
+                .Concat(_topics.Values.Select(topic => (long?)topic.Delayed.NextDueUnixMs)).Min() ?? long.MaxValue,
+            AwaitedAtUnixMs = _topics.Values.Min(topic => (long?)topic.AwaitedAtUnixMs) ?? long.MaxValue,
+            Pauses =
+            [
+                .. from each in groups
+                   where each.Group.Options.Webhook is not null
+                   let paused = each.Group.Backlog.LongestPaused?.AsFailing()
+                   where paused is not null
+                   select (each.Topic, each.Group.Name, paused),
+            ],
+        };
+        return TopicDue.Answer(_topics.Values, due => duties with { Maintenance = [.. due] });
+    }
 }

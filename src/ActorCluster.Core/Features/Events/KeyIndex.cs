@@ -79,17 +79,17 @@ internal sealed class KeyIndex(Topic topic)
         }
     }
 
-    /// <summary>The events from one version through another, forwards or backwards.</summary>
-    public IEnumerable<VersionedEvent> Read(string key, long lowest, long highest, bool isBackwards)
+    /// <summary>The events from one version through another, forwards or backwards. Any thread may read frozen rows and logs.</summary>
+    public IEnumerable<VersionedEvent> Read(IStoreReader rows, EventLog log, string key, long lowest, long highest, bool isBackwards)
     {
         var (from, to) = (KeyOf(key).Number(lowest).Span.ToArray(), KeyOf(key).Number(highest + 1).Span.ToArray());
-        foreach (var row in lowest <= highest ? Store.Rows(EventTables.Entries, from, to, isBackwards) : [])
+        foreach (var row in lowest <= highest ? rows.Rows(EventTables.Entries, from, to, isBackwards) : [])
         {
             var reader = new CompactReader(row.Value);
             var (version, offset) = (new StoreKeyReader(row.Key.AsSpan(^sizeof(long))).Number(), reader.Number());
 
             // An indexed dead-letter topic keeps the row of a copy that was erased with its original.
-            var each = reader.IsAtEnd ? topic.Log[offset] : EventChunk.Read(ref reader, new(offset));
+            var each = reader.IsAtEnd ? log[offset] : EventChunk.Read(ref reader, new(offset));
             if (!each.IsErased)
             {
                 yield return new(version, each);

@@ -70,6 +70,9 @@ internal sealed record StreamChanged(long ErasedEvents) : LocalResult;
 /// <summary>Reads a page of one key's events. The first event comes whatever its size.</summary>
 internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long MaxBytes) : RuleQuery
 {
+    /// <summary>So many recent events are read on the applying thread, as a live reader of the key needs them.</summary>
+    private const int MaxReadAtOnce = 32;
+
     /// <summary>The first version to read; null: the first, or backwards the last.</summary>
     public long? FromVersion { get; init; }
 
@@ -93,8 +96,24 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
         var snapshot = Snapshot is var (name, tag) && topic.Keys.FindSnapshot(Key, name) is { } found && found.Tag == tag ? found : null;
         var from = (snapshot?.Version + 1) ?? (FromOffset is { } offset ? topic.Keys.FirstVersionFrom(Key, offset) : FromVersion);
         var (lowest, highest) = IsBackwards ? (1, Math.Min(from ?? version, version)) : (from ?? 1, version);
+        var page = new StreamPage(version, [], null, snapshot, topic.Log.First, topic.Log.Last);
+        var keys = topic.Keys;
+        if (lowest > highest || (highest - lowest < MaxReadAtOnce && topic.Log.IsRecent(keys.OffsetOf(Key, lowest))))
+        {
+            return (Fill(page, keys.Read(context.Store, topic.Log, Key, lowest, highest, IsBackwards)), null);
+        }
+
+        var log = topic.Log.Freeze();
+        return (new DeferredResult(context.Store, rows => (Fill(page, keys.Read(rows, log, Key, lowest, highest, IsBackwards)), null))
+        {
+            IsBrief = true,
+        }, null);
+    }
+
+    private StreamPage Fill(StreamPage page, IEnumerable<VersionedEvent> stream)
+    {
         var (events, bytes, next) = (new List<VersionedEvent>(), 0L, (long?)null);
-        foreach (var each in topic.Keys.Read(Key, lowest, highest, IsBackwards))
+        foreach (var each in stream)
         {
             bytes += EventChunk.SizeOf(each.Event);
             if (events.Count == MaxEvents || (bytes > MaxBytes && events.Count > 0))
@@ -106,7 +125,7 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
             events.Add(each);
         }
 
-        return (new StreamPage(version, events, next, snapshot, topic.Log.First, topic.Log.Last), null);
+        return page with { Events = events, NextVersion = next };
     }
 }
 

@@ -70,15 +70,24 @@ internal sealed class Topic(string name, EventStore store)
         }
     }
 
-    /// <summary>When <see cref="Maintain"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
-    public long DueUnixMs => Math.Min(
-        Math.Min(AwaitedAtUnixMs, _groups.IsEmpty ? long.MaxValue : _groups.Values.Min(group => group.DueUnixMs)),
-        Math.Min(ExpiresAtLatestUnixMs(), (Ids.NextToForgetUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue));
+    /// <summary>When <see cref="Maintain"/> has something to do. It reads no file.</summary>
+    public TopicDue Due
+    {
+        get
+        {
+            var ofGroups = _groups.IsEmpty ? long.MaxValue : _groups.Values.Min(group => group.DueUnixMs);
+            var ofIds = (Ids.NextToForgetUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue;
+            var due = Math.Min(AwaitedAtUnixMs, Math.Min(ofGroups, ofIds));
+            return !CanExpire ? new(name, due)
+                : Log.KnownOldestUnixMs is { } oldest ? new(name, Math.Min(due, oldest + Options.MaxAgeMs))
+                : new(name, due, Log.Freeze(), Options.MaxAgeMs);
+        }
+    }
 
     /// <inheritdoc cref="TopicDuties.AwaitedAtUnixMs"/>
     public long AwaitedAtUnixMs => Keys.IsBehind ? 0 : Delayed.NextDueUnixMs;
 
-    private long ExpiresUnixMs => Options.MaxAgeMs > 0 && Log.First <= Log.Last ? Log.OldestUnixMs + Options.MaxAgeMs : long.MaxValue;
+    private bool CanExpire => Options.MaxAgeMs > 0 && Log.First <= Log.Last;
 
     public ConsumerGroup AddGroup(string group, long position)
     {
@@ -215,7 +224,7 @@ internal sealed class Topic(string name, EventStore store)
     {
         var first = Log.First;
         var through = Options.MaxEvents > 0 ? Log.Last - Options.MaxEvents : 0;
-        if (ExpiresUnixMs <= nowUnixMs)
+        if (CanExpire && Log.OldestUnixMs + Options.MaxAgeMs <= nowUnixMs)
         {
             through = Math.Max(through, Log.FirstSince(nowUnixMs - Options.MaxAgeMs + 1) - 1);
         }
@@ -321,19 +330,6 @@ internal sealed class Topic(string name, EventStore store)
         Delayed.Add(single, dueUnixMs);
         store.Touch(this);
         return 0;
-    }
-
-    /// <summary>One damaged file must not hide the duties of all topics. Retention meets the damage once the whole chunk is due.</summary>
-    private long ExpiresAtLatestUnixMs()
-    {
-        try
-        {
-            return ExpiresUnixMs;
-        }
-        catch (Exception cause) when (Log.Chunks is [{ Place.File: var file }, ..] && file.IsReadFailure(cause))
-        {
-            return Log.Chunks[0].LastAtUnixMs + Options.MaxAgeMs;
-        }
     }
 
     /// <summary>The lowest position of all groups; 0 while it is known to be before the first event.</summary>

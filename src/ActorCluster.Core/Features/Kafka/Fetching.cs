@@ -21,7 +21,7 @@ internal sealed record FetchQuery(IReadOnlyList<PartitionFetch> Partitions, long
     private const int TraceBytes = 88;
     private const int BatchBytes = 61;
 
-    /// <summary>Each jump over other partitions' records may read a chunk, and all writes wait meanwhile.</summary>
+    /// <summary>Each jump over other partitions' records may read a chunk, which the result keeps in memory.</summary>
     private const long MaxSkippedBytes = 16 << 20;
 
     public static long SizeOf(Event each) => each.IsErased
@@ -29,27 +29,24 @@ internal sealed record FetchQuery(IReadOnlyList<PartitionFetch> Partitions, long
         : EventChunk.SizeOf(each) + RecordBytes + (6 * each.Headers.Count) + (each is { Type: "", MessageId: "" } ? 0 : OwnHeadersBytes)
             + (each.Trace is { } trace ? TraceBytes + trace.State.Length : 0);
 
-    public override FetchedPartition[] Find(RuleContext context)
+    /// <summary>Reads the partitions from the views and rows of one moment.</summary>
+    /// <param name="rows">Has the partitions' runs.</param>
+    /// <param name="sources">For each of <see cref="Partitions"/>, its view, or why it has none.</param>
+    public FetchedPartition[] ReadFrom(IStoreReader rows, IEnumerable<(KafkaError Error, PartitionView? View)> sources)
     {
         var (taken, skipped) = (0L, 0L);
-        return [.. Partitions.Select(Read)];
+        return [.. Partitions.Zip(sources, (fetch, source) => source.View is { } view ? Read(fetch, view) : new(source.Error, -1, -1, []))];
 
-        FetchedPartition Read(PartitionFetch fetch)
+        FetchedPartition Read(PartitionFetch fetch, PartitionView view)
         {
-            var (topic, partition) = (context.Topic(fetch.Topic), fetch.Partition);
-            if (topic.ErrorOf(partition) is not KafkaError.None and var error)
-            {
-                return new(error, -1, -1, []);
-            }
-
-            var (start, next) = (topic.Partitions.StartOf(partition), topic.Partitions.NextOf(partition));
+            var (start, next) = (view.Start, view.Next);
             if (fetch.Offset < start || fetch.Offset > next)
             {
                 return new(KafkaError.OffsetOutOfRange, start, next, []);
             }
 
             var (events, bytes, room) = (new List<Event>(), (long)BatchBytes, Math.Min(fetch.MaxBytes, MaxBytes - taken));
-            foreach (var each in taken > 0 && (room <= 0 || skipped > MaxSkippedBytes) ? [] : EventsOf(topic, fetch))
+            foreach (var each in taken > 0 && (room <= 0 || skipped > MaxSkippedBytes) ? [] : EventsOf(view, fetch.Offset))
             {
                 var size = SizeOf(each);
                 if ((taken > 0 || events.Count > 0) && (bytes + size > room || skipped > MaxSkippedBytes))
@@ -65,19 +62,38 @@ internal sealed record FetchQuery(IReadOnlyList<PartitionFetch> Partitions, long
             return new(KafkaError.None, start, next, events, events.Count > 0 ? bytes : 0);
         }
 
-        IEnumerable<Event> EventsOf(Topic topic, PartitionFetch fetch)
+        IEnumerable<Event> EventsOf(PartitionView view, long offset)
         {
-            var (end, eventBytes) = (0L, topic.Log.Bytes / Math.Max(1, topic.Log.Last - topic.Log.First + 1));
-            foreach (var run in topic.Partitions.RunsFrom(fetch.Partition, fetch.Offset))
+            var (end, eventBytes) = (0L, view.Log.Bytes / Math.Max(1, view.Log.Last - view.Log.First + 1));
+            foreach (var run in view.RunsFrom(rows, offset))
             {
                 skipped += Math.Min(EventChunk.FullBytes, (run.LogOffset - end) * eventBytes);
                 for (end = run.LogOffset; end < run.LogEnd; end++)
                 {
-                    yield return topic.Log[end];
+                    yield return view.Log[end];
                 }
             }
         }
     }
+
+    protected override QueryResult Find(RuleContext context)
+    {
+        var sources = Partitions.Select(fetch => SourceOf(context.Topic(fetch.Topic), fetch.Partition)).ToList();
+        var offsets = Partitions.Zip(sources, (fetch, source) => (fetch.Offset, source.View));
+        if (offsets.All(each => each.View is not { } view || view.Log.IsRecent(view.LogOffsetOf(context.Store, each.Offset))))
+        {
+            return Now(ReadFrom(context.Store, sources));
+        }
+
+        var logs = sources.Select(source => source.View?.Log).OfType<EventLog>().Distinct().ToDictionary(log => log, log => log.Freeze());
+        var frozen = sources.Select(source => (source.Error, source.View is { } view ? view with { Log = logs[view.Log] } : null));
+        return Later(context, rows => ReadFrom(rows, frozen));
+    }
+
+    private static (KafkaError Error, PartitionView? View) SourceOf(Topic topic, int partition) =>
+        topic.ErrorOf(partition) is not KafkaError.None and var error
+            ? (error, null)
+            : (KafkaError.None, topic.Partitions.ViewOf(partition));
 }
 
 /// <param name="Error">Kafka's code.</param>
@@ -94,22 +110,32 @@ internal sealed record OffsetSearch(string Topic, int Partition, long UnixMs, lo
 
     private const int StepBytes = 256 << 10;
 
-    public override FoundOffset Find(RuleContext context)
+    protected override QueryResult Find(RuleContext context)
     {
-        var partitions = context.Topic(Topic).Partitions;
-        var error = UnixMs < Earliest ? KafkaError.UnsupportedVersion : context.Topic(Topic).ErrorOf(Partition);
+        var topic = context.Topic(Topic);
+        var error = UnixMs < Earliest ? KafkaError.UnsupportedVersion : topic.ErrorOf(Partition);
         if (error != KafkaError.None)
         {
-            return new(error);
+            return Now(new(error));
         }
 
+        var view = topic.Partitions.ViewOf(Partition);
         if (UnixMs < 0)
         {
-            return new(KafkaError.None, UnixMs == Latest ? partitions.NextOf(Partition) : partitions.StartOf(Partition));
+            return Now(new(KafkaError.None, UnixMs == Latest ? view.Next : view.Start));
         }
 
-        var offset = partitions.OffsetAt(Partition, partitions.Times.NextCandidate(partitions.LogOffsetOf(Partition, From), UnixMs));
-        var read = new FetchQuery([new(Topic, Partition, offset, StepBytes)], StepBytes).Find(context)[0];
+        var frozen = view with { Log = topic.Log.Freeze() };
+        var times = topic.Partitions.Times;
+        var markedFrom = times.MarkedFrom;
+        return Later(
+            context, rows => Step(rows, frozen, times.NextCandidate(rows, frozen.Log, markedFrom, frozen.LogOffsetOf(rows, From), UnixMs)));
+    }
+
+    private FoundOffset Step(IStoreReader rows, PartitionView view, long logOffset)
+    {
+        var offset = view.OffsetAt(rows, logOffset);
+        var read = new FetchQuery([new(Topic, Partition, offset, StepBytes)], StepBytes).ReadFrom(rows, [(KafkaError.None, view)])[0];
         foreach (var each in read.Events)
         {
             if (!each.IsErased && TimeMarks.TimestampOf(each) >= UnixMs)

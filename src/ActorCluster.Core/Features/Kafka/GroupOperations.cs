@@ -82,7 +82,8 @@ internal sealed record DeleteKafkaGroup(string Group) : GroupOperation(Group)
             return new(group, group.State == GroupState.Dead ? KafkaError.GroupIdNotFound : KafkaError.NonEmptyGroup);
         }
 
-        foreach (var topic in new CommitsQuery(Group).Find(context).Select(each => context.Topic(each.Topic)).Distinct())
+        var commits = TopicCommits.Read(context.Store, new StoreKey().Text(Group));
+        foreach (var topic in commits.Select(each => context.Topic(each.Topic)).Distinct().ToList())
         {
             topic.Partitions.Commits.Remove(Group);
             topic.Retain(context.NowUnixMs);
@@ -145,20 +146,20 @@ internal sealed record GroupView(KafkaGroup Group, long NowUnixMs, long Index);
 
 internal sealed record KafkaGroupQuery(string Group) : KafkaQuery<GroupView>
 {
-    public override GroupView Find(RuleContext context) =>
-        new(context.Open<GroupTable>().Find(Group), context.NowUnixMs, context.Entry.Index.Value);
+    protected override QueryResult Find(RuleContext context) =>
+        Now(new(context.Open<GroupTable>().Find(Group), context.NowUnixMs, context.Entry.Index.Value));
 }
 
 internal sealed record KafkaGroupsQuery : KafkaQuery<(string Group, string ProtocolType)[]>
 {
-    public override (string Group, string ProtocolType)[] Find(RuleContext context) => [.. context.Open<GroupTable>().List()];
+    protected override QueryResult Find(RuleContext context) => Later(context, rows => [.. GroupTable.List(rows)]);
 }
 
 internal sealed record CommitsQuery(string Group) : KafkaQuery<PartitionCommit[]>
 {
-    public override PartitionCommit[] Find(RuleContext context) =>
+    protected override QueryResult Find(RuleContext context) => Later(context, rows =>
     [
-        .. TopicCommits.Read(context.Store, new StoreKey().Text(Group))
+        .. TopicCommits.Read(rows, new StoreKey().Text(Group))
             .Select(row => new PartitionCommit(row.Topic, row.Partition, row.Committed.Offset, row.Metadata)),
-    ];
+    ]);
 }

@@ -21,7 +21,7 @@ internal sealed class GroupTable(RuleContext context) : IStatePart<GroupTable>
 
     public static GroupTable Open(RuleContext context) => new(context);
 
-    public IEnumerable<(string Group, string ProtocolType)> List() => context.Store.Rows(Groups.Table, [], [])
+    public static IEnumerable<(string Group, string ProtocolType)> List(IStoreReader rows) => rows.Rows(Groups.Table, [], [])
         .Select(row => Read(new StoreKeyReader(row.Key).Text(), new(row.Value))).Select(group => (group.Name, group.ProtocolType));
 
     /// <summary>A group that does not exist is dead.</summary>

@@ -36,9 +36,15 @@ internal sealed record Found<T>(T Value) : QueryResult;
 /// <summary>A query that cannot be rejected.</summary>
 internal abstract record KafkaQuery<T> : RuleQuery
 {
-    public sealed override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) => (new Found<T>(Find(context)), null);
+    public sealed override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) => (Find(context), null);
 
-    public abstract T Find(RuleContext context);
+    /// <summary>Returns the result of <see cref="Now"/> or <see cref="Later"/>.</summary>
+    protected abstract QueryResult Find(RuleContext context);
+
+    protected static QueryResult Now(T value) => new Found<T>(value);
+
+    protected static QueryResult Later(RuleContext context, Func<IStoreReader, T> read) =>
+        new DeferredResult(context.Store, rows => (Now(read(rows)), null)) { IsBrief = true };
 }
 
 internal static class KafkaContext

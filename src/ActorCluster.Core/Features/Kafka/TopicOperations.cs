@@ -48,7 +48,7 @@ internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = n
 /// <summary>Asks what an operation would answer.</summary>
 internal sealed record ShapeQuery(ShapeTopic Shape) : KafkaQuery<Outcome>
 {
-    public override Outcome Find(RuleContext context) => Shape.Plan(context).Problem;
+    protected override QueryResult Find(RuleContext context) => Now(Shape.Plan(context).Problem);
 }
 
 /// <summary>Deletes a partition's records before an offset; -1: all. The result is an <see cref="Outcome"/>.</summary>
@@ -81,9 +81,9 @@ internal sealed record TopicShape(string Topic, int Partitions, TopicOptions Opt
 /// <param name="Topics">Null: all that exist.</param>
 internal sealed record ShapesQuery(IReadOnlyList<string>? Topics) : KafkaQuery<TopicShape[]>
 {
-    public override TopicShape[] Find(RuleContext context) =>
+    protected override QueryResult Find(RuleContext context) => Now(
     [
         .. from topic in Topics?.Select(context.Topic) ?? context.Get<EventStore>().AllTopics.Where(topic => topic.Exists)
            select new TopicShape(topic.Name, topic.Exists ? topic.Partitions.Count : 0, topic.Options),
-    ];
+    ]);
 }

@@ -22,8 +22,7 @@ internal sealed record SpaceActivityQuery : RuleQuery
             || SubscriptionTable.All(context.Store).Any()
             || ForwardTable.All(context.Store).Any()
             || topics.Any(topic => topic.Groups.Values.Any(group => group.Options.Webhook is not null));
-        var due = topics.Min(topic => (long?)topic.DueUnixMs) ?? long.MaxValue;
-        return (new SpaceActivity(hasWork, due), null);
+        return (TopicDue.Answer(topics, due => new SpaceActivity(hasWork, due.Min(each => (long?)each.AtUnixMs) ?? long.MaxValue)), null);
     }
 
     /// <summary>Without a worker nothing can run, and a worker's connection keeps the space awake.</summary>

@@ -37,7 +37,8 @@ internal static class SubscriptionTable
 internal sealed record SubscriptionsQuery : RuleQuery
 {
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
-        (new FoundSubscriptions([.. SubscriptionTable.All(context.Store)]), null);
+        (new DeferredResult(context.Store, rows => (new FoundSubscriptions([.. SubscriptionTable.All(rows)]), null)) { IsBrief = true },
+            null);
 }
 
 /// <summary>Asks for one subscription; the result is empty if it does not exist.</summary>

@@ -27,19 +27,23 @@ internal sealed record EntityQuery(string Id, bool WithState) : RuleQuery
 {
     public WaitDepth? Waits { get; init; }
 
-    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
+    /// <summary>What an entity waits for may take its whole mailbox to find.</summary>
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
+        (Waits is null ? Read(context.Store) : new DeferredResult(context.Store, rows => (Read(rows), null)), null);
+
+    private EntityPage Read(IStoreReader rows)
     {
-        var items = Waits is null ? null : new ItemWaits(context.Store, Waits.HidesOthers);
+        var items = Waits is null ? null : new ItemWaits(rows, Waits.HidesOthers);
 
         // An entity that has nothing but a parked signal has no row.
-        var found = WorkflowRows.Entity(context.Store, Id) ?? (items?.ParkedOf(Id).Any() == true ? new Entity(Id) : null);
+        var found = WorkflowRows.Entity(rows, Id) ?? (items?.ParkedOf(Id).Any() == true ? new Entity(Id) : null);
         if (found is null)
         {
-            return (new EntityPage([], Next: null), null);
+            return new([], Next: null);
         }
 
-        var info = EntityInfo.Of(context.Store, found, WithState);
-        return (new EntityPage([items is null ? info : info with { Waits = items.Of(found, Waits!.Shown) }], Next: null), null);
+        var info = EntityInfo.Of(rows, found, WithState);
+        return new([items is null ? info : info with { Waits = items.Of(found, Waits!.Shown) }], Next: null);
     }
 }
 

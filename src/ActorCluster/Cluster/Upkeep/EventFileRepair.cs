@@ -13,17 +13,21 @@ namespace ActorCluster.Upkeep;
 internal sealed class EventFileRepair(Replica replica, EventFile file)
 {
     /// <summary>Returns no bytes unless this node has all these events.</summary>
-    public static Task<byte[]> EncodeAsync(Replica replica, string topic, long first, int count) => InspectAsync(replica, state =>
+    public static async Task<byte[]> EncodeAsync(Replica replica, string topic, long first, int count)
     {
+        var query = new EventsQuery(topic, new(first), count, int.MaxValue);
+        var read = replica.View.Damage.Fatal is null
+            ? (EventsResult?)(await replica.ReadAsync(query, Consistency.Local, CancellationToken.None)).Result
+            : replica.Log.Spare.Inspect(state => state.Get<EventStore>().Ask(query).Result);
+        var found = read?.Events ?? [];
         var chunk = new RecordWriter();
-        var found = state.Get<EventStore>().Ask(new EventsQuery(topic, new(first), count, int.MaxValue)).Result?.Events ?? [];
         foreach (var each in found.Count == count ? found : [])
         {
             EventChunk.Write(chunk, each);
         }
 
         return chunk.Written.ToArray();
-    });
+    }
 
     /// <summary>Rebuilds the event files among these, and removes them from the list.</summary>
     public static async Task RepairAsync(Replica replica, List<BadFile> bad)

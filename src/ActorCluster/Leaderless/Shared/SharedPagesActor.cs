@@ -14,7 +14,8 @@ internal sealed class SharedPagesActor(string path, IActorRef replicator) : Unty
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
 
-    public static Props Props(string path, IActorRef replicator) => Akka.Actor.Props.Create(() => new SharedPagesActor(path, replicator));
+    public static Props Props(string path, IActorRef replicator) =>
+        Akka.Actor.Props.Create(() => new SharedPagesActor(path, replicator)).WithDispatcher(BlockingThreads.Dispatcher);
 
     protected override void OnReceive(object message)
     {

@@ -115,7 +115,7 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
         _states.Clear();
         _replies.Clear();
         var file = _file!;
-        Task.Run(() => file.Write(states)).PipeTo(
+        BlockingThreads.RunAsync(() => file.Write(states)).PipeTo(
             Self, success: () => new WriteEnded(replies, states, null), failure: cause => new WriteEnded(replies, states, cause));
     }
 

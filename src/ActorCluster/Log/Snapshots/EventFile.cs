@@ -32,14 +32,9 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
     public ReadOnlyMemory<byte> Read(long position, int count)
     {
         var bytes = GC.AllocateUninitializedArray<byte>(count + SnapshotFiles.ChecksumSize);
-        lock (_gate)
-        {
-            using var hold = HoldForRead();
-            _open!.Position = position;
-            var isWhole = _open.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false) == bytes.Length
-                && Crc32C.Of(bytes.AsSpan(0, count)) == BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(count));
-            return isWhole ? bytes.AsMemory(0, count) : throw Damaged($"is damaged after byte {position}");
-        }
+        var isWhole = Fill(bytes, position) == bytes.Length
+            && Crc32C.Of(bytes.AsSpan(0, count)) == BinaryPrimitives.ReadUInt32LittleEndian(bytes.AsSpan(count));
+        return isWhole ? bytes.AsMemory(0, count) : throw Damaged($"is damaged after byte {position}");
     }
 
     /// <summary>Whether a stream has exactly this file's content. It reads all of it.</summary>
@@ -73,15 +68,28 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
         }
     }
 
-    private IDisposable HoldForRead()
+    private static int Fill(byte[] bytes, long position, Stream file)
+    {
+        file.Position = position;
+        return file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
+    }
+
+    /// <summary>
+    /// Each read opens the file anew. So a slow read delays no other, and a repaired file is used at once, even if the damaged one is held.
+    /// </summary>
+    private int Fill(byte[] bytes, long position)
     {
         try
         {
-            return Hold();
+            using var own = folder.Open(Name);
+            return Fill(bytes, position, own);
         }
         catch (IOException cause) when (cause is FileNotFoundException or DirectoryNotFoundException)
         {
-            throw Damaged("is missing");
+            lock (_gate)
+            {
+                return Fill(bytes, position, _open ?? throw Damaged("is missing"));
+            }
         }
     }
 

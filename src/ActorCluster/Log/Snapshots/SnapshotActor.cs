@@ -12,9 +12,6 @@ namespace ActorCluster.Snapshots;
 /// </summary>
 internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
 {
-    /// <summary>The dispatcher of actors that block.</summary>
-    public const string Dispatcher = "akka.actor.default-blocking-io-dispatcher";
-
     private readonly SnapshotFiles _files = new(folder);
     private readonly EventFiles _events = new(folder);
     private readonly List<SnapshotId> _whole = [];
@@ -27,7 +24,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     private SnapshotReceiver? _fetching;
 
     public static Props Props(ISnapshotFolder folder) =>
-        Akka.Actor.Props.Create(() => new SnapshotActor(folder)).WithDispatcher(Dispatcher);
+        Akka.Actor.Props.Create(() => new SnapshotActor(folder)).WithDispatcher(BlockingThreads.Dispatcher);
 
     protected override void PreStart() => Try("parts of snapshots could not be deleted", _files.ForgetParts);
 

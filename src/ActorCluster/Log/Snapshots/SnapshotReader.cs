@@ -20,7 +20,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
     private bool _hasSentEnd;
 
     public static Props Props(ISnapshotFolder folder) =>
-        Akka.Actor.Props.Create(() => new SnapshotReader(folder)).WithDispatcher(SnapshotActor.Dispatcher);
+        Akka.Actor.Props.Create(() => new SnapshotReader(folder)).WithDispatcher(BlockingThreads.Dispatcher);
 
     protected override void OnReceive(object message)
     {

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
@@ -114,7 +115,7 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             age);
         if (result is DeferredResult deferred)
         {
-            Defer(read, answer, deferred);
+            Defer(read, why, answer with { Result = null }, deferred);
         }
         else
         {
@@ -122,40 +123,60 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
         }
     }
 
-    private void Defer(ReadRequest read, ReadAnswer answer, DeferredResult deferred)
+    private void Defer(ReadRequest read, MachineMessage.AnswerReads why, ReadAnswer answer, DeferredResult deferred)
     {
         read.WaitsForState = true;
         read.Stage = ReadStage.Queued;
+        var queued = new StrongBox<DeferredResult?>(deferred);
+        var again = why with { Reads = [read] };
         if (threads is null)
         {
-            Finish(read, answer, deferred);
+            Finish(read, again, answer, queued);
+            return;
         }
-        else
-        {
-            threads.Run(() => Finish(read, answer, deferred), deferred.IsBrief);
-        }
+
+        // Behind a disk that hangs, the reads that have timed out must not pile up their views.
+        _ = read.Task.ContinueWith(
+            _ => Interlocked.Exchange(ref queued.Value, null)?.Dispose(),
+            CancellationToken.None,
+            TaskContinuationOptions.NotOnRanToCompletion,
+            TaskScheduler.Default);
+        threads.Run(() => Finish(read, again, answer, queued), deferred.IsBrief);
     }
 
     /// <summary>Runs on a reader's thread, so every failure goes to the caller of the read.</summary>
-    private void Finish(ReadRequest read, ReadAnswer answer, DeferredResult deferred)
+    private void Finish(ReadRequest read, MachineMessage.AnswerReads again, ReadAnswer answer, StrongBox<DeferredResult?> queued)
     {
-        if (read.IsCompleted)
+        var deferred = Interlocked.Exchange(ref queued.Value, null);
+        if (deferred is null || read.IsCompleted)
         {
-            deferred.Dispose();
+            deferred?.Dispose();
             return;
         }
 
         try
         {
-            read.Stage = ReadStage.Running;
+            read.Stage = deferred.IsBrief ? ReadStage.Queued : ReadStage.Running;
             var (result, rejection) = deferred.Run();
             read.Complete(answer with { Result = result, Rejection = rejection });
+        }
+        catch (DamagedFileException damage) when (threads is not null && MayBeOutdated(read, damage))
+        {
+            read.LastDamage = damage.Problem;
+            threads.Repeat(again);
         }
         catch (Exception cause)
         {
             Fail(read, cause);
         }
     }
+
+    /// <summary>
+    /// Retention, an erasure or the leader's snapshot may have deleted an event file since the view was frozen. So damage counts only if a
+    /// fresh view meets it too. A copy of the state holds its files, and cannot repeat a piece.
+    /// </summary>
+    private static bool MayBeOutdated(ReadRequest read, DamagedFileException damage) =>
+        !damage.IsOfStore && damage.Problem != read.LastDamage && read.Query is not StateCopy;
 
     /// <summary>Null if the read has failed. A query changes no state, so the node can go on.</summary>
     private (QueryResult? Result, Rejection? Rejection)? Ask(ReadRequest read, ReplicatedState state)
@@ -165,7 +186,8 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
             var maxKeyBytes = read.Query is Core.Kv.TxnQuery ? maxAnswerBytes : _maxRangeBytes;
             return read.Query is { } query ? state.BeginQuery(query, maxKeyBytes) : (null, null);
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or ArgumentException or NullReferenceException)
+        catch (Exception cause) when (cause
+            is IOException or UnauthorizedAccessException or ArgumentException or NullReferenceException or InvalidOperationException)
         {
             Fail(read, cause);
             return null;

@@ -205,7 +205,7 @@ internal sealed class EventSimulation(int seed, EventBug? bug = null)
         };
         var topic = store.TopicOf("t");
         var groups = topic.Groups.Values.Select(group => (group.Position, group.Backlog.Count, group.Missed, group.DeadLetters.Count));
-        return $"{answer} {topic.Log.First} {topic.Log.Bytes} {topic.Generation} {topic.DueUnixMs} {string.Join(',', groups)}";
+        return $"{answer} {topic.Log.First} {topic.Log.Bytes} {topic.Generation} {topic.Due.UnixMs} {string.Join(',', groups)}";
     }
 
     private bool OneIn(int count) => _rng.Between(1, count) == 1;

@@ -28,9 +28,23 @@ internal sealed class Partition(Topic topic, int index)
     /// <summary>The log offset of <see cref="Start"/>; <see cref="long.MaxValue"/> if there is no record.</summary>
     public long FirstLogOffset => _first is { } run ? run.From(Start).LogOffset : long.MaxValue;
 
+    public PartitionView View => new(topic.Log, topic.Name, index, Start, Next) { FirstRunOffset = _first?.Offset ?? 0, LastRun = _last };
+
     private IStore Store => topic.Store.Rows;
 
     private StoreKey Prefix => new StoreKey().Text(topic.Name).Number(index);
+
+    /// <summary>The runs that begin from one offset up to another, which is left out.</summary>
+    public static IEnumerable<Run> Scan(IStoreReader rows, string topic, int index, long from, long to, bool isDescending = false)
+    {
+        return rows.Rows(PartitionTables.Runs, KeyOf(from), KeyOf(to), isDescending).Select(row =>
+        {
+            var value = new CompactReader(row.Value);
+            return new Run(new StoreKeyReader(row.Key.AsSpan(^sizeof(long))).Number(), value.Number(), value.Number());
+        });
+
+        byte[] KeyOf(long offset) => new StoreKey().Text(topic).Number(index).Number(offset).Span.ToArray();
+    }
 
     public Partition Load()
     {
@@ -55,12 +69,6 @@ internal sealed class Partition(Topic topic, int index)
             Store.PutNumbers(PartitionTables.Runs, Prefix.Number(run.Offset), run.LogOffset, run.Count);
         }
     }
-
-    /// <summary>The runs from an offset on, which must not be before <see cref="Start"/>.</summary>
-    public IEnumerable<Run> RunsFrom(long offset) =>
-        offset >= Next ? []
-        : offset >= _last!.Offset ? [_last.From(offset)]
-        : Scan(Scan(_first!.Offset, offset + 1, isDescending: true).First().Offset, long.MaxValue).Select(run => run.From(offset));
 
     /// <summary>Forgets the records before an offset, and those that retention has removed.</summary>
     public void Trim(long before = 0)
@@ -96,10 +104,5 @@ internal sealed class Partition(Topic topic, int index)
 
     private void SetStart(long start) => Store.PutNumbers(PartitionTables.Starts, Prefix, _start = start);
 
-    private IEnumerable<Run> Scan(long from, long to, bool isDescending = false) =>
-        Store.Rows(PartitionTables.Runs, Prefix.Number(from).Span.ToArray(), Prefix.Number(to).Span.ToArray(), isDescending).Select(row =>
-        {
-            var value = new CompactReader(row.Value);
-            return new Run(new StoreKeyReader(row.Key.AsSpan(^sizeof(long))).Number(), value.Number(), value.Number());
-        });
+    private IEnumerable<Run> Scan(long from, long to, bool isDescending = false) => Scan(Store, topic.Name, index, from, to, isDescending);
 }

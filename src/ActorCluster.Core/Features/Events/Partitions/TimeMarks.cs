@@ -48,23 +48,24 @@ internal sealed class TimeMarks(Topic topic)
     }
 
     /// <summary>The lowest log offset from a given one on that may have a timestamp of at least <paramref name="unixMs"/>.</summary>
-    public long NextCandidate(long from, long unixMs)
+    /// <remarks>Any thread may ask, with the rows, the log and <see cref="MarkedFrom"/> of one moment.</remarks>
+    public long NextCandidate(IStoreReader rows, EventLog log, long markedFrom, long from, long unixMs)
     {
-        if (MarkedFrom == 0 || from < MarkedFrom)
+        if (markedFrom == 0 || from < markedFrom)
         {
-            var ordered = Math.Max(from, topic.Log.FirstSince(unixMs));
-            if (MarkedFrom == 0 || ordered < MarkedFrom)
+            var ordered = Math.Max(from, log.FirstSince(unixMs));
+            if (markedFrom == 0 || ordered < markedFrom)
             {
                 return ordered;
             }
 
-            from = MarkedFrom;
+            from = markedFrom;
         }
 
-        var marks = Store.Rows(PartitionTables.TimeMarks, KeyOf(from / BlockEvents).Span.ToArray(), KeyOf(long.MaxValue).Span.ToArray());
+        var marks = rows.Rows(PartitionTables.TimeMarks, KeyOf(from / BlockEvents).Span.ToArray(), KeyOf(long.MaxValue).Span.ToArray());
         return marks.Where(row => new CompactReader(row.Value).Number() >= unixMs)
             .Select(row => Math.Max(from, BlockEvents * new StoreKeyReader(row.Key.AsSpan(^sizeof(long))).Number()))
-            .FirstOrDefault(topic.Log.Last + 1);
+            .FirstOrDefault(log.Last + 1);
     }
 
     public void Trimmed(long firstBefore)

@@ -29,7 +29,7 @@ internal sealed class TopicCommits(Topic topic)
 
     /// <summary>The rows under a prefix of group, topic and partition.</summary>
     public static IEnumerable<(string Group, string Topic, int Partition, Committed Committed, string Metadata)> Read(
-        IStore store, StoreKey prefix) =>
+        IStoreReader store, StoreKey prefix) =>
         store.RowsWithPrefix(PartitionTables.Commits, prefix).Select(row =>
         {
             var key = new StoreKeyReader(row.Key);
@@ -42,7 +42,8 @@ internal sealed class TopicCommits(Topic topic)
 
     public void Commit(string group, int partition, long offset, string metadata, long index)
     {
-        var (committed, row) = (new Committed(offset, topic.Partitions.LogOffsetOf(partition, offset), index), new RecordWriter());
+        var committed = new Committed(offset, topic.Partitions.ViewOf(partition).LogOffsetOf(topic.Store.Rows, offset), index);
+        var row = new RecordWriter();
         row.Numbers(offset, committed.LogOffset, index);
         row.Text(metadata);
         topic.Store.Rows.Put(PartitionTables.Commits, PrefixOf(group).Number(partition), row.Written.Span);

@@ -60,28 +60,9 @@ internal sealed class TopicPartitions(Topic topic)
 
     public long FirstLogOffsetOf(int partition) => _several.ElementAtOrDefault(partition)?.FirstLogOffset ?? topic.Log.First;
 
-    /// <summary>The runs from an offset on, which must not be before the partition's start.</summary>
-    public IEnumerable<Run> RunsFrom(int partition, long offset) =>
-        _several.Length > 0 ? _several[partition].RunsFrom(offset)
-        : offset < NextOf(0) ? [new(offset, offset + _base + 1, NextOf(0) - offset)]
-        : [];
-
-    /// <summary>The log offset of the partition's first record at an offset or later; one after the log's last if there is none.</summary>
-    public long LogOffsetOf(int partition, long offset) =>
-        RunsFrom(partition, Math.Max(offset, StartOf(partition))).FirstOrDefault()?.LogOffset ?? topic.Log.Last + 1;
-
-    /// <summary>The partition's first offset that lies at a log offset or later.</summary>
-    public long OffsetAt(int partition, long logOffset)
-    {
-        var (low, high) = (StartOf(partition), NextOf(partition));
-        while (low < high)
-        {
-            var middle = low + ((high - low) / 2);
-            (low, high) = LogOffsetOf(partition, middle) < logOffset ? (middle + 1, high) : (low, middle);
-        }
-
-        return low;
-    }
+    public PartitionView ViewOf(int partition) => _several.Length > 0
+        ? _several[partition].View
+        : new(topic.Log, topic.Name, 0, StartOf(0), NextOf(0)) { LastRun = new(StartOf(0), topic.Log.First, NextOf(0) - StartOf(0)) };
 
     /// <summary>An event that did not come from Kafka goes where Kafka's Java client would put its key.</summary>
     public void Appended(Event added)

@@ -34,7 +34,7 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
             _self, new RequestIds(_clock.Now.ToUnixTimeMilliseconds()), parts.Settings.Requests.Timeout);
         _transfers = new PendingTransfers(_self, 2 * parts.Settings.Raft.Tick * parts.Settings.Raft.ElectionTimeoutTicksMax);
         _snapshots = Context.ActorOf(SnapshotActor.Props(parts.Snapshots), "snapshots");
-        _stateMachine = Context.ActorOf(parts.StateMachine(_snapshots), "machine");
+        _stateMachine = Context.ActorOf(parts.StateMachine(_snapshots).WithDispatcher(BlockingThreads.Dispatcher), "machine");
         var roles = new RoleParts(
             parts.Settings,
             parts.View,

@@ -73,11 +73,13 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
     }
 
     /// <summary>Writes the mark regularly, and once more when the node's actors have stopped.</summary>
-    public async Task RunAsync(Task ended)
+    public Task RunAsync(Task ended) => BlockingThreads.RunAsync(() => WriteUntilAsync(ended));
+
+    private async Task WriteUntilAsync(Task ended)
     {
         for (var isLast = false; !isLast;)
         {
-            isLast = await Task.WhenAny(ended, Task.Delay(Every)).ConfigureAwait(false) == ended;
+            isLast = await Task.WhenAny(ended, Task.Delay(Every)) == ended;
             lock (_gate)
             {
                 if (view.Machine.Applied is var applied && (_written is null || applied.CompareTo(_written.Value) > 0))

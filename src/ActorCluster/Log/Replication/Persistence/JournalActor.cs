@@ -192,7 +192,8 @@ internal sealed class JournalActor(
         }
         else
         {
-            _bootstrap = Context.ActorOf(bootstrapProps(_recovered.KnownPeers.DataId, _member), "founding");
+            var props = bootstrapProps(_recovered.KnownPeers.DataId, _member);
+            _bootstrap = Context.ActorOf(props.WithDispatcher(BlockingThreads.Dispatcher), "founding");
         }
     }
 

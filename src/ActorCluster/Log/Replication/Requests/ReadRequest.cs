@@ -2,7 +2,7 @@ using ActorCluster.Core;
 
 namespace ActorCluster.Replication;
 
-/// <summary>How far a read has come. One that is running has no timeout, because a large scan may take long.</summary>
+/// <summary>How far a read has come. Only a scan counts as running. It then has no timeout, because it may take long.</summary>
 internal enum ReadStage
 {
     Waiting,
@@ -28,6 +28,9 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
 
     /// <summary>When it arrived, on the monotonic clock.</summary>
     public TimeSpan EnqueuedAt { get; set; }
+
+    /// <summary>The problem with an event file for which the read was last repeated.</summary>
+    public string? LastDamage { get; set; }
 
     public Task<ReadAnswer> Task => _answer.Task;
 
@@ -81,7 +84,8 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
         var seconds = $"{waited.TotalSeconds:0.###} s";
         Fail(level switch
         {
-            _ when Stage == ReadStage.Queued => $"this node was busy with other large reads for {seconds}; repeat the read later",
+            _ when Stage == ReadStage.Queued =>
+                $"this node was busy with other large reads for {seconds}, or its disk is slow; repeat the read later",
             { Consistency: Consistency.Local, MinRevision: 0 } =>
                 $"this node has not read its log within {seconds}: it has no state yet; repeat the read later, or ask another node",
             { MinRevision: > 0 } when WaitsForState || level.Consistency is Consistency.Local or Consistency.Bounded =>

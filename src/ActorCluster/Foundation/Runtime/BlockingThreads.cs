@@ -1,0 +1,137 @@
+using Akka.Configuration;
+using Akka.Dispatch;
+
+namespace ActorCluster;
+
+/// <summary>
+/// Threads for work that may wait for a disk. Raft's actors run on the thread pool, which replaces a blocked thread only after half a
+/// second. Here, work starts a new thread if none is idle, so blocked work delays nothing else. Callers must therefore bound their
+/// concurrency, as an actor does.
+/// </summary>
+internal sealed class BlockingThreads : TaskScheduler
+{
+    /// <summary>The dispatcher of actors that run on these threads.</summary>
+    public const string Dispatcher = "akka.actor.default-blocking-io-dispatcher";
+
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(20);
+    private static readonly Lock Gate = new();
+
+    /// <summary>The last one is used first, so that the threads of a burst can end.</summary>
+    private static readonly List<Worker> Idle = [];
+
+    private static readonly TaskFactory Tasks = new(default, TaskCreationOptions.DenyChildAttach, default, new BlockingThreads());
+
+    public static Task RunAsync(Action work) => Tasks.StartNew(work);
+
+    public static Task<T> RunAsync<T>(Func<T> work) => Tasks.StartNew(work);
+
+    /// <summary>The work also resumes on these threads after each <c>await</c>.</summary>
+    public static Task RunAsync(Func<Task> work) => Tasks.StartNew(work).Unwrap();
+
+    /// <summary>Creates a queue of tasks, of which only so many run at once.</summary>
+    public static TaskFactory Limited(int concurrency) =>
+        new(new ConcurrentExclusiveSchedulerPair(Tasks.Scheduler!, concurrency).ConcurrentScheduler);
+
+    protected override void QueueTask(Task task) => Start(() => TryExecuteTask(task));
+
+    protected override bool TryExecuteTaskInline(Task task, bool taskWasPreviouslyQueued) => false;
+
+    protected override IEnumerable<Task> GetScheduledTasks() => [];
+
+    private static void Start(Action work)
+    {
+        Worker? idle = null;
+        lock (Gate)
+        {
+            if (Idle.Count > 0)
+            {
+                idle = Idle[^1];
+                Idle.RemoveAt(Idle.Count - 1);
+            }
+        }
+
+        (idle ?? new Worker()).Give(work);
+    }
+
+    /// <summary>Named as a dispatcher's <c>executor</c> in the configuration.</summary>
+    internal sealed class Configurator(Config config, IDispatcherPrerequisites prerequisites)
+        : ExecutorServiceConfigurator(config, prerequisites)
+    {
+        public override ExecutorService Produce(string id) => new Executor(id);
+    }
+
+    private sealed class Executor(string id) : ExecutorService(id)
+    {
+        public override void Execute(IRunnable run) => Start(run.Run);
+
+        /// <summary>Does nothing, because idle threads end by themselves.</summary>
+        public override void Shutdown()
+        {
+        }
+    }
+
+    private sealed class Worker
+    {
+        // Not a Lock, because the thread calls Monitor.Wait on this object.
+        private readonly object _signal = new();
+        private Action? _work;
+
+        public Worker() => new Thread(Run) { IsBackground = true, Name = "blocking work" }.UnsafeStart();
+
+        public void Give(Action work)
+        {
+            lock (_signal)
+            {
+                _work = work;
+                Monitor.Pulse(_signal);
+            }
+        }
+
+        private void Run()
+        {
+            var empty = ExecutionContext.Capture()!;
+            while (RunNext() || !TryRetire())
+            {
+                ExecutionContext.Restore(empty);
+            }
+        }
+
+        /// <returns>False if no work came in time.</returns>
+        private bool RunNext()
+        {
+            Action? work;
+            lock (_signal)
+            {
+                if (_work is null)
+                {
+                    Monitor.Wait(_signal, IdleTimeout);
+                }
+
+                work = _work;
+                _work = null;
+            }
+
+            if (work is null)
+            {
+                return false;
+            }
+
+            work();
+            lock (Gate)
+            {
+                Idle.Add(this);
+            }
+
+            return true;
+        }
+
+        /// <returns>False if a caller has just taken this worker, and is about to give it work.</returns>
+        private bool TryRetire()
+        {
+            lock (Gate)
+            {
+                return Idle.Remove(this);
+            }
+        }
+    }
+}
