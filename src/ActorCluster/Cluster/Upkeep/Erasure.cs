@@ -180,8 +180,7 @@ internal sealed class Erasure(Replica replica)
             return false;
         }
 
-        round.OldTables.AddRange(await Task.Factory.StartNew(
-            () => database.Compact(EventTables.Versions, EventTables.Delayed), TaskCreationOptions.LongRunning));
+        round.OldTables.AddRange(database.Compact(EventTables.Versions, EventTables.Delayed));
         round.CompactedStore = database;
         replica.View.DropsThrough = default;
         return true;

@@ -43,7 +43,7 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
         (var isIdle, _applied) = (applied - _applied < IdleEntries, applied);
         if (before.Store is { } store && !replica.View.KeySpace.IsCompactionWaiting)
         {
-            await Task.Factory.StartNew(() => Compact(store, before.KeyBytes), TaskCreationOptions.LongRunning);
+            Compact(store, before.KeyBytes);
         }
 
         // A checkpoint is cheap, and spares the next start a replay.

@@ -42,7 +42,7 @@ internal sealed class UpkeepQuestions(Replica replica)
 
     private static Question<TRequest, TResponse> Of<TRequest, TResponse>(int topic, int timeoutSeconds)
         where TResponse : class =>
-        new("actorcluster-upkeep", TimeSpan.FromSeconds(timeoutSeconds)) { Topic = topic, Dispatcher = SnapshotActor.Dispatcher };
+        new("actorcluster-upkeep", TimeSpan.FromSeconds(timeoutSeconds)) { Topic = topic, Dispatcher = BlockingThreads.Dispatcher };
 
     private SnapshotOffer? OfferTo(string member, long entry)
     {

@@ -28,6 +28,9 @@ internal sealed class BlockingThreads : TaskScheduler
     /// <summary>The work also resumes on these threads after each <c>await</c>.</summary>
     public static Task RunAsync(Func<Task> work) => Tasks.StartNew(work).Unwrap();
 
+    /// <inheritdoc cref="RunAsync(Func{Task})"/>
+    public static Task<T> RunAsync<T>(Func<Task<T>> work) => Tasks.StartNew(work).Unwrap();
+
     /// <summary>Creates a queue of tasks, of which only so many run at once.</summary>
     public static TaskFactory Limited(int concurrency) =>
         new(new ConcurrentExclusiveSchedulerPair(Tasks.Scheduler!, concurrency).ConcurrentScheduler);

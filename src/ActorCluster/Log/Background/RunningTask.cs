@@ -27,6 +27,12 @@ internal sealed class RunningTask(BackgroundTask task, LogScope scope)
     /// <summary>Completes when the latest loop was cancelled, and its last run has returned. It never faults.</summary>
     public Task WhenEnded { get; private set; } = Task.CompletedTask;
 
+    /// <summary>
+    /// A replica's own tasks look after its files, so they stay off the thread pool. A leader's tasks use only the log and the network,
+    /// and there may be thousands. Under a test's or a seeded run's scheduler, no other thread may run.
+    /// </summary>
+    private bool MayUseDisk => task.Role != TaskRole.Leader && scope.System.Scheduler is SleepingScheduler;
+
     private TimeSpan Now => _time.GetElapsedTime(0);
 
     /// <summary>Runs the task as soon as possible. Any number of wake-ups during a run cause one more run.</summary>
@@ -115,7 +121,7 @@ internal sealed class RunningTask(BackgroundTask task, LogScope scope)
         try
         {
             _failures.BeginRun(Now);
-            next = await task.RunAsync(lifetime);
+            next = await (MayUseDisk ? BlockingThreads.RunAsync(() => task.RunAsync(lifetime)) : task.RunAsync(lifetime));
             _failures.End();
         }
         catch (Exception cause)

@@ -131,7 +131,7 @@ internal sealed class ReplicatedLog : IReplica
     {
         View.Replica = this;
         var parts = _parts;
-        _member = _replica.Scope.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
+        _member = _replica.Scope.ActorOf(Props.Create(() => new MemberActor(parts)).WithDispatcher(BlockingThreads.Dispatcher), "raft");
     }
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
