@@ -92,9 +92,12 @@ public sealed class EventArchive
 
     internal void DropCache()
     {
-        _cache.Clear();
-        _cached.Clear();
-        _cachedBytes = 0;
+        lock (_cacheGate)
+        {
+            _cache.Clear();
+            _cached.Clear();
+            _cachedBytes = 0;
+        }
     }
 
     internal void Use(EventChunk chunk) => Count(chunk, 1);

@@ -40,7 +40,7 @@ internal sealed class EventLog(EventArchive archive)
     public long BytesInMemory => _tailBytes + _chunks.Where(chunk => chunk.Place is null).Sum(chunk => (long)chunk.Stored().Length);
 
     /// <summary>What stays in the heap after a snapshot: the index of the chunks, and a tail that is too short to become one.</summary>
-    public long HeapBytes => (_chunks.Count * 128L) + (_outline.Events.Length * 16L)
+    public long HeapBytes => (_chunks.Count * 128L) + ((_outline.Value?.Events.Length ?? 0) * 16L)
         + (_tailBytes < EventArchive.SmallestChunkBytes ? (2 * _tailBytes) + (_tail.Count * 160L) : 0);
 
     /// <summary>When the first event was published; there must be one.</summary>
