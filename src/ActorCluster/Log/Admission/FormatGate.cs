@@ -83,8 +83,7 @@ internal sealed class FormatGate(
 
         if (format < FirstAgreed)
         {
-            await catchUp().WaitAsync(token);
-            await SurveyAsync().WaitAsync(token);
+            await CatchUpAndSurveyAsync().WaitAsync(token);
             return IsOpenFor(format);
         }
 
@@ -130,6 +129,12 @@ internal sealed class FormatGate(
     private bool IsBelow(NodeId member, int format) => (LastFormatOf(member) ?? FirstAgreed - 1) < format;
 
     private NodeId[] MembersBelow(int format) => [.. peers.Others.Where(member => IsBelow(member, format))];
+
+    private async Task CatchUpAndSurveyAsync()
+    {
+        await catchUp();
+        await SurveyAsync();
+    }
 
     private Task<int> AttemptOnceAsync()
     {
