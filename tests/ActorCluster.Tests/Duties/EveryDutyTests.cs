@@ -100,6 +100,8 @@ public sealed partial class EveryDutyTests(DutyNode node) : IClassFixture<DutyNo
             Roles = AuthState.Empty.Roles.Add("shop", [everything]),
         });
         var login = Login.Of("tenant", all.State)!;
-        return space is null ? new(login, all, node.Default, default) : new(login, all.Within(space), node.ReplicaOf(space), default);
+        return space is null
+            ? new(login, all, node.Default, Admitted.Operations, default)
+            : new(login, all.Within(space), node.ReplicaOf(space), Admitted.Operations, default);
     }
 }
