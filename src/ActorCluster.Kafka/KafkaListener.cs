@@ -44,7 +44,7 @@ public sealed class KafkaListener : IAsyncDisposable
             throw;
         }
 
-        node.Replica.Spaces?.Access.Offer(RelayProtocol.Kafka, SpaceConnections.ServeRelayedAsync);
+        node.Replica.Node.Spaces.Access.Offer(RelayProtocol.Kafka, SpaceConnections.ServeRelayedAsync);
         node.Replica.View.KafkaAddress = $"{node.Settings.Self.KafkaAdvertised}";
         node.System.Log.Info("{0} serves Kafka clients at {1}", node.Name, node.Settings.Self.KafkaAdvertised);
         return listener;
@@ -55,7 +55,7 @@ public sealed class KafkaListener : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
         {
-            _cluster.Node.View.KafkaAddress = null;
+            _cluster.Replica.View.KafkaAddress = null;
             await _server.StopAsync();
             await _server.DisposeAsync();
         }
@@ -76,18 +76,18 @@ public sealed class KafkaListener : IAsyncDisposable
         }
         catch (Exception cause) when (cause is OperationCanceledException or IOException)
         {
-            _cluster.Node.System.Log.Debug("Kafka client {0} has gone: {1}", transport.RemoteEndPoint, cause.Message);
+            _cluster.Replica.System.Log.Debug("Kafka client {0} has gone: {1}", transport.RemoteEndPoint, cause.Message);
         }
         catch (Exception cause) when (cause is FormatException or AuthenticationException or KafkaException or ReadUnavailableException)
         {
             // The protocol has no response for these, so the log is the only place for the cause. Clients reconnect in a loop.
             var second = Environment.TickCount64 / 1000;
             var level = Interlocked.Exchange(ref _warnedAtSecond, second) == second ? LogLevel.DebugLevel : LogLevel.WarningLevel;
-            _cluster.Node.System.Log.Log(level, null, "Kafka client {0} is disconnected: {1}", transport.RemoteEndPoint, cause.Message);
+            _cluster.Replica.System.Log.Log(level, null, "Kafka client {0} is disconnected: {1}", transport.RemoteEndPoint, cause.Message);
         }
         catch (Exception cause)
         {
-            _cluster.Node.System.Log.Error(cause, "Serving Kafka client {0} has failed", transport.RemoteEndPoint);
+            _cluster.Replica.System.Log.Error(cause, "Serving Kafka client {0} has failed", transport.RemoteEndPoint);
         }
     }
 }

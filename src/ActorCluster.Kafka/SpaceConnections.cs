@@ -16,14 +16,14 @@ internal static class SpaceConnections
 {
     public static async Task ContinueAsync(Session login, IDuplexPipe transport, Action abort, CancellationToken stopping)
     {
-        var spaces = login.Cluster.Node.Spaces!;
+        var spaces = login.Cluster.Replica.Node.Spaces;
         var space = await spaces.Plan.FindServedAsync(login.OtherSpace!, login.Closed)
             ?? throw new AuthenticationException($"there is no space '{login.OtherSpace}', which is the user's default space");
         if (spaces.Access.LocalOf(space) is { } replica)
         {
             using var use = await replica.UseAsync();
-            var session = new Session(Cluster.Of(use.Node), login.Host, abort, login.Closed) { Credentials = login.Credentials };
-            await ServeAsync(use.Node, session, transport, abort, stopping);
+            var session = new Session(Cluster.Of(use.Replica), login.Host, abort, login.Closed) { Credentials = login.Credentials };
+            await ServeAsync(use.Replica, session, transport, abort, stopping);
             return;
         }
 

@@ -21,7 +21,7 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
 
     private readonly ProduceApi _produce = new(session);
 
-    private Replica Node => session.Cluster.Node;
+    private Replica Replica => session.Cluster.Replica;
 
     /// <summary>Ends when the client does or has logged in to another space, or with the reason for closing the connection.</summary>
     public async Task ServeAsync(CancellationToken stopping)
@@ -46,14 +46,14 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
         return writer;
     }
 
-    private int MaxFrameBytes() => Node.Gate.IsOpen || session.HasLogin || !Node.View.Auth.Current.State.IsEnabled
-        ? (int)Math.Min(1L << 30, (long)BatchesInFrame * Node.Settings.Requests.MaxBytes)
+    private int MaxFrameBytes() => Replica.Gate.IsOpen || session.HasLogin || !Replica.View.Auth.Current.State.IsEnabled
+        ? (int)Math.Min(1L << 30, (long)BatchesInFrame * Replica.Settings.Requests.MaxBytes)
         : MemoryBudget.SmallBytes;
 
     /// <summary>Reads are not canceled when the client closes: with acks=0, its last requests may still be in the buffer.</summary>
     private async Task ReceiveAllAsync(CancellationToken stopping)
     {
-        var input = new FrameInput(transport.Input, Node.Node.Uploads, abort);
+        var input = new FrameInput(transport.Input, Replica.Node.Uploads, abort);
         for (var before = Task.CompletedTask; await input.ReadAsync(MaxFrameBytes, stopping) is { } frame;)
         {
             var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

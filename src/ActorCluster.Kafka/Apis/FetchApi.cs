@@ -76,7 +76,7 @@ internal static class FetchApi
                 var isCutShort = found.Where((read, i) => wanted[i].Offset + read.Events.Count < read.Next).Any();
                 var left = TimeSpan.FromMilliseconds(Math.Min(endMs - cluster.NowUnixMs, MaxWaitMs));
                 if (isCutShort || found.Any(read => read.Error != KafkaError.None) || found.Sum(read => read.Bytes) >= request.MinBytes
-                    || left <= TimeSpan.Zero || news.Count == 0 || cluster.Node.TopicService.IsStopped)
+                    || left <= TimeSpan.Zero || news.Count == 0 || cluster.Replica.TopicService.IsStopped)
                 {
                     return found;
                 }
@@ -100,9 +100,9 @@ internal static class FetchApi
         try
         {
             var cluster = await session.Parts.OfAsync(space);
-            news.AddRange(query.Partitions.Select(each => each.Topic).Distinct().Select(cluster.Node.TopicService.NewsOf));
+            news.AddRange(query.Partitions.Select(each => each.Topic).Distinct().Select(cluster.Replica.TopicService.NewsOf));
             var found = await cluster.ReadAsync(query, Consistency.Local, session.Closed);
-            return found.Any(read => read.Error != KafkaError.None) || cluster.Node.View.WithoutLeader > CutOffAfter
+            return found.Any(read => read.Error != KafkaError.None) || cluster.Replica.View.WithoutLeader > CutOffAfter
                 ? await cluster.ReadAsync(query, session.Closed)
                 : found;
         }

@@ -24,7 +24,7 @@ internal static class MetadataApi
                     index, cluster.PlaceOf(shape.Topic, index).Space is { } space ? session.Parts.BrokersOf(space, brokers) : replicas));
             return new TopicMetadata(error, shape.Topic, IsInternal: false, [.. partitions]);
         });
-        return new(brokers, $"{cluster.Node.ClusterId:x16}", leader.Id, topics);
+        return new(brokers, $"{cluster.Replica.ClusterId:x16}", leader.Id, topics);
     }
 
     public static async Task<FindCoordinatorResponse> FindCoordinatorAsync(Session session, FindCoordinatorRequest request)

@@ -20,7 +20,7 @@ internal sealed class ProduceQueue(Session session, string? space)
     private readonly Queue<Waiting> _waiting = [];
     private bool _isStoring;
 
-    private int MaxBytes => session.Cluster.Node.Settings.Requests.MaxBytes - OverheadBytes;
+    private int MaxBytes => session.Cluster.Replica.Settings.Requests.MaxBytes - OverheadBytes;
 
     public Task<Outcome> Add(string topic, PartitionRecords batch)
     {
@@ -31,7 +31,7 @@ internal sealed class ProduceQueue(Session session, string? space)
             if (!_isStoring)
             {
                 _isStoring = true;
-                Task.Run(StoreAllAsync).Observe("the storing of Kafka batches", session.Cluster.Node.System.Log);
+                Task.Run(StoreAllAsync).Observe("the storing of Kafka batches", session.Cluster.Replica.System.Log);
             }
         }
 

@@ -33,9 +33,9 @@ internal static class TopicConfigs
         {
             (Age, _) => before with { MaxAgeMs = LimitOf(config) },
             (Size, _) => before with { PartitionBytes = LimitOf(config) },
-            (BatchSize, _) => LimitOf(config) <= cluster.Node.Settings.Requests.MaxBytes
+            (BatchSize, _) => LimitOf(config) <= cluster.Replica.Settings.Requests.MaxBytes
                 ? before
-                : throw Invalid(config, $"the limit is actorcluster.requests.max-bytes, {cluster.Node.Settings.Requests.MaxBytes}"),
+                : throw Invalid(config, $"the limit is actorcluster.requests.max-bytes, {cluster.Replica.Settings.Requests.MaxBytes}"),
             var (name, value) when Fixed.TryGetValue(name, out var only) =>
                 (value?.Trim() ?? only) == only ? before : throw Invalid(config, $"ActorCluster supports only {only}"),
             var (name, _) => Array.Exists(Ignored, known => name.StartsWith(known, StringComparison.Ordinal))
@@ -47,7 +47,7 @@ internal static class TopicConfigs
     [
         Limit(Age, topic.Options.MaxAgeMs),
         Limit(Size, topic.Options.MaxBytes / topic.Partitions),
-        Default(BatchSize, $"{cluster.Node.Settings.Requests.MaxBytes}"),
+        Default(BatchSize, $"{cluster.Replica.Settings.Requests.MaxBytes}"),
         .. Fixed.Select(each => Default(each.Key, each.Value)),
     ];
 

@@ -16,12 +16,12 @@ internal sealed class Cluster
 
     private Cluster(Replica replica)
     {
-        (Node, Time, Brokers) = (replica, replica.Time, new(replica));
+        (Replica, Time, Brokers) = (replica, replica.Time, new(replica));
         replica.Scope.Events.Subscribe(
             replica.Scope.ActorOf(Props.Create<GroupChangesActor>(GroupChanges), "actorcluster-kafka"), typeof(KafkaGroupChanged));
     }
 
-    public Replica Node { get; }
+    public Replica Replica { get; }
 
     public TimeProvider Time { get; }
 
@@ -36,7 +36,7 @@ internal sealed class Cluster
 
     /// <summary>The space of a spread topic's partition, and the partition's number there. The space is null for any other.</summary>
     public (string? Space, int Partition) PlaceOf(string topic, int partition) =>
-        partition >= 0 && Node.View.Counts?.SpreadOf(topic) is [_, ..] spaces
+        partition >= 0 && Replica.View.Counts?.SpreadOf(topic) is [_, ..] spaces
             ? (spaces[partition % spaces.Count], partition / spaces.Count)
             : (null, partition);
 
@@ -49,7 +49,7 @@ internal sealed class Cluster
 
     public async Task<Machine.Wire.OperationResult> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
-        var answer = await Node.ExecuteAsync(command, cancellation);
+        var answer = await Replica.ExecuteAsync(command, cancellation);
         return answer.Failure is { } failure ? throw new KafkaException(ErrorOf(failure.Code), failure.Message) : answer.Results[0];
     }
 
@@ -60,7 +60,7 @@ internal sealed class Cluster
     {
         try
         {
-            var answer = await Node.ReadAsync(query, level, cancellation);
+            var answer = await Replica.ReadAsync(query, level, cancellation);
             return answer.Result is Found<T> found ? found.Value : throw new ReadUnavailableException($"{answer.Rejection?.Message}");
         }
         catch (ReadUnavailableException cause)

@@ -64,19 +64,19 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
     public async Task AdmitAsync(bool isLogin = false)
     {
-        var node = cluster.Node;
-        if (!node.Gate.IsOpen)
+        var replica = cluster.Replica;
+        if (!replica.Gate.IsOpen)
         {
-            await node.Gate.RefreshAsync(Consistency.Lease, isDiagnosis: false, CancellationToken.None);
+            await replica.Gate.RefreshAsync(Consistency.Lease, isDiagnosis: false, CancellationToken.None);
         }
 
-        var auth = node.View.Auth.Current;
+        var auth = replica.View.Auth.Current;
         if (auth != _checked)
         {
             _grants = auth.State.IsEnabled ? auth.GrantsOf(await VerifyAsync(auth.State)) : null;
             var space = SpaceRoles.DefaultSpaceOf(auth.State, Credentials?.User);
-            OtherSpace = space == (node.Scope.Space ?? Space.Default) ? null
-                : isLogin && node.IsDefault ? space
+            OtherSpace = space == (replica.Scope.Space ?? Space.Default) ? null
+                : isLogin && replica.IsDefault ? space
                 : throw new AuthenticationException($"the default space of {Credentials?.User} has changed");
             _checked = auth;
         }
@@ -86,7 +86,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
 
     /// <summary>Waits for room for a large response. A client that does not read it is aborted when others need the room.</summary>
     public async Task ReserveResponseAsync(long bytes) =>
-        _response = bytes > MemoryBudget.SmallBytes ? await cluster.Node.Node.Subscribers.TakeAsync(2 * bytes, abort, closed) : null;
+        _response = bytes > MemoryBudget.SmallBytes ? await cluster.Replica.Node.Subscribers.TakeAsync(2 * bytes, abort, closed) : null;
 
     public void EndResponse() => Interlocked.Exchange(ref _response, null)?.Dispose();
 
@@ -125,7 +125,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
         var (user, password) = Credentials ?? throw new AuthenticationException("authentication is on: log in with SASL/PLAIN");
         try
         {
-            return (await cluster.Node.Gate.Logins.ByPasswordAsync(user, password, state, closed)).User;
+            return (await cluster.Replica.Gate.Logins.ByPasswordAsync(user, password, state, closed)).User;
         }
         catch (AccessRefusedException)
         {

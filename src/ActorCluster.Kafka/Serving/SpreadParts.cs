@@ -8,7 +8,7 @@ namespace ActorCluster.Kafka.Serving;
 /// <summary>The spaces whose partitions of spread topics one connection uses. They stay awake until it ends.</summary>
 internal sealed class SpreadParts(Cluster home) : IDisposable
 {
-    private readonly ConcurrentDictionary<SpaceReplica, ReplicaUse> _used = [];
+    private readonly ConcurrentDictionary<HostedSpace, ReplicaUse> _used = [];
 
     /// <summary>This node's replica of a space; the connection's own for null.</summary>
     /// <exception cref="KafkaException">This node has none, so the client must ask for metadata again.</exception>
@@ -27,7 +27,7 @@ internal sealed class SpreadParts(Cluster home) : IDisposable
     /// <summary>The brokers that hold a space, its leader first; none if no such broker is known.</summary>
     public int[] BrokersOf(string name, BrokerAddress[] brokers)
     {
-        var spaces = home.Node.Spaces!;
+        var spaces = home.Replica.Node.Spaces;
         if (spaces.Plan.Current.Find(name) is not { } space)
         {
             return [];
@@ -42,11 +42,11 @@ internal sealed class SpreadParts(Cluster home) : IDisposable
 
     private async ValueTask<Replica> UseAsync(string name)
     {
-        var spaces = home.Node.Spaces!;
+        var spaces = home.Replica.Node.Spaces;
         var space = await spaces.Plan.FindServedAsync(name, CancellationToken.None);
         if (space is null || spaces.Access.LocalOf(space) is not { } replica)
         {
-            throw new ReadUnavailableException($"{home.Node.Name} does not hold space '{name}'");
+            throw new ReadUnavailableException($"{home.Replica.Name} does not hold space '{name}'");
         }
 
         var use = await replica.UseAsync();
@@ -55,6 +55,6 @@ internal sealed class SpreadParts(Cluster home) : IDisposable
             use.Dispose();
         }
 
-        return use.Node;
+        return use.Replica;
     }
 }

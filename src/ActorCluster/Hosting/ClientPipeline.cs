@@ -28,7 +28,7 @@ internal sealed class ClientPipeline
     private readonly Replica _default;
     private readonly RouteTable _routes;
     private readonly CrossSiteGuard _crossSite;
-    private readonly SpaceRouter? _router;
+    private readonly SpaceRouter _router;
     private readonly GrpcEndpoint _direct;
     private readonly GrpcServices _services;
     private readonly GrpcGuard _grpc;
@@ -39,7 +39,7 @@ internal sealed class ClientPipeline
         _default = node.Default;
         _routes = new RouteTable(node.Features);
         _crossSite = new CrossSiteGuard(node.Settings.Auth.TrustedOrigins);
-        _router = _default.Spaces is { } spaces ? new SpaceRouter(spaces, AnswerHereAsync) : null;
+        _router = new SpaceRouter(_default.Node.Spaces, AnswerHereAsync);
         var services = CreateServices();
         _direct = new GrpcEndpoint(node);
         _services = new GrpcServices(services);
@@ -111,7 +111,7 @@ internal sealed class ClientPipeline
     }
 
     /// <summary>A request that another node has relayed has its replica already.</summary>
-    private Task RouteAsync(HttpContext context, Route route, RequestTarget target) => _router is not null && target.Replica.IsDefault
+    private Task RouteAsync(HttpContext context, Route route, RequestTarget target) => target.Replica.IsDefault
         ? _router.PassAsync(context, route, target)
         : AnswerHereAsync(context, route, target);
 

@@ -30,7 +30,7 @@ public sealed partial class ClusterNode : IReplica
     {
         Replica = replica;
         _pipeline = new(() => new ClientPipeline(replica.Node));
-        replica.Spaces?.Access.Offer(RelayProtocol.Http, (ofSpace, call) => HttpRelay.ServeAsync(Pipeline, ofSpace, call));
+        replica.Node.Spaces.Access.Offer(RelayProtocol.Http, (ofSpace, call) => HttpRelay.ServeAsync(Pipeline, ofSpace, call));
         _refusals = new RefusalLog(Akka.Event.Logging.GetLogger(System, typeof(RefusalLog)));
         Keys = new KeyValueStore(this);
         Topics = new Topics(replica.TopicService, _refusals) { Values = replica.Node.Values };

@@ -46,7 +46,7 @@ public sealed class DutyNode : IAsyncLifetime
         await _cluster.DisposeAsync();
     }
 
-    internal Replica ReplicaOf(string space) => _awake[space].Node;
+    internal Replica ReplicaOf(string space) => _awake[space].Replica;
 
     /// <summary>Shows the default replica a disk of 4 GiB, whose reserve is 256 MiB, with so much free space.</summary>
     internal void ShowDisk(long freeMiB)

@@ -77,15 +77,15 @@ internal sealed class SeededSpaces : IDisposable
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private static SpaceReplica? ReplicaOf(NodeSpaces spaces, string name) =>
+    private static HostedSpace? ReplicaOf(NodeSpaces spaces, string name) =>
         spaces.Plan.Current.Find(name) is { } space && space.Layout.IsServedIn(spaces.Root.ClusterId) ? spaces.Access.LocalOf(space) : null;
 
-    private static async Task<T?> CallAsync<T>(SpaceReplica replica, Func<Replica, Task<T>> call) where T : class
+    private static async Task<T?> CallAsync<T>(HostedSpace replica, Func<Replica, Task<T>> call) where T : class
     {
         try
         {
             using var use = await replica.UseAsync();
-            return await call(use.Node);
+            return await call(use.Replica);
         }
         catch (ReadUnavailableException)
         {

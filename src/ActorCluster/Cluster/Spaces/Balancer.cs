@@ -5,33 +5,33 @@ using Akka.Event;
 namespace ActorCluster.Spaces;
 
 /// <summary>At the default log's leader, records the decisions of <see cref="Placement"/>. The spaces' leaders carry them out.</summary>
-internal sealed class Balancer(Replica node, PlanView view, NodeBeats beats)
+internal sealed class Balancer(Replica root, PlanView view, NodeBeats beats)
 {
     private (SpacePlan? Plan, PlacementNode[] Nodes) _balanced = (null, []);
 
-    public static PlacementNode[] NodesOf(Replica node, SpacePlan plan, NodeBeats beats) =>
+    public static PlacementNode[] NodesOf(Replica root, SpacePlan plan, NodeBeats beats) =>
     [
-        .. node.Members.Members.Select(member => member.Name).Select(name =>
+        .. root.Members.Members.Select(member => member.Name).Select(name =>
             new PlacementNode(name, beats.ZoneOf(name), beats.Of(name) is { IsAside: false }, plan.Draining.Contains(name))),
     ];
 
     public async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
         var plan = view.Current;
-        var nodes = NodesOf(node, plan, beats);
+        var nodes = NodesOf(root, plan, beats);
         if (!beats.IsComplete || (plan == _balanced.Plan && nodes.SequenceEqual(_balanced.Nodes)))
         {
             return NextRun.WhenWoken;
         }
 
         plan = await view.ReadAsync(Consistency.Linearizable, cancellation);
-        nodes = NodesOf(node, plan, beats);
-        foreach (var gone in plan.Draining.Where(name => node.Members.Find(name) is null))
+        nodes = NodesOf(root, plan, beats);
+        foreach (var gone in plan.Draining.Where(name => root.Members.Find(name) is null))
         {
             await view.ChangeAsync(new SetDraining(gone.Name, IsDraining: false), cancellation);
         }
 
-        var next = Placement.Next(plan.Spaces, nodes, node.ClusterId, node.Settings.Spaces.MaxMoves);
+        var next = Placement.Next(plan.Spaces, nodes, root.ClusterId, root.Settings.Spaces.MaxMoves);
         await Task.WhenAll(next.Select(RecordAsync));
         _balanced = next.Count == 0 ? (plan, nodes) : (null, []);
         return NextRun.WhenWoken;
@@ -41,7 +41,7 @@ internal sealed class Balancer(Replica node, PlanView view, NodeBeats beats)
     {
         if (await view.TryPlaceAsync(space, space.Layout) && space.Layout.Stage != SpaceStage.Settled)
         {
-            node.System.Log.Info("Space {0} goes to {1}", space.Name, string.Join(", ", space.Layout.Replicas.Select(each => each.Node)));
+            root.System.Log.Info("Space {0} goes to {1}", space.Name, string.Join(", ", space.Layout.Replicas.Select(each => each.Node)));
         }
     }
 }

@@ -56,7 +56,7 @@ internal sealed class NodeSpaces : IParcelReceiver
 
     public SpaceBackups Backups { get; }
 
-    public IEnumerable<Replica> Awake => Replicas.All.Select(replica => replica.Node).OfType<Replica>();
+    public IEnumerable<Replica> Awake => Replicas.All.Select(hosted => hosted.Replica).OfType<Replica>();
 
     /// <summary>Called when the node has stopped. Completes when all replicas have closed their files.</summary>
     public async Task EndAsync()
@@ -82,11 +82,11 @@ internal sealed class NodeSpaces : IParcelReceiver
         switch (item.Kind)
         {
             case ParcelKind.Envelope:
-                Replicas.Find((ulong)item.Id)?.Node?.Log.Requests.Role?.Tell(item.Envelope!, sender);
+                Replicas.Find((ulong)item.Id)?.Replica?.Log.Requests.Role?.Tell(item.Envelope!, sender);
                 break;
             case ParcelKind.Beat:
                 var isNew = !Beats.IsUp(from);
-                if (Beats.Take(from, item.Bytes).Wanted.Any(group => Replicas.Find(group) is { Node: null }) || isNew)
+                if (Beats.Take(from, item.Bytes).Wanted.Any(group => Replicas.Find(group) is { Replica: null }) || isNew)
                 {
                     _ticking.Wake();
                 }
@@ -129,20 +129,20 @@ internal sealed class NodeSpaces : IParcelReceiver
     {
         var view = Root.View;
         var beat = new NodeBeat(Root.Settings.Spaces.Zone, Root.IsAside, view.KafkaAddress, view.Machine.Applied.Index.Value, [], []);
-        foreach (var replica in Replicas.All)
+        foreach (var hosted in Replicas.All)
         {
-            if (replica.IsWanted)
+            if (hosted.IsWanted)
             {
-                beat.Wanted.Add(replica.Space.Layout.Group);
+                beat.Wanted.Add(hosted.Space.Layout.Group);
             }
 
-            if (replica.Report is { } report)
+            if (hosted.Report is { } report)
             {
-                beat.Replicas[replica.Space.Layout.Group] = report;
+                beat.Replicas[hosted.Space.Layout.Group] = report;
             }
-            else if (replica.Bytes is { } bytes)
+            else if (hosted.Bytes is { } bytes)
             {
-                beat.SleptBytes[replica.Space.Layout.Group] = bytes;
+                beat.SleptBytes[hosted.Space.Layout.Group] = bytes;
             }
         }
 

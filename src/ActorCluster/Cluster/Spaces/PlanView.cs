@@ -5,7 +5,7 @@ using ActorCluster.Modules;
 namespace ActorCluster.Spaces;
 
 /// <summary>This node's copy of the plan in the default log, and the way to change it. Thread-safe.</summary>
-internal sealed class PlanView(Replica node)
+internal sealed class PlanView(Replica root)
 {
     private readonly Lock _gate = new();
     private volatile SpacePlan _current = SpacePlan.Empty;
@@ -20,8 +20,8 @@ internal sealed class PlanView(Replica node)
     /// <exception cref="ReadUnavailableException">The default log cannot be read at this level.</exception>
     public async Task<SpacePlan> ReadAsync(Consistency level, CancellationToken cancellation = default)
     {
-        var confirms = level != Consistency.Local || node.WhenServing.IsCompletedSuccessfully;
-        var answer = await node.ReadAsync(new SpacePlanQuery(), level, cancellation);
+        var confirms = level != Consistency.Local || root.WhenServing.IsCompletedSuccessfully;
+        var answer = await root.ReadAsync(new SpacePlanQuery(), level, cancellation);
         lock (_gate)
         {
             if (answer.Applied.Value >= _applied)
@@ -39,12 +39,12 @@ internal sealed class PlanView(Replica node)
     public async ValueTask<Space?> FindServedAsync(string name, CancellationToken cancellation)
     {
         var space = _current.Find(name) ?? (_isConfirmed ? null : (await ReadAsync(Consistency.Local, cancellation)).Find(name));
-        if (space?.Layout.IsServedIn(node.ClusterId) != true)
+        if (space?.Layout.IsServedIn(root.ClusterId) != true)
         {
             space = (await ReadAsync(Consistency.Linearizable, cancellation)).Find(name);
         }
 
-        return space?.Layout.IsServedIn(node.ClusterId) != false
+        return space?.Layout.IsServedIn(root.ClusterId) != false
             ? space
             : throw new ReadUnavailableException($"space '{name}' is being {(space.Layout.HasData ? "restored" : "created")}");
     }
@@ -52,8 +52,8 @@ internal sealed class PlanView(Replica node)
     /// <exception cref="CommandFailedException">The change was rejected, or its outcome is unknown.</exception>
     public async Task ChangeAsync(SpaceOperation change, CancellationToken cancellation = default)
     {
-        var command = CommandBytes.Of(node.System.Scheduler.Now, SpaceKinds.ToWire(change));
-        (await node.ExecuteAsync(command, cancellation)).EnsureSuccess();
+        var command = CommandBytes.Of(root.System.Scheduler.Now, SpaceKinds.ToWire(change));
+        (await root.ExecuteAsync(command, cancellation)).EnsureSuccess();
     }
 
     /// <summary>Returns false if the space has changed meanwhile.</summary>

@@ -21,7 +21,7 @@ internal sealed class SpaceAccess(NodeSpaces spaces)
     public void Offer(RelayProtocol protocol, Func<Replica, RelayCall, Task> serve) => _protocols[protocol] = serve;
 
     /// <summary>This node's replica, if it takes requests.</summary>
-    public SpaceReplica? LocalOf(Space space) => spaces.Replicas.Find(space.Layout.Group) is { Serves: true } replica ? replica : null;
+    public HostedSpace? LocalOf(Space space) => spaces.Replicas.Find(space.Layout.Group) is { Serves: true } replica ? replica : null;
 
     /// <summary>Opens a call to a replica, which may be this node's.</summary>
     /// <param name="space">Null for the default space.</param>
@@ -61,7 +61,7 @@ internal sealed class SpaceAccess(NodeSpaces spaces)
             var serve = _protocols.GetValueOrDefault(protocol) ?? throw Refusal($"holds the space, but serves no {protocol} clients");
             using var use = replica is null ? new(root, null) : await replica.UseAsync();
             hasBegun = true;
-            await serve(use.Node, call);
+            await serve(use.Replica, call);
             call.End();
         }
         catch (Exception cause)

@@ -45,9 +45,9 @@ internal static class SpaceHealth
     }
 
     /// <summary>Why a member cannot give up its replicas; null if it can.</summary>
-    public static string? ObjectionToDraining(Replica node, SpacePlan plan, NodeId member)
+    public static string? ObjectionToDraining(Replica root, SpacePlan plan, NodeId member)
     {
-        var staying = node.Members.Members.Count(other => other.Name != member && !plan.Draining.Contains(other.Name));
+        var staying = root.Members.Members.Count(other => other.Name != member && !plan.Draining.Contains(other.Name));
         return plan.Spaces.FirstOrDefault(space => space.Layout.Replicas.Count > staying) is { } needy
             ? $"space '{needy.Name}' needs {needy.Layout.Replicas.Count} nodes, and only {staying} would stay: add a member first"
             : null;

@@ -5,20 +5,20 @@ namespace ActorCluster.Spaces;
 /// <summary>The node's metrics about spaces. A sleeping space reports only its size.</summary>
 internal static class SpaceMetrics
 {
-    public static Metric[] Of(Replica node) =>
+    public static Metric[] Of(Replica root) =>
     [
-        Gauge("spaces", "{space}", "Spaces of the cluster by state; absent while there are none.", "state", () => ByState(node.Spaces)),
+        Gauge("spaces", "{space}", "Spaces of the cluster by state; absent while there are none.", "state", () => ByState(root.Spaces)),
         Gauge("space.has_leader", null, "1 while this node's replica of a space knows a leader, else 0.", "space",
-            () => OfAwake(node, view => view.Member.Leader is null ? 0 : 1)),
+            () => OfAwake(root, view => view.Member.Leader is null ? 0 : 1)),
         Gauge("space.is_leader", null, "1 while this node leads a space, else 0.", "space",
-            () => OfAwake(node, view => view.Member.LeaderRules is null ? 0 : 1)),
+            () => OfAwake(root, view => view.Member.LeaderRules is null ? 0 : 1)),
         Gauge("space.applied_index", null, "The last entry in this node's replica of a space.", "space",
-            () => OfAwake(node, view => view.Machine.Applied.Index.Value)),
+            () => OfAwake(root, view => view.Machine.Applied.Index.Value)),
         Gauge("space.size", "By", "Size of all data in a space, as its quota counts it.", "space", () =>
-            from replica in node.Spaces?.Replicas.All ?? []
-            let bytes = replica.Bytes
+            from hosted in root.Spaces?.Replicas.All ?? []
+            let bytes = hosted.Bytes
             where bytes is not null
-            select new Sample(bytes.Value, new Tag("space", replica.Space.Name))),
+            select new Sample(bytes.Value, new Tag("space", hosted.Space.Name))),
     ];
 
     private static IEnumerable<Sample> ByState(NodeSpaces? spaces)
@@ -27,8 +27,8 @@ internal static class SpaceMetrics
         return states is [_, ..] ? SpaceHealth.States.Select(state => new Sample(states.Count(state.Equals), new Tag("state", state))) : [];
     }
 
-    private static IEnumerable<Sample> OfAwake(Replica node, Func<NodeView, double> read) =>
-        node.Spaces?.Awake.Select(replica => new Sample(read(replica.View), new Tag("space", replica.Scope.Space!))) ?? [];
+    private static IEnumerable<Sample> OfAwake(Replica root, Func<NodeView, double> read) =>
+        root.Spaces?.Awake.Select(replica => new Sample(read(replica.View), new Tag("space", replica.Scope.Space!))) ?? [];
 
     private static Metric Gauge(string name, string? unit, string description, string label, Func<IEnumerable<Sample>> read) =>
         new($"actorcluster.{name}", MetricKind.Gauge, unit, description) { Read = read, Labels = [label] };

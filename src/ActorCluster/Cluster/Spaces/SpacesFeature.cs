@@ -21,7 +21,7 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
             replica.HoldFolder(spaces.EndAsync);
         }
 
-        Forwarder.FollowRules(replica, replica.Node.Default.Spaces!);
+        Forwarder.FollowRules(replica, replica.Node.Spaces);
     }
 
     public override void Declare(RouteTable routes)
@@ -50,7 +50,12 @@ internal static class SpaceServices
 {
     extension(Replica replica)
     {
-        /// <summary>Null in a named space.</summary>
+        /// <summary>The spaces that this replica's log plans; null in a named space.</summary>
         public NodeSpaces? Spaces => replica.Services.Find<NodeSpaces>();
+    }
+
+    extension(LocalNode node)
+    {
+        public NodeSpaces Spaces => node.Default.Services.Get<NodeSpaces>();
     }
 }

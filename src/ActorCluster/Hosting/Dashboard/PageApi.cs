@@ -48,7 +48,7 @@ internal sealed class PageApi(Replica replica)
         var shown = reports.OfType<MemberReport>().Select(report => replica.Gate.HidesDetails(context) ? report.WithoutReasons() : report);
         var concerns = replica.Node.Features.SelectMany(feature => feature.ClusterConcerns(replica));
         var overview = Overview.Of(replica.Name, members, [.. shown], sagas, concerns);
-        overview = overview with { HasSpaces = replica.Node.Default.Spaces?.Plan.Current.Spaces.Count > 0 };
+        overview = overview with { HasSpaces = replica.Node.Spaces.Plan.Current.Spaces.Count > 0 };
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
     }
 

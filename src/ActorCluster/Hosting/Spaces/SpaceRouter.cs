@@ -90,7 +90,7 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
     {
         using (use)
         {
-            var target = arrival.At(use.Node);
+            var target = arrival.At(use.Replica);
             using var atStop = target.Served.Stopped.UnsafeRegister(static context => ((HttpContext)context!).Abort(), context);
             await answer(context, route, target);
         }

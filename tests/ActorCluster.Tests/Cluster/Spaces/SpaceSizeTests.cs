@@ -26,7 +26,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
     private ClientListener _listener = null!;
     private ActorClusterClient _client = null!;
 
-    private SpaceReplica Space => _cluster.Nodes[0].Replica.Spaces!.Replicas.All.Single();
+    private HostedSpace Space => _cluster.Nodes[0].Replica.Spaces!.Replicas.All.Single();
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -83,7 +83,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
         await _client.Spaces.SetQuotaAsync("a", 0);
         await Eventually.HoldsAsync("it goes on", () => !IsWaiting());
 
-        bool IsWaiting() => Space.Node!.Status().Warnings.Any(text => text.Contains("topic t waits for room: new data is refused"));
+        bool IsWaiting() => Space.Replica!.Status().Warnings.Any(text => text.Contains("topic t waits for room: new data is refused"));
     }
 
     [Fact, Long]
@@ -91,7 +91,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
     {
         await StartAsync("");
         using var use = await Space.UseAsync();
-        var sagas = use.Node.SagaService;
+        var sagas = use.Replica.SagaService;
         var definition = """
             {"name": "d", "steps": [{"name": "wait", "signal": "go"}, {"name": "tell", "action": {"publish": {"topic": "t", "type": "e"}}}]}
             """u8.ToArray();
@@ -104,7 +104,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
 
         Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
         await Eventually.HoldsAsync(
-            "the schedule waits", () => use.Node.Status().Warnings.Any(text => text.Contains("1 schedule cannot fire while new data")));
+            "the schedule waits", () => use.Replica.Status().Warnings.Any(text => text.Contains("1 schedule cannot fire while new data")));
     }
 
     [Theory, Long]
@@ -146,9 +146,9 @@ public sealed class SpaceSizeTests : IAsyncLifetime
         await RestartAsync();
 
         Assert.Equal(Code.NoSpace, (await StartWorkflowAsync("late")).Failure?.Code);
-        Assert.InRange(SpaceQuota.SizeOf(Space.Node!.View), size - 1000, size + 1000);
+        Assert.InRange(SpaceQuota.SizeOf(Space.Replica!.View), size - 1000, size + 1000);
         await PurgeAsync(100);
-        Assert.InRange(SpaceQuota.SizeOf(Space.Node!.View), 0, 20_000);
+        Assert.InRange(SpaceQuota.SizeOf(Space.Replica!.View), 0, 20_000);
         Assert.Null((await StartWorkflowAsync("late")).Failure);
     }
 
@@ -190,8 +190,8 @@ public sealed class SpaceSizeTests : IAsyncLifetime
     private async Task SnapshotAsync()
     {
         using var use = await Space.UseAsync();
-        await use.Node.View.KeySpace.WhenCompacted;
-        Assert.True(await use.Node.Log.SnapshotAsync());
+        await use.Replica.View.KeySpace.WhenCompacted;
+        Assert.True(await use.Replica.Log.SnapshotAsync());
     }
 
     private Task<Answer> StartWorkflowAsync(string id) => ExecuteAsync(new StartWorkflow(id, "name", Input));
@@ -201,6 +201,6 @@ public sealed class SpaceSizeTests : IAsyncLifetime
     private async Task<Answer> ExecuteAsync(ActorCluster.Machine.Wire.Operation operation)
     {
         using var use = await Space.UseAsync();
-        return await use.Node.ExecuteAsync(CommandBytes.Of(operation), default);
+        return await use.Replica.ExecuteAsync(CommandBytes.Of(operation), default);
     }
 }

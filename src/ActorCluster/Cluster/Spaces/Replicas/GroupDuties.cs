@@ -6,7 +6,7 @@ using ActorCluster.Core.Spaces;
 namespace ActorCluster.Spaces;
 
 /// <summary>The regular work of a running replica. As the leader, it makes its group follow the plan.</summary>
-internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Replica node)
+internal sealed class GroupDuties(NodeSpaces spaces, HostedSpace hosted, Replica replica)
 {
     /// <summary>Commands wait during a transfer, so one that fails is not repeated at once.</summary>
     private const long TransferPauseMs = 10_000;
@@ -21,36 +21,37 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
     /// Whether a failed replica should give way to an empty one. That needs the others' majority; without it, the damaged data may be the
     /// best that is left. A replica that has recorded a refusal knows more than its leader, and waits for an operator.
     /// </summary>
-    public static bool IsReplaceable(NodeSpaces spaces, SpaceReplica replica, NodeFailureKind kind)
+    public static bool IsReplaceable(NodeSpaces spaces, HostedSpace hosted, NodeFailureKind kind)
     {
-        var layout = replica.Space.Layout;
+        var layout = hosted.Space.Layout;
         if (!layout.IsServedIn(spaces.Root.ClusterId))
         {
             return kind is NodeFailureKind.Refused;
         }
 
         var isUseless = kind is NodeFailureKind.Damaged or NodeFailureKind.Removed
-            || (kind is NodeFailureKind.Refused && replica.Folder.Refusal is null);
+            || (kind is NodeFailureKind.Refused && hosted.Folder.Refusal is null);
         return isUseless && spaces.Root.Settings.Repair.IsAutomatic
             && spaces.Beats.LeaderOf(layout) is { } leader && leader != spaces.Root.Name;
     }
 
     public ReplicaReport Report()
     {
-        var member = node.View.Member;
-        var role = member.Configuration.IsLearner(node.Name) ? "learner" : member.Role;
-        var applied = node.View.Machine.Applied.Index.Value;
-        return new(role, member.Term.Value, node.WhenServing.IsCompletedSuccessfully, applied, SpaceQuota.SizeOf(node.View), _warnings);
+        var member = replica.View.Member;
+        var role = member.Configuration.IsLearner(replica.Name) ? "learner" : member.Role;
+        var applied = replica.View.Machine.Applied.Index.Value;
+        return new(
+            role, member.Term.Value, replica.WhenServing.IsCompletedSuccessfully, applied, SpaceQuota.SizeOf(replica.View), _warnings);
     }
 
     public async Task RunOnceAsync()
     {
-        await replica.Sleep.LookAsync(node);
-        var found = node.Node.Checkup.Last;
-        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. node.Breakers.Warnings(node.ShowsCauses)];
-        string[] leaderless = node.View.WithoutLeader > LeaderlessWarningAfter ? ["it has no leader"] : [];
-        _warnings = [.. leaderless, .. node.Status().Warnings.Concat(node.Check()).Except(ofNode)];
-        _following ??= node.Background.Add(new("the moving of the space", TaskRole.Leader, async _ =>
+        await hosted.Sleep.LookAsync(replica);
+        var found = replica.Node.Checkup.Last;
+        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. replica.Breakers.Warnings(replica.ShowsCauses)];
+        string[] leaderless = replica.View.WithoutLeader > LeaderlessWarningAfter ? ["it has no leader"] : [];
+        _warnings = [.. leaderless, .. replica.Status().Warnings.Concat(replica.Check()).Except(ofNode)];
+        _following ??= replica.Background.Add(new("the moving of the space", TaskRole.Leader, async _ =>
         {
             await FollowPlanAsync();
             return NextRun.WhenWoken;
@@ -60,8 +61,8 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
 
     private async Task FollowPlanAsync()
     {
-        var space = replica.Space;
-        if (space.Layout.Stage == SpaceStage.Settled && ReplicaChanges.IsSettled(node.Members, space.Layout))
+        var space = hosted.Space;
+        if (space.Layout.Stage == SpaceStage.Settled && ReplicaChanges.IsSettled(replica.Members, space.Layout))
         {
             await HandOverAsync(space.Layout);
             return;
@@ -69,8 +70,8 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
 
         // An outdated plan would undo a later change. Raft keeps that safe, but it would cost a copy of the data.
         space = (await spaces.Plan.ReadAsync(Consistency.Linearizable)).Find(space.Name);
-        var members = node.View.CommittedMembers;
-        if (space?.Layout.Group != replica.Space.Layout.Group || members != node.Members)
+        var members = replica.View.CommittedMembers;
+        if (space?.Layout.Group != hosted.Space.Layout.Group || members != replica.Members)
         {
             return;
         }
@@ -78,9 +79,9 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
         if (ReplicaChanges.Next(members, space.Layout, spaces.Root.Members) is { } change)
         {
             // A leader that removed itself would leave its clients' commands with unknown outcomes.
-            await (change is ConfigurationChange.Remove removal && removal.Name == node.Name
-                ? node.Log.TransferLeadershipAsync(spaces.Beats.IsUp(space.Layout.Leader) ? space.Layout.Leader : null)
-                : (Task)node.ChangeMembersAsync(change, CancellationToken.None));
+            await (change is ConfigurationChange.Remove removal && removal.Name == replica.Name
+                ? replica.Log.TransferLeadershipAsync(spaces.Beats.IsUp(space.Layout.Leader) ? space.Layout.Leader : null)
+                : (Task)replica.ChangeMembersAsync(change, CancellationToken.None));
         }
         else if (space.Layout.Stage != SpaceStage.Settled && ReplicaChanges.IsSettled(members, space.Layout) && await IsFoundedAsync(space))
         {
@@ -90,17 +91,17 @@ internal sealed class GroupDuties(NodeSpaces spaces, SpaceReplica replica, Repli
 
     /// <summary>A new group agrees on the log format while all its members answer.</summary>
     private async Task<bool> IsFoundedAsync(Space space) => space.Layout.Stage == SpaceStage.Moving
-        || (node.View.Member.LeaderRules?.Followers.All(follower => follower.Match > LogIndex.Zero) == true
-            && await node.Formats.CanUseAsync(Machine.LogFormat.CheckedOutcomes, CancellationToken.None));
+        || (replica.View.Member.LeaderRules?.Followers.All(follower => follower.Match > LogIndex.Zero) == true
+            && await replica.Formats.CanUseAsync(Machine.LogFormat.CheckedOutcomes, CancellationToken.None));
 
     /// <summary>Transfers leadership to the planned leader, if that is in good health.</summary>
     private async Task HandOverAsync(Layout layout)
     {
-        if (layout.Leader != node.Name && node.Log.NowMs >= _transferAtMs && spaces.Beats.Of(layout.Leader) is { IsAside: false }
+        if (layout.Leader != replica.Name && replica.Log.NowMs >= _transferAtMs && spaces.Beats.Of(layout.Leader) is { IsAside: false }
             && spaces.Beats.Of(layout.Leader, layout.Group) is { IsServing: true, Warnings: [] })
         {
-            _transferAtMs = node.Log.NowMs + TransferPauseMs;
-            await node.Log.TransferLeadershipAsync(layout.Leader);
+            _transferAtMs = replica.Log.NowMs + TransferPauseMs;
+            await replica.Log.TransferLeadershipAsync(layout.Leader);
         }
     }
 }

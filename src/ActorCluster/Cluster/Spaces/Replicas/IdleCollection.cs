@@ -15,9 +15,9 @@ internal sealed class IdleCollection
     private readonly HashSet<ulong> _woken = [];
     private long _dueMs;
 
-    public void Tick(IEnumerable<SpaceReplica> replicas, long nowMs)
+    public void Tick(IEnumerable<HostedSpace> spaces, long nowMs)
     {
-        foreach (var awake in replicas.Where(replica => replica.Node is not null))
+        foreach (var awake in spaces.Where(hosted => hosted.Replica is not null))
         {
             _woken.Add(awake.Space.Layout.Group);
             _dueMs = nowMs + QuietMs;

@@ -10,7 +10,7 @@ internal sealed class LocalReplicas
     /// <summary>How many sleeping replicas are woken at once to be checked.</summary>
     private const int MaxChecks = 2;
 
-    private readonly ConcurrentDictionary<ulong, SpaceReplica> _byGroup = [];
+    private readonly ConcurrentDictionary<ulong, HostedSpace> _byGroup = [];
     private readonly NodeSpaces _spaces;
     private readonly RunningTask _cleaning;
     private readonly ReplicaDisposal _disposal;
@@ -29,31 +29,31 @@ internal sealed class LocalReplicas
         _cleaning = Root.Background.Add(new("the disposal of former replicas", TaskRole.Replica, CleanAsync) { First = NextRun.WhenWoken });
     }
 
-    public IEnumerable<SpaceReplica> All => _byGroup.Select(each => each.Value);
+    public IEnumerable<HostedSpace> All => _byGroup.Select(each => each.Value);
 
     /// <summary>Whether no folder waits for its deletion.</summary>
     public bool IsClean => Volatile.Read(ref _cleanedRetirements) == _retirements;
 
     private Replica Root => _spaces.Root;
 
-    public SpaceReplica? Find(ulong group) => _byGroup.TryGetValue(group, out var replica) ? replica : null;
+    public HostedSpace? Find(ulong group) => _byGroup.TryGetValue(group, out var hosted) ? hosted : null;
 
-    /// <summary>Gives a replica its <see cref="SpaceReplica.Room"/>, or returns why there is none and has idle ones sleep.</summary>
-    public string? Admit(SpaceReplica waking, long stateBytes)
+    /// <summary>Gives a replica its <see cref="HostedSpace.Room"/>, or returns why there is none and has idle ones sleep.</summary>
+    public string? Admit(HostedSpace waking, long stateBytes)
     {
         lock (_admitting)
         {
             List<(ReplicaRoom, bool)> others =
             [
-                .. from replica in All
-                   let reserved = replica.Room
+                .. from hosted in All
+                   let reserved = hosted.Room
                    where reserved is not null
-                   select (reserved, replica.Node?.View.Counts is null),
+                   select (reserved, hosted.Replica?.View.Counts is null),
             ];
             var room = ReplicaRoom.For(stateBytes, others.Count, OpenFiles.ForSpaces);
             if (room.ProblemBeside(others, Root.View.HeapBudget, OpenFiles.ForSpaces) is { } problem)
             {
-                All.ToList().ForEach(replica => replica.Sleep.GiveWay());
+                All.ToList().ForEach(hosted => hosted.Sleep.GiveWay());
                 return problem;
             }
 
@@ -71,15 +71,15 @@ internal sealed class LocalReplicas
             Follow(_followed.Plan, isConfirmed, lifetime);
         }
 
-        var checks = All.Count(replica => replica is { Sleep.IsChecking: true, Node: not null } or { Shortage: not null });
-        foreach (var replica in All)
+        var checks = All.Count(hosted => hosted is { Sleep.IsChecking: true, Replica: not null } or { Shortage: not null });
+        foreach (var hosted in All)
         {
-            if (replica is { Sleep.IsCheckDue: true, Node: null } && checks++ < MaxChecks)
+            if (hosted is { Sleep.IsCheckDue: true, Replica: null } && checks++ < MaxChecks)
             {
-                replica.Sleep.BeginCheck();
+                hosted.Sleep.BeginCheck();
             }
 
-            replica.Tick();
+            hosted.Tick();
         }
 
         _collection.Tick(All, Root.Log.NowMs);
@@ -97,30 +97,30 @@ internal sealed class LocalReplicas
         }
     }
 
-    public Task RetireAllAsync() => Task.WhenAll([.. _retiring, .. All.Select(replica => replica.RetireAsync())]);
+    public Task RetireAllAsync() => Task.WhenAll([.. _retiring, .. All.Select(hosted => hosted.RetireAsync())]);
 
     private void Follow(SpacePlan plan, bool isConfirmed, CancellationToken lifetime)
     {
         var held = plan.Spaces.Where(space => space.Layout.Cluster == Root.ClusterId && space.Layout.At(Root.Name) is not null)
             .ToDictionary(space => space.Layout.Group, space => (Space: space, Folder: FolderOf(space, space.Layout.At(Root.Name)!.Value)));
         Dictionary<ulong, Task> stopping = [];
-        foreach (var (group, replica) in _byGroup)
+        foreach (var (group, hosted) in _byGroup)
         {
             var (space, folder) = held.GetValueOrDefault(group);
-            _retirements += folder != replica.Folder || space.Layout.Leaving.Count < replica.Space.Layout.Leaving.Count ? 1 : 0;
-            if (folder == replica.Folder)
+            _retirements += folder != hosted.Folder || space.Layout.Leaving.Count < hosted.Space.Layout.Leaving.Count ? 1 : 0;
+            if (folder == hosted.Folder)
             {
-                replica.Space = space;
+                hosted.Space = space;
             }
             else
             {
-                if (plan.Deleted.Contains(replica.Space.Name) || plan.Find(replica.Space.Name)?.Id > replica.Space.Id)
+                if (plan.Deleted.Contains(hosted.Space.Name) || plan.Find(hosted.Space.Name)?.Id > hosted.Space.Id)
                 {
                     _disposal.NoteDeleted(group);
                 }
 
                 _byGroup.TryRemove(group, out _);
-                _retiring.Add(stopping[group] = replica.RetireAsync());
+                _retiring.Add(stopping[group] = hosted.RetireAsync());
             }
         }
 
@@ -136,13 +136,13 @@ internal sealed class LocalReplicas
         var retirements = _retirementsToClean;
         if (ReplicaFolder.AllIn(Root.Settings.DataDirectory) is [_, ..] folders)
         {
-            var running = All.Select(replica => replica.Folder).ToList();
+            var running = All.Select(hosted => hosted.Folder).ToList();
             var plan = await _spaces.Plan.ReadAsync(Consistency.Linearizable, cancellation);
             var planned =
                 from space in plan.Spaces
-                from replica in space.Layout.All
-                where replica.Node == Root.Name
-                select FolderOf(space, replica);
+                from seat in space.Layout.All
+                where seat.Node == Root.Name
+                select FolderOf(space, seat);
             await _disposal.RunAsync(folders.Except(planned).Except(running), plan);
         }
 
@@ -150,5 +150,5 @@ internal sealed class LocalReplicas
         return NextRun.WhenWoken;
     }
 
-    private ReplicaFolder FolderOf(Space space, Seat replica) => ReplicaFolder.Of(Root.Settings.DataDirectory, space, replica);
+    private ReplicaFolder FolderOf(Space space, Seat seat) => ReplicaFolder.Of(Root.Settings.DataDirectory, space, seat);
 }

@@ -40,22 +40,23 @@ internal sealed class ReplicaSleep(Replica root, ReplicaFolder folder)
         }
     }
 
-    /// <param name="node">The replica; null while it sleeps.</param>
-    public bool IsNeeded(Replica? node) =>
+    /// <param name="replica">The replica; null while it sleeps.</param>
+    public bool IsNeeded(Replica? replica) =>
         _isChecking || _isErasing || _isReclaiming || _activity.HasWork || root.Log.NowMs < Volatile.Read(ref _usedUntilMs)
         || _activity.DueUnixMs <= root.System.Scheduler.Now.ToUnixTimeMilliseconds()
-        || (node is not null && IsBusy(node));
+        || (replica is not null && IsBusy(replica));
 
-    public async Task LookAsync(Replica node)
+    public async Task LookAsync(Replica replica)
     {
-        if (node.WhenServing.IsCompletedSuccessfully)
+        if (replica.WhenServing.IsCompletedSuccessfully)
         {
-            _activity = (SpaceActivity)(await node.ReadAsync(new SpaceActivityQuery(), Consistency.Local, CancellationToken.None)).Result!;
-            _isErasing = await Erasure.IsOpenAsync(node);
-            _isReclaiming = _isReclaiming && await IsReclaimDueAsync(node);
+            _activity =
+                (SpaceActivity)(await replica.ReadAsync(new SpaceActivityQuery(), Consistency.Local, CancellationToken.None)).Result!;
+            _isErasing = await Erasure.IsOpenAsync(replica);
+            _isReclaiming = _isReclaiming && await IsReclaimDueAsync(replica);
         }
 
-        if (node.Log.HasScrubbed)
+        if (replica.Log.HasScrubbed)
         {
             Volatile.Write(ref _checkDueMs, root.Log.NowMs + (long)root.Settings.Repair.CompareEvery.TotalMilliseconds);
             _isChecking = false;
@@ -63,27 +64,28 @@ internal sealed class ReplicaSleep(Replica root, ReplicaFolder folder)
     }
 
     /// <summary>Returns whether the replica may stop now; otherwise it first frees disk space or writes a snapshot.</summary>
-    public async Task<bool> PrepareAsync(Replica node)
+    public async Task<bool> PrepareAsync(Replica replica)
     {
-        _isReclaiming = await IsReclaimDueAsync(node);
+        _isReclaiming = await IsReclaimDueAsync(replica);
         if (_isReclaiming)
         {
             return false;
         }
 
-        var applied = node.View.Machine.Applied.Index;
-        if (applied - node.View.Member.Snapshot <= MaxReplayedEntries || node.View.HasSnapshotFailed)
+        var applied = replica.View.Machine.Applied.Index;
+        if (applied - replica.View.Member.Snapshot <= MaxReplayedEntries || replica.View.HasSnapshotFailed)
         {
             return true;
         }
 
-        node.Log.RequestSnapshot(applied);
+        replica.Log.RequestSnapshot(applied);
         return false;
     }
 
-    private static Task<bool> IsReclaimDueAsync(Replica node) => node.Services.Find<SpaceReclaim>()?.IsDueAsync() ?? Task.FromResult(false);
+    private static Task<bool> IsReclaimDueAsync(Replica replica) =>
+        replica.Services.Find<SpaceReclaim>()?.IsDueAsync() ?? Task.FromResult(false);
 
-    private static bool IsBusy(Replica node) =>
-        !node.WhenServing.IsCompletedSuccessfully || node.View.LeaseDeadlines.Count > 0 || node.View.Damage.Problem is not null
-        || node.View.Counts is not { } counts || counts.SagasOf(SagaStatus.Running) + counts.SagasOf(SagaStatus.Compensating) > 0;
+    private static bool IsBusy(Replica replica) =>
+        !replica.WhenServing.IsCompletedSuccessfully || replica.View.LeaseDeadlines.Count > 0 || replica.View.Damage.Problem is not null
+        || replica.View.Counts is not { } counts || counts.SagasOf(SagaStatus.Running) + counts.SagasOf(SagaStatus.Compensating) > 0;
 }

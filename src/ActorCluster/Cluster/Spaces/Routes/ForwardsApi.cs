@@ -10,13 +10,13 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Http.Spaces;
 
 /// <summary>The routes of the rules that forward another space's events into the selected one.</summary>
-internal sealed class ForwardsApi(Replica node)
+internal sealed class ForwardsApi(Replica replica)
 {
     private const string One = "/v1/topics/{topic}/forwards/{space}/{source}";
 
-    private NodeSpaces Spaces => node.Node.Default.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
+    private NodeSpaces Spaces => replica.Node.Spaces;
 
-    private string OwnSpace => node.Scope.Space ?? Space.Default;
+    private string OwnSpace => replica.Scope.Space ?? Space.Default;
 
     public static void Declare(RouteTable routes)
     {
@@ -38,7 +38,7 @@ internal sealed class ForwardsApi(Replica node)
 
     private async Task ListAsync(HttpContext context)
     {
-        var answer = await node.ReadAsync(context, new ForwardsQuery());
+        var answer = await replica.ReadAsync(context, new ForwardsQuery());
         await HttpReads.WriteAsync(context, answer, new ForwardList([.. ((FoundForwards)answer.Result!).Rules.Select(ReplyOf)]));
     }
 
@@ -77,11 +77,12 @@ internal sealed class ForwardsApi(Replica node)
     }
 
     private async Task<ForwardRule?> FindAsync(ForwardRule like, CancellationToken cancellation) =>
-        ((FoundForwards)(await node.ReadAsync(new ForwardsQuery(), Consistency.Linearizable, cancellation)).Result!).Rules
+        ((FoundForwards)(await replica.ReadAsync(new ForwardsQuery(), Consistency.Linearizable, cancellation)).Result!).Rules
             .FirstOrDefault(rule => rule.Key == like.Key);
 
     private async Task ChangeAsync(ForwardOperation change, CancellationToken cancellation) =>
-        (await node.ExecuteAsync(CommandBytes.Of(node.System.Scheduler.Now, SpaceKinds.ToWire(change)), cancellation)).EnsureSuccess();
+        (await replica.ExecuteAsync(CommandBytes.Of(replica.System.Scheduler.Now, SpaceKinds.ToWire(change)), cancellation))
+            .EnsureSuccess();
 
     private async Task<ForwardRule> AskSourceAsync(ForwardVerb verb, ForwardRule rule, CancellationToken cancellation)
     {

@@ -8,12 +8,12 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Http.Spaces;
 
 /// <summary>The routes that create, show and delete spaces, and drain members.</summary>
-internal sealed class SpacesApi(Replica node)
+internal sealed class SpacesApi(Replica replica)
 {
     private static readonly TimeSpan CreateWithin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
 
-    private NodeSpaces Spaces => node.Node.Default.Spaces ?? throw new BadRequestException("this node has no folder, and so no spaces");
+    private NodeSpaces Spaces => replica.Node.Spaces;
 
     public static void Declare(RouteTable routes)
     {
@@ -40,11 +40,11 @@ internal sealed class SpacesApi(Replica node)
     /// <summary>Also answers without a majority, when an operator needs it most.</summary>
     private async Task ListAsync(HttpContext context)
     {
-        await node.CatchUpAsync(context.RequestAborted);
+        await replica.CatchUpAsync(context.RequestAborted);
         var plan = await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
         SpaceReply[] spaces = [.. plan.Spaces.Select(ReplyOf)];
-        var held = spaces.SelectMany(space => space.Replicas).ToLookup(replica => replica.Node);
-        var nodes = Balancer.NodesOf(node, plan, Spaces.Beats).Select(each => new SpaceNodeReply(
+        var held = spaces.SelectMany(space => space.Replicas).ToLookup(seat => seat.Node);
+        var nodes = Balancer.NodesOf(replica, plan, Spaces.Beats).Select(each => new SpaceNodeReply(
             each.Name.Name, each.Zone, Spaces.Beats.IsUp(each.Name), each.IsDraining, held[each.Name.Name].Count(),
             spaces.Count(space => space.Leader == each.Name.Name)));
         await HttpReplies.WriteAsync(context, new SpaceList(spaces, spaces.Length == 0 ? [] : [.. nodes]));
@@ -53,10 +53,10 @@ internal sealed class SpacesApi(Replica node)
     private async Task CreateAsync(HttpContext context)
     {
         var (name, body) = (context.NameInPath("space"), await context.BodyAsync<NewSpaceBody>());
-        var create = new CreateSpace(name, body.Replicas, body.QuotaBytes, node.Settings.Spaces.MaxCount);
+        var create = new CreateSpace(name, body.Replicas, body.QuotaBytes, replica.Settings.Spaces.MaxCount);
         await Spaces.Plan.ChangeAsync(create, context.RequestAborted);
         await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
-        for (var waited = TimeSpan.Zero; !Find(name).Layout.IsServedIn(node.ClusterId); waited += LookAgain)
+        for (var waited = TimeSpan.Zero; !Find(name).Layout.IsServedIn(replica.ClusterId); waited += LookAgain)
         {
             await Task.Delay(waited < CreateWithin ? LookAgain : throw NotReady(ReplyOf(Find(name))), context.RequestAborted);
         }
@@ -85,7 +85,7 @@ internal sealed class SpacesApi(Replica node)
     private async Task SpreadAsync(HttpContext context)
     {
         var body =
-            node.IsDefault ? await context.BodyAsync<SpreadBody>() : throw new BadRequestException("spread it from the default space");
+            replica.IsDefault ? await context.BodyAsync<SpreadBody>() : throw new BadRequestException("spread it from the default space");
         await TopicSpreading.CreateAsync(Spaces, new(context.NameInPath("topic"), body.Partitions, body.Spaces), context.RequestAborted);
         await HttpReplies.WriteAsync(context, body);
     }
@@ -94,8 +94,9 @@ internal sealed class SpacesApi(Replica node)
     {
         var member = new NodeId(context.NameInPath("member"));
         var plan = await Spaces.Plan.ReadAsync(Consistency.Linearizable, context.RequestAborted);
-        Rejection? rejection = node.Members.Find(member) is null ? new(RejectionReason.NotFound, $"no member is called {member}")
-            : isDraining && SpaceHealth.ObjectionToDraining(node, plan, member) is { } objection ? new(RejectionReason.Conflict, objection)
+        Rejection? rejection = replica.Members.Find(member) is null ? new(RejectionReason.NotFound, $"no member is called {member}")
+            : isDraining
+                && SpaceHealth.ObjectionToDraining(replica, plan, member) is { } objection ? new(RejectionReason.Conflict, objection)
             : null;
         if (rejection is not null)
         {
@@ -116,8 +117,8 @@ internal sealed class SpacesApi(Replica node)
     private SpaceReply ReplyOf(Space space)
     {
         var (layout, beats) = (space.Layout, Spaces.Beats);
-        var reports = layout.All.Where(replica => layout.Cluster == node.ClusterId && layout.At(replica.Node) == replica)
-            .Select(replica => (Replica: replica, Report: beats.Of(replica.Node, layout.Group))).ToList();
+        var reports = layout.All.Where(seat => layout.Cluster == replica.ClusterId && layout.At(seat.Node) == seat)
+            .Select(seat => (Replica: seat, Report: beats.Of(seat.Node, layout.Group))).ToList();
         var replicas = reports.Select(each => new ReplicaReply(
             each.Replica.Node.Name, each.Report?.Role ?? (beats.IsUp(each.Replica.Node) ? "asleep" : "down"),
             layout.Leaving.Contains(each.Replica), each.Report?.Applied, $"{each.Replica.MemberId:x}"));

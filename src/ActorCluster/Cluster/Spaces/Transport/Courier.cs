@@ -25,19 +25,19 @@ internal sealed class Courier
     private const int AloneAfter = 16;
 
     private readonly ConcurrentDictionary<NodeId, Link> _links = [];
-    private readonly Replica _node;
+    private readonly Replica _root;
     private readonly IActorRef _actor;
     private readonly SynchronizationContext? _seeded = SynchronizationContext.Current;
     private ulong _lastGroup;
     private long _inRow;
 
-    public Courier(Replica node, IParcelReceiver receiver)
+    public Courier(Replica root, IParcelReceiver receiver)
     {
-        _node = node;
-        _actor = node.System.ActorOf(Props.Create<Inbox>(this, receiver), Name);
+        _root = root;
+        _actor = root.System.ActorOf(Props.Create<Inbox>(this, receiver), Name);
     }
 
-    public Akka.Event.ILoggingAdapter Log => _node.System.Log;
+    public Akka.Event.ILoggingAdapter Log => _root.System.Log;
 
     /// <summary>Runs work after all that is queued already: on the thread pool, or in the context of a seeded run.</summary>
     public void Queue(Action work)
@@ -74,7 +74,7 @@ internal sealed class Courier
         private readonly Lock _gate = new();
         private List<ParcelItem> _items = [];
         private long _bytes;
-        private long _number = courier._node.Setup.Random.NextInt64(1 << 22) << NumberBits;
+        private long _number = courier._root.Setup.Random.NextInt64(1 << 22) << NumberBits;
         private (Address? Address, IActorRef? Actor) _target;
 
         public void Add(ParcelItem item, bool isUrgent)
@@ -112,20 +112,20 @@ internal sealed class Courier
         {
             if (_items.Count > 0)
             {
-                var node = courier._node;
-                Target(node)?.Tell(new Parcel(node.Name, peer, node.ClusterId, _number++, _items), courier._actor);
+                var root = courier._root;
+                Target(root)?.Tell(new Parcel(root.Name, peer, root.ClusterId, _number++, _items), courier._actor);
                 (_items, _bytes) = ([], 0);
             }
         }
 
-        private IActorRef? Target(Replica node)
+        private IActorRef? Target(Replica root)
         {
-            if (peer != node.Name && node.Peers.AddressOf(peer) is var address && address != _target.Address)
+            if (peer != root.Name && root.Peers.AddressOf(peer) is var address && address != _target.Address)
             {
-                _target = (address, node.Peers.ActorOf(peer, $"/user/{Name}"));
+                _target = (address, root.Peers.ActorOf(peer, $"/user/{Name}"));
             }
 
-            return peer == node.Name ? courier._actor : _target.Actor;
+            return peer == root.Name ? courier._actor : _target.Actor;
         }
     }
 
@@ -137,7 +137,7 @@ internal sealed class Courier
         protected override void OnReceive(object message)
         {
             if (message is not Parcel(var from, var to, var cluster, var number, var items)
-                || to != courier._node.Name || cluster != courier._node.ClusterId)
+                || to != courier._root.Name || cluster != courier._root.ClusterId)
             {
                 return;
             }

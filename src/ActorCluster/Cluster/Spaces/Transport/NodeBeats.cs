@@ -32,7 +32,7 @@ internal sealed record NodeBeat(
 internal sealed record ReplicaReport(string Role, long Term, bool IsServing, long Applied, long Bytes, IReadOnlyList<string> Warnings);
 
 /// <summary>Sends this node's <see cref="NodeBeat"/>, and keeps the latest of each node. Thread-safe.</summary>
-internal sealed class NodeBeats(Replica node, Courier courier)
+internal sealed class NodeBeats(Replica root, Courier courier)
 {
     private const long UpForMs = 5000;
 
@@ -44,13 +44,13 @@ internal sealed class NodeBeats(Replica node, Courier courier)
 
     /// <summary>Whether each node that runs has had time to be heard.</summary>
     public bool IsComplete =>
-        node.Log.NowMs - UpForMs > Volatile.Read(ref _firstSentMs) || node.Members.Members.All(member => IsUp(member.Name));
+        root.Log.NowMs - UpForMs > Volatile.Read(ref _firstSentMs) || root.Members.Members.All(member => IsUp(member.Name));
 
     public bool IsUp(NodeId peer) => Of(peer) is not null;
 
     /// <summary>Null if the node is silent.</summary>
     public NodeBeat? Of(NodeId peer) =>
-        _latest.TryGetValue(peer, out var last) && (peer == node.Name || AgeMs(last.AtMs) < UpForMs) ? last.Beat : null;
+        _latest.TryGetValue(peer, out var last) && (peer == root.Name || AgeMs(last.AtMs) < UpForMs) ? last.Beat : null;
 
     public ReplicaReport? Of(NodeId peer, ulong group) => Of(peer)?.Replicas.GetValueOrDefault(group);
 
@@ -61,26 +61,26 @@ internal sealed class NodeBeats(Replica node, Courier courier)
     public string ZoneOf(NodeId peer) => _latest.TryGetValue(peer, out var last) ? last.Beat.Zone : "";
 
     public bool IsWantedBy(NodeId peer, ulong group) =>
-        peer != node.Name && _latest.TryGetValue(peer, out var last) && AgeMs(last.AtMs) < WantedForMs && last.Beat.Wanted.Contains(group);
+        peer != root.Name && _latest.TryGetValue(peer, out var last) && AgeMs(last.AtMs) < WantedForMs && last.Beat.Wanted.Contains(group);
 
     /// <summary>The node whose replica leads in the highest term; null while the group sleeps or elects.</summary>
     public NodeId? LeaderOf(Core.Spaces.Layout layout) => layout.All
-        .Where(replica => Of(replica.Node, layout.Group) is { Role: "leader" })
-        .OrderByDescending(replica => Of(replica.Node, layout.Group)?.Term).Select(replica => (NodeId?)replica.Node).FirstOrDefault();
+        .Where(seat => Of(seat.Node, layout.Group) is { Role: "leader" })
+        .OrderByDescending(seat => Of(seat.Node, layout.Group)?.Term).Select(seat => (NodeId?)seat.Node).FirstOrDefault();
 
     public void Send(NodeBeat beat)
     {
-        _latest[node.Name] = (beat, node.Log.NowMs);
-        Interlocked.CompareExchange(ref _firstSentMs, node.Log.NowMs, long.MaxValue);
+        _latest[root.Name] = (beat, root.Log.NowMs);
+        Interlocked.CompareExchange(ref _firstSentMs, root.Log.NowMs, long.MaxValue);
         var bytes = JsonSerializer.SerializeToUtf8Bytes(beat);
-        foreach (var member in node.PeerCalls.Others)
+        foreach (var member in root.PeerCalls.Others)
         {
             courier.Send(member, new(ParcelKind.Beat, 0, bytes));
         }
     }
 
     public NodeBeat Take(NodeId from, ReadOnlyMemory<byte> bytes) =>
-        (_latest[from] = (JsonSerializer.Deserialize<NodeBeat>(bytes.Span)!, node.Log.NowMs)).Item1;
+        (_latest[from] = (JsonSerializer.Deserialize<NodeBeat>(bytes.Span)!, root.Log.NowMs)).Item1;
 
-    private long AgeMs(long atMs) => node.Log.NowMs - atMs;
+    private long AgeMs(long atMs) => root.Log.NowMs - atMs;
 }

@@ -7,11 +7,11 @@ using Akka.Event;
 namespace ActorCluster.Spaces;
 
 /// <summary>A log that stays awake until this is disposed of.</summary>
-internal readonly struct ReplicaUse(Replica node, SpaceReplica? replica) : IDisposable
+internal readonly struct ReplicaUse(Replica replica, HostedSpace? hosted) : IDisposable
 {
-    public Replica Node => node;
+    public Replica Replica => replica;
 
-    public void Dispose() => replica?.EndUse();
+    public void Dispose() => hosted?.EndUse();
 }
 
 /// <summary>
@@ -23,7 +23,7 @@ internal readonly struct ReplicaUse(Replica node, SpaceReplica? replica) : IDisp
 /// <param name="folder">The replica's files.</param>
 /// <param name="predecessor">Completes when this node's earlier replica of the space has stopped.</param>
 /// <param name="lifetime">Cancelled when the node stops.</param>
-internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder folder, Task predecessor, CancellationToken lifetime)
+internal sealed class HostedSpace(NodeSpaces spaces, Space space, ReplicaFolder folder, Task predecessor, CancellationToken lifetime)
 {
     private static readonly Backoff Restarts = Backoff.OfMilliseconds(1000, 60_000);
 
@@ -53,10 +53,10 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     public string? Shortage { get => field is { } problem && IsWantedAnywhere ? problem : null; private set; }
 
     /// <summary>Null while it sleeps or has failed.</summary>
-    public Replica? Node => _running?.Node;
+    public Replica? Replica => _running?.Replica;
 
     /// <summary>The size that the quota counts; null if it is not known.</summary>
-    public long? Bytes => Node is { WhenServing.IsCompletedSuccessfully: true } node ? SpaceQuota.SizeOf(node.View) : _sleptBytes;
+    public long? Bytes => Replica is { WhenServing.IsCompletedSuccessfully: true } replica ? SpaceQuota.SizeOf(replica.View) : _sleptBytes;
 
     /// <summary>Null while it sleeps.</summary>
     public ReplicaReport? Report => _failure is { } failure && !IsGivenUp
@@ -64,11 +64,11 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         : _running?.Duties.Report();
 
     public bool IsWanted => !_isRetired && _failure?.Kind != NodeFailureKind.Removed
-        && (Volatile.Read(ref _uses) > 0 || Space.Layout.Stage != SpaceStage.Settled || Sleep.IsNeeded(Node));
+        && (Volatile.Read(ref _uses) > 0 || Space.Layout.Stage != SpaceStage.Settled || Sleep.IsNeeded(Replica));
 
     /// <summary>Whether clients' requests should come here. A replica that joins or leaves takes none.</summary>
     public bool Serves => _failure is null && !IsGivenUp
-        && (Space.Layout.Stage == SpaceStage.Settled || Node is { WhenServing.IsCompletedSuccessfully: true });
+        && (Space.Layout.Stage == SpaceStage.Settled || Replica is { WhenServing.IsCompletedSuccessfully: true });
 
     private bool IsGivenUp => !Space.Layout.Replicas.Contains(new(spaces.Root.Name, folder.MemberId));
 
@@ -79,16 +79,17 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     public async ValueTask<ReplicaUse> UseAsync()
     {
         Interlocked.Increment(ref _uses);
-        var node = Node ?? await WakeAsync();
-        for (var left = spaces.Root.Settings.Requests.Timeout; node is null && Shortage is not null && left > RoomPause; left -= RoomPause)
+        var replica = Replica ?? await WakeAsync();
+        for (var left = spaces.Root.Settings.Requests.Timeout; replica is null
+            && Shortage is not null && left > RoomPause; left -= RoomPause)
         {
             await Task.Delay(RoomPause, spaces.Root.Log.Time);
-            node = await WakeAsync();
+            replica = await WakeAsync();
         }
 
-        if (node is not null)
+        if (replica is not null)
         {
-            return new(node, this);
+            return new(replica, this);
         }
 
         var cause = Shortage is { } shortage ? $"waits: {shortage}" : "has stopped";
@@ -145,12 +146,12 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
                 await StartAsync();
             }
         });
-        return Node;
+        return Replica;
     }
 
     private async Task<NextRun> CareAsync(CancellationToken cancellation)
     {
-        if (_running is { Node: { Fault.Failure: { } failure } failed })
+        if (_running is { Replica: { Fault.Failure: { } failure } failed })
         {
             await InTurnAsync(() => StopAsync(Interlocked.Exchange(ref _running, null)));
             Fail(failed.View.Damage.Fatal is null ? failure : failure with { Kind = NodeFailureKind.Broken });
@@ -163,15 +164,15 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
                 spaces.Root.System.Log.Warning("This node's replica of space {0} is replaced with a new one.", Space.Name);
             }
         }
-        else if (_running is not var (node, duties))
+        else if (_running is not var (replica, duties))
         {
             await (IsWantedAnywhere ? WakeAsync() : Task.CompletedTask);
         }
         else
         {
-            _failure = node.WhenServing.IsCompletedSuccessfully ? null : _failure;
+            _failure = replica.WhenServing.IsCompletedSuccessfully ? null : _failure;
             await duties.RunOnceAsync();
-            await (!IsWantedAnywhere && await Sleep.PrepareAsync(node) ? InTurnAsync(FallAsleepAsync) : Task.CompletedTask);
+            await (!IsWantedAnywhere && await Sleep.PrepareAsync(replica) ? InTurnAsync(FallAsleepAsync) : Task.CompletedTask);
         }
 
         return NextRun.WhenWoken;
@@ -196,9 +197,9 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
             }
 
             folder.DeleteJournal();
-            var node = await spaces.Starter.StartAsync(Space, folder, Room!, () => Space.QuotaBytes);
-            node.View.Heap.Set(HeapKind.AwakeSpaces, ReplicaRoom.HeapBytes);
-            _running = new(node, new GroupDuties(spaces, this, node));
+            var replica = await spaces.Starter.StartAsync(Space, folder, Room!, () => Space.QuotaBytes);
+            replica.View.Heap.Set(HeapKind.AwakeSpaces, ReplicaRoom.HeapBytes);
+            _running = new(replica, new GroupDuties(spaces, this, replica));
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or SettingsException or FormatException
             or InvalidOperationException or ObjectDisposedException or Akka.Actor.AkkaException or System.Data.Common.DbException)
@@ -219,8 +220,8 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
             return;
         }
 
-        _sleptBytes = running is null ? _sleptBytes : SpaceQuota.SizeOf(running.Node.View);
-        var stateBytes = running?.Node.View.Heap.Total - ReplicaRoom.HeapBytes;
+        _sleptBytes = running is null ? _sleptBytes : SpaceQuota.SizeOf(running.Replica.View);
+        var stateBytes = running?.Replica.View.Heap.Total - ReplicaRoom.HeapBytes;
         await StopAsync(running);
         folder.MarkAsleep(stateBytes ?? 0, _sleptBytes);
     }
@@ -229,8 +230,8 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
     {
         if (running is not null)
         {
-            running.Node.Scope.Stop();
-            await running.Node.WhenTerminated;
+            running.Replica.Scope.Stop();
+            await running.Replica.WhenTerminated;
             Room = null;
         }
     }
@@ -257,5 +258,5 @@ internal sealed class SpaceReplica(NodeSpaces spaces, Space space, ReplicaFolder
         }
     }
 
-    private sealed record Running(Replica Node, GroupDuties Duties);
+    private sealed record Running(Replica Replica, GroupDuties Duties);
 }
