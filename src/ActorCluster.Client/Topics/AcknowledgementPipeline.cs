@@ -2,7 +2,8 @@ namespace ActorCluster.Client;
 
 /// <summary>Sends the acknowledgements of one member. Those that arrive while a request is in flight share the next one.</summary>
 /// <param name="send">Acknowledges offsets of a generation, and returns those that the member does not hold.</param>
-internal sealed class AcknowledgementPipeline(Func<long, IReadOnlyList<long>, Task<IReadOnlyList<long>>> send)
+/// <param name="keepsContext">See <see cref="IGroupCalls.KeepsContext"/>.</param>
+internal sealed class AcknowledgementPipeline(Func<long, IReadOnlyList<long>, Task<IReadOnlyList<long>>> send, bool keepsContext)
 {
     private const int MaxOffsets = 1000;
 
@@ -59,7 +60,7 @@ internal sealed class AcknowledgementPipeline(Func<long, IReadOnlyList<long>, Ta
     {
         try
         {
-            request.SetResult(await send(request.Generation, request.Offsets).ConfigureAwait(false));
+            request.SetResult(await send(request.Generation, request.Offsets).ConfigureAwait(keepsContext));
         }
         catch (Exception failure)
         {

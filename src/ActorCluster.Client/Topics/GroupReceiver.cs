@@ -11,8 +11,9 @@ namespace ActorCluster.Client;
 internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<int> room)
 {
     /// <summary>No caller can cancel an acknowledgement, because several share its request.</summary>
-    private readonly AcknowledgementPipeline _pipeline = new((generation, offsets) =>
-        calls.SettleAsync(new(SettleVerb.Complete, generation, offsets), CancellationToken.None));
+    private readonly AcknowledgementPipeline _pipeline = new(
+        (generation, offsets) => calls.SettleAsync(new(SettleVerb.Complete, generation, offsets), CancellationToken.None),
+        calls.KeepsContext);
 
     private volatile Exception? _unawaitedFailure;
 
@@ -41,7 +42,7 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
             while (true)
             {
                 _ = _pipeline.Flush();
-                var answer = await calls.ReceiveAsync(room(), isFirst: batch is null, cancellation).ConfigureAwait(false);
+                var answer = await calls.ReceiveAsync(room(), isFirst: batch is null, cancellation).ConfigureAwait(Calls.KeepsContext);
                 if (_unawaitedFailure is { } failure)
                 {
                     ExceptionDispatchInfo.Throw(failure);
@@ -56,14 +57,14 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
                     current = null;
                 }
 
-                await batch.ReleaseSkippedAsync(cancellation).ConfigureAwait(false);
+                await batch.ReleaseSkippedAsync(cancellation).ConfigureAwait(Calls.KeepsContext);
             }
         }
         finally
         {
             if (ReleasesOnLeave ? batch is not null : !IsConcurrent || cancellation.IsCancellationRequested)
             {
-                await LeaveAsync(batch, cancellation.IsCancellationRequested ? null : current).ConfigureAwait(false);
+                await LeaveAsync(batch, cancellation.IsCancellationRequested ? null : current).ConfigureAwait(Calls.KeepsContext);
             }
         }
     }
@@ -75,17 +76,17 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
         using var timeout = new CancellationTokenSource(BatchRules.LeaveWithin);
         try
         {
-            await _pipeline.Flush().WaitAsync(timeout.Token).ConfigureAwait(false);
+            await _pipeline.Flush().WaitAsync(timeout.Token).ConfigureAwait(Calls.KeepsContext);
             if (ReleasesOnLeave)
             {
-                await last!.ReleaseUnsettledAsync(timeout.Token).ConfigureAwait(false);
+                await last!.ReleaseUnsettledAsync(timeout.Token).ConfigureAwait(Calls.KeepsContext);
             }
             else if (current is { IsSettled: false })
             {
-                await current.RefuseAsync(BatchRules.EndedReason, null, timeout.Token).ConfigureAwait(false);
+                await current.RefuseAsync(BatchRules.EndedReason, null, timeout.Token).ConfigureAwait(Calls.KeepsContext);
             }
 
-            await calls.LeaveAsync(timeout.Token).ConfigureAwait(false);
+            await calls.LeaveAsync(timeout.Token).ConfigureAwait(Calls.KeepsContext);
         }
         catch (Exception failure) when (failure is OperationCanceledException || calls.CodeOf(failure) is not null)
         {
@@ -118,7 +119,7 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellation)
         {
             var all = answer.Events.Select(each => each.Offset);
-            var notHeld = await Rules.ExtendAsync(all, offset, hold, SendAsync, cancellation).ConfigureAwait(false);
+            var notHeld = await Rules.ExtendAsync(all, offset, hold, SendAsync, cancellation).ConfigureAwait(Calls.KeepsContext);
             if (notHeld.Contains(offset))
             {
                 throw Calls.NotHeld(offset);
@@ -142,7 +143,8 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
             try
             {
                 cancellation.ThrowIfCancellationRequested();
-                if ((await receiver._pipeline.Add(Generation, offset).WaitAsync(cancellation).ConfigureAwait(false)).Contains(offset))
+                var request = receiver._pipeline.Add(Generation, offset);
+                if ((await request.WaitAsync(cancellation).ConfigureAwait(Calls.KeepsContext)).Contains(offset))
                 {
                     throw Calls.NotHeld(offset);
                 }
@@ -162,7 +164,7 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
             {
                 int[]? deliveries = verb == SettleVerb.Refuse ? [.. offsets.Select(offset => WireOf(offset).Delivery)] : null;
                 var settle = new SettleRequest(verb, Generation, offsets, reason, (long?)delay?.TotalMilliseconds, deliveries);
-                return await Calls.SettleAsync(settle, cancellation).ConfigureAwait(false);
+                return await Calls.SettleAsync(settle, cancellation).ConfigureAwait(Calls.KeepsContext);
             }
             catch
             {
@@ -182,7 +184,7 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
             {
                 if (offsets.Count > 0)
                 {
-                    await SettleAsync(SettleVerb.Release, offsets, null, null, cancellation).ConfigureAwait(false);
+                    await SettleAsync(SettleVerb.Release, offsets, null, null, cancellation).ConfigureAwait(Calls.KeepsContext);
                 }
             }
             catch (Exception failure) when (Calls.CodeOf(failure) == ErrorCodes.Conflict)
@@ -196,7 +198,7 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
         {
             try
             {
-                if ((await request.ConfigureAwait(false)).Count > 0)
+                if ((await request.ConfigureAwait(Calls.KeepsContext)).Count > 0)
                 {
                     Rules.Lose();
                 }

@@ -14,6 +14,9 @@ internal interface IGroupCalls
 
     ValueSerializer Values { get; }
 
+    /// <summary>Whether a shared member's loop resumes in its caller's context. Inside a node it does, so seeded runs drive it.</summary>
+    bool KeepsContext => false;
+
     /// <summary>Gets the next events of a member that shares the group, or after a while none. The first call joins.</summary>
     Task<P.ReceiveResponse> ReceiveAsync(int max, bool isFirst, CancellationToken cancellation);
 

@@ -105,7 +105,7 @@ public sealed class ReceivedEvent : Event
             var settling = verb == SettleVerb.Complete
                 ? _batch.AcknowledgeAsync(Offset, cancellationToken)
                 : _batch.SettleAsync(verb, [Offset], reason, delay, cancellationToken);
-            await settling.ConfigureAwait(false);
+            await settling.ConfigureAwait(_batch.Calls.KeepsContext);
         }
         catch (Exception failure) when (failure is OperationCanceledException || _batch.Calls.CodeOf(failure) == ErrorCodes.Invalid)
         {

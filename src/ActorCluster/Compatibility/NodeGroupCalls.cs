@@ -22,6 +22,8 @@ internal sealed class NodeGroupCalls(TopicService topics, string topic, string g
 
     public Client.ValueSerializer Values => values;
 
+    public bool KeepsContext => true;
+
     public async Task<P.ReceiveResponse> ReceiveAsync(int max, bool isFirst, CancellationToken cancellation)
     {
         var request = new ReceiveEvents(topic, group, member, max) { CreateAt = isFirst ? StartAt.First : null };

@@ -70,9 +70,8 @@ public sealed partial class Topics
     [OverloadResolutionPriority(-1)]
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
-        new Client.EachLoop<ReceivedEvent>(() =>
-            new Client.GroupReceiver(CallsOf(topic, group, member), Calls.Time, () => maxEvents)
-                .ReceiveAsync(cancellationToken).Select(held => new ReceivedEvent(held)));
+        new Client.EachLoop<ReceivedEvent>(
+            () => ReceiveAsync(new Client.GroupReceiver(CallsOf(topic, group, member), Calls.Time, () => maxEvents), cancellationToken));
 
     /// <summary>Creates a topic, or replaces its options. What they do not keep is removed at once.</summary>
     public Task ConfigureAsync(string topic, TopicOptions options, CancellationToken cancellationToken = default) =>
@@ -109,4 +108,13 @@ public sealed partial class Topics
     /// <summary>Deletes a group. Its dead-letter topic stays.</summary>
     public Task DeleteGroupAsync(string topic, string group, CancellationToken cancellationToken = default) =>
         Calls.ChangeAsync(new DeleteGroup(topic, group), cancellationToken);
+
+    private static async IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
+        Client.GroupReceiver receiver, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        await foreach (var held in receiver.ReceiveAsync(cancellation))
+        {
+            yield return new ReceivedEvent(held);
+        }
+    }
 }
