@@ -25,7 +25,11 @@ internal sealed class ActorCalls(Replica replica)
         changes.MaxBytesPerId = limits.MaxBytesPerId;
     }
 
-    public async Task<Outcomes> ChangeAsync(Changes changes, CancellationToken cancellation)
+    public async Task<Outcomes> ChangeAsync(Changes changes, CancellationToken cancellation) =>
+        (await SubmitAsync(changes, cancellation)).EnsureSuccess().Results[0].Actors;
+
+    /// <summary>Like <see cref="ChangeAsync"/>, but returns the command's whole result.</summary>
+    public async Task<Answer> SubmitAsync(Changes changes, CancellationToken cancellation)
     {
         if (changes.Items.Any(change => change.KindCase == Change.KindOneofCase.None))
         {
@@ -36,18 +40,19 @@ internal sealed class ActorCalls(Replica replica)
         var answer = await ExecuteAsync(changes, cancellation);
         if (answer.Failure is not { Code: Failure.Types.Code.NoSpace } full)
         {
-            return answer.EnsureSuccess().Results[0].Actors;
+            return answer;
         }
 
         // The changes are those of many actors, and some may be deletions or repeats.
         changes.QuotaBytes = ActorStoreKinds.NoRoom;
-        var outcomes = (await ExecuteAsync(changes, cancellation)).EnsureSuccess().Results[0].Actors;
-        foreach (var refused in outcomes.Items.Where(outcome => outcome.Code == Client.ErrorCodes.NoSpace))
+        answer = await ExecuteAsync(changes, cancellation);
+        foreach (var refused in answer.Results.SelectMany(
+            result => result.Actors.Items).Where(item => item.Code == Client.ErrorCodes.NoSpace))
         {
             refused.Message = full.Message;
         }
 
-        return outcomes;
+        return answer;
     }
 
     public async Task<PageReply> ReadAsync(PageRequest request, CancellationToken cancellation)

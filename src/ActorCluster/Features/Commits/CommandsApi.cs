@@ -45,7 +45,9 @@ internal sealed class CommandsApi(Replica replica)
             }
         }
 
-        var answer = await replica.SagaService.ExecuteAsync(command.Operations, context.RequestAborted);
+        var answer = command.Operations is [{ Actors: { } ofActors }]
+            ? await new ActorCalls(replica).SubmitAsync(ofActors, context.RequestAborted)
+            : await replica.SagaService.ExecuteAsync(command.Operations, context.RequestAborted);
         if (answer.Failure is { } failure)
         {
             await HttpReplies.FailAsync(context, failure);
