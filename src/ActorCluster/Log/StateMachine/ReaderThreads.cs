@@ -24,7 +24,7 @@ internal sealed class ReaderThreads(IActorContext context)
     {
         if (isBrief)
         {
-            _ = _brief.StartNew(read);
+            _brief.StartNew(read).Observe("a read");
         }
         else
         {

@@ -136,11 +136,11 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
         }
 
         // Behind a disk that hangs, the reads that have timed out must not pile up their views.
-        _ = read.Task.ContinueWith(
+        read.Task.ContinueWith(
             _ => Interlocked.Exchange(ref queued.Value, null)?.Dispose(),
             CancellationToken.None,
             TaskContinuationOptions.NotOnRanToCompletion,
-            TaskScheduler.Default);
+            TaskScheduler.Default).Observe("the release of a read's view");
         threads.Run(() => Finish(read, again, answer, queued), deferred.IsBrief);
     }
 

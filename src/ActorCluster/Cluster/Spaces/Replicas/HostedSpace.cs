@@ -80,8 +80,8 @@ internal sealed class HostedSpace(NodeSpaces spaces, Space space, ReplicaFolder 
     {
         Interlocked.Increment(ref _uses);
         var replica = Replica ?? await WakeAsync();
-        for (var left = spaces.Root.Settings.Requests.Timeout; replica is null
-            && Shortage is not null && left > RoomPause; left -= RoomPause)
+        var timeout = spaces.Root.Settings.Requests.Timeout;
+        for (var left = timeout; replica is null && Shortage is not null && left > RoomPause; left -= RoomPause)
         {
             await Task.Delay(RoomPause, spaces.Root.Log.Time);
             replica = await WakeAsync();
@@ -143,7 +143,7 @@ internal sealed class HostedSpace(NodeSpaces spaces, Space space, ReplicaFolder 
             if (_running is null && !_isRetired && spaces.Root.Log.NowMs >= _restartAtMs)
             {
                 await predecessor;
-                await StartAsync();
+                await (spaces.Root.IsSimulated ? StartAsync() : BlockingThreads.RunAsync(StartAsync));
             }
         });
         return Replica;
