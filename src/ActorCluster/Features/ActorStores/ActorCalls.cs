@@ -46,8 +46,8 @@ internal sealed class ActorCalls(Replica replica)
         // The changes are those of many actors, and some may be deletions or repeats.
         changes.QuotaBytes = ActorStoreKinds.NoRoom;
         answer = await ExecuteAsync(changes, cancellation);
-        foreach (var refused in answer.Results.SelectMany(
-            result => result.Actors.Items).Where(item => item.Code == Client.ErrorCodes.NoSpace))
+        var outcomes = answer.Results.SelectMany(result => result.Actors.Items);
+        foreach (var refused in outcomes.Where(outcome => outcome.Code == Client.ErrorCodes.NoSpace))
         {
             refused.Message = full.Message;
         }
