@@ -23,7 +23,7 @@ public sealed class NodeRegisters
     /// <param name="value">The value, which is copied.</param>
     /// <param name="cancellationToken">Gives up waiting; the value may still be written.</param>
     public Task<RegisterAnswer> SetAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        WatchAsync(key, _service.SetAsync(key, value, cancellationToken));
+        WatchAsync(key, _service.SetAsync(key, value, expectedVersion: null, cancellationToken));
 
     /// <summary>Writes a register if it still has a version.</summary>
     /// <param name="key">As in <see cref="GetAsync"/>.</param>
@@ -33,7 +33,7 @@ public sealed class NodeRegisters
     /// <returns>Not <see cref="RegisterAnswer.Written"/>, and what is there, if the register has another version.</returns>
     public Task<RegisterAnswer> CompareAndSetAsync(
         string key, long expectedVersion, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        WatchAsync(key, _service.CompareAndSetAsync(key, expectedVersion, value, cancellationToken));
+        WatchAsync(key, _service.SetAsync(key, value, expectedVersion, cancellationToken));
 
     /// <summary>Deletes a register.</summary>
     /// <param name="key">As in <see cref="GetAsync"/>.</param>

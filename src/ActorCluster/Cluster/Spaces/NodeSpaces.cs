@@ -8,7 +8,7 @@ using Akka.Actor;
 namespace ActorCluster.Spaces;
 
 /// <summary>A node's part in the spaces. It composes the other classes here and gives them their ticks, while there are spaces.</summary>
-internal sealed class NodeSpaces : IParcelReceiver
+internal sealed class NodeSpaces
 {
     private const int BeatMs = 1000;
 
@@ -23,7 +23,7 @@ internal sealed class NodeSpaces : IParcelReceiver
     {
         Root = root;
         Plan = new(root);
-        Courier = new(root, this);
+        Courier = new(this);
         Beats = new(root, Courier);
         Access = new(this);
         Backups = new(root.Settings);
@@ -73,11 +73,8 @@ internal sealed class NodeSpaces : IParcelReceiver
         _ticking.Wake();
     }
 
-    public IEnumerable<string> Warnings(bool withCauses) => SpaceHealth.Warnings(this, withCauses);
-
-    public string? ObjectionToRemoval(NodeId member) => SpaceHealth.ObjectionToRemoval(this, member);
-
-    void IParcelReceiver.Receive(NodeId from, ParcelItem item, IActorRef sender)
+    /// <summary>Takes the items of <see cref="Parcel"/>s, one at a time.</summary>
+    public void Receive(NodeId from, ParcelItem item, IActorRef sender)
     {
         switch (item.Kind)
         {
@@ -100,8 +97,6 @@ internal sealed class NodeSpaces : IParcelReceiver
                 break;
         }
     }
-
-    void IParcelReceiver.Broken(NodeId peer) => Relay.AbortWith(other => other == peer);
 
     private Task<NextRun> TickAsync(CancellationToken cancellation)
     {

@@ -20,7 +20,7 @@ internal static class SpaceHealth
     };
 
     /// <summary>The problems of this node's replicas, and the spaces without a majority anywhere.</summary>
-    public static IEnumerable<string> Warnings(NodeSpaces spaces, bool withCauses)
+    public static IEnumerable<string> Warnings(this NodeSpaces spaces, bool withCauses)
     {
         var own = spaces.Replicas.All.SelectMany(
             replica => replica.Shortage is { } shortage ? [shortage] : replica.Report?.Warnings ?? [],
@@ -33,7 +33,7 @@ internal static class SpaceHealth
     }
 
     /// <summary>Why a member cannot be removed; null if it can. The replicas of a dead one are rebuilt from the others.</summary>
-    public static string? ObjectionToRemoval(NodeSpaces spaces, NodeId member)
+    public static string? ObjectionToRemoval(this NodeSpaces spaces, NodeId member)
     {
         var held = spaces.Plan.Current.Spaces
             .Where(space => space.Layout.IsServedIn(spaces.Root.ClusterId) && space.Layout.At(member) is not null).ToList();

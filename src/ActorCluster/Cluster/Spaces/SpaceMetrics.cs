@@ -7,18 +7,19 @@ internal static class SpaceMetrics
 {
     public static Metric[] Of(Replica root) =>
     [
-        Gauge("spaces", "{space}", "Spaces of the cluster by state; absent while there are none.", "state", () => ByState(root.Spaces)),
-        Gauge("space.has_leader", null, "1 while this node's replica of a space knows a leader, else 0.", "space",
-            () => OfAwake(root, view => view.Member.Leader is null ? 0 : 1)),
-        Gauge("space.is_leader", null, "1 while this node leads a space, else 0.", "space",
-            () => OfAwake(root, view => view.Member.LeaderRules is null ? 0 : 1)),
-        Gauge("space.applied_index", null, "The last entry in this node's replica of a space.", "space",
-            () => OfAwake(root, view => view.Machine.Applied.Index.Value)),
-        Gauge("space.size", "By", "Size of all data in a space, as its quota counts it.", "space", () =>
+        Metric.Gauges("spaces", "{space}", "Spaces of the cluster by state; absent while there are none.",
+            () => ByState(root.Spaces), "state"),
+        Metric.Gauges("space.has_leader", null, "1 while this node's replica of a space knows a leader, else 0.",
+            () => OfAwake(root, view => view.Member.Leader is null ? 0 : 1), "space"),
+        Metric.Gauges("space.is_leader", null, "1 while this node leads a space, else 0.",
+            () => OfAwake(root, view => view.Member.LeaderRules is null ? 0 : 1), "space"),
+        Metric.Gauges("space.applied_index", null, "The last entry in this node's replica of a space.",
+            () => OfAwake(root, view => view.Machine.Applied.Index.Value), "space"),
+        Metric.Gauges("space.size", "By", "Size of all data in a space, as its quota counts it.", () =>
             from hosted in root.Spaces?.Replicas.All ?? []
             let bytes = hosted.Bytes
             where bytes is not null
-            select new Sample(bytes.Value, new Tag("space", hosted.Space.Name))),
+            select new Sample(bytes.Value, new Tag("space", hosted.Space.Name)), "space"),
     ];
 
     private static IEnumerable<Sample> ByState(NodeSpaces? spaces)
@@ -29,7 +30,4 @@ internal static class SpaceMetrics
 
     private static IEnumerable<Sample> OfAwake(Replica root, Func<NodeView, double> read) =>
         root.Spaces?.Awake.Select(replica => new Sample(read(replica.View), new Tag("space", replica.Scope.Space!))) ?? [];
-
-    private static Metric Gauge(string name, string? unit, string description, string label, Func<IEnumerable<Sample>> read) =>
-        new($"actorcluster.{name}", MetricKind.Gauge, unit, description) { Read = read, Labels = [label] };
 }

@@ -31,16 +31,13 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         _thread.Start();
     }
 
-    /// <inheritdoc/>
     public override TimeSpan MonotonicClock => HighResMonotonicClock;
 
-    /// <inheritdoc/>
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
 
     /// <summary>The time of day. A <see cref="TimeSetup"/> replaces it before the node's actors start.</summary>
     public ClusterClock Clock { get; set; } = new(new Runtime.SteadyTime(TimeProvider.System));
 
-    /// <inheritdoc/>
     protected override DateTimeOffset TimeNow => Clock.Now;
 
     /// <summary>Stops the thread. Pending timers fire now, as with Akka.NET's scheduler, so that no await hangs forever.</summary>
@@ -58,29 +55,23 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
         }
     }
 
-    /// <inheritdoc/>
     protected override void InternalScheduleTellOnce(
         TimeSpan delay, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
         Schedule(delay, null, () => receiver.Tell(message, sender), cancelable);
 
-    /// <inheritdoc/>
     protected override void InternalScheduleTellRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, ICanTell receiver, object message, IActorRef sender, ICancelable? cancelable) =>
         Schedule(initialDelay, interval, () => receiver.Tell(message, sender), cancelable);
 
-    /// <inheritdoc/>
     protected override void InternalScheduleOnce(TimeSpan delay, Action action, ICancelable? cancelable) =>
         Schedule(delay, null, action, cancelable);
 
-    /// <inheritdoc/>
     protected override void InternalScheduleOnce(TimeSpan delay, IRunnable action, ICancelable? cancelable) =>
         Schedule(delay, null, action.Run, cancelable);
 
-    /// <inheritdoc/>
     protected override void InternalScheduleRepeatedly(TimeSpan initialDelay, TimeSpan interval, Action action, ICancelable? cancelable) =>
         Schedule(initialDelay, interval, action, cancelable);
 
-    /// <inheritdoc/>
     protected override void InternalScheduleRepeatedly(
         TimeSpan initialDelay, TimeSpan interval, IRunnable action, ICancelable? cancelable) =>
         Schedule(initialDelay, interval, action.Run, cancelable);

@@ -9,7 +9,6 @@ internal sealed record BackupSettings(string Folder, TimeSpan Every, int Keep)
         var every = reader.Duration("every", TimeSpan.FromSeconds(1), TimeSpan.FromDays(366));
         var keep = reader.Integer("keep", 1, 10_000);
         var folder = reader.OptionalText("folder") is null ? null : reader.FullPath("folder");
-        reader.RefuseUnknown();
         return folder is null ? null : new(folder, every, keep);
     }
 }

@@ -24,28 +24,12 @@ internal sealed record MemorySettings(long TransferBytes, long AnswerBytes, int 
     /// <summary>Of the texts and blobs in an SQL query's rows, which are there as UTF-16 and then as JSON.</summary>
     public long RowBytes => Math.Min(MaxTextBytes, AnswerBytes / 6);
 
-    public static MemorySettings Read(SettingsReader reader)
+    public static MemorySettings Read(SettingsReader reader) => new(
+        reader.OptionalSize("transfer-bytes", MinBytes) ?? HeapLimit.Bytes / 8,
+        reader.OptionalSize("answer-bytes", MinBytes) ?? HeapLimit.Bytes / 4,
+        reader.Integer("full-percent", 0, 100))
     {
-        var settings = new MemorySettings(
-            SizeOr(HeapLimit.Bytes / 8, reader, "transfer-bytes"),
-            SizeOr(HeapLimit.Bytes / 4, reader, "answer-bytes"),
-            reader.Integer("full-percent", 0, 100))
-        {
-            StateBytes = SizeOr(HeapLimit.Bytes / 4, reader, "state-bytes"),
-            BufferBytes = SizeOr(HeapLimit.Bytes / 5, reader, "buffer-bytes"),
-        };
-        reader.RefuseUnknown();
-        return settings;
-    }
-
-    private static long SizeOr(long share, SettingsReader reader, string key)
-    {
-        var bytes = reader.Size(key, 0, 1L << 40);
-        if (bytes is > 0 and < MinBytes)
-        {
-            reader.Refuse(key, $"{bytes}", $"must be 0 or at least {SizeText.Of(MinBytes)}; a size without a unit is in bytes");
-        }
-
-        return bytes > 0 ? bytes : share;
-    }
+        StateBytes = reader.OptionalSize("state-bytes", MinBytes) ?? HeapLimit.Bytes / 4,
+        BufferBytes = reader.OptionalSize("buffer-bytes", MinBytes) ?? HeapLimit.Bytes / 5,
+    };
 }

@@ -21,9 +21,7 @@ internal static partial class NodeSettingsReader
             }
         }
 
-        var settings = new AuthSettings(
+        return new(
             reader.Duration("token-ttl", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)), reader.Integer("bcrypt-cost", 4, 16), origins);
-        reader.RefuseUnknown();
-        return settings;
     }
 }

@@ -1,24 +1,21 @@
+using ActorCluster.Core.ActorStores;
+
 namespace ActorCluster.Settings;
 
-/// <content>The sections <c>events</c>, <c>sagas</c>, <c>keys</c>, <c>shared</c> and <c>breakers</c>.</content>
+/// <content>The sections <c>events</c>, <c>sagas</c>, <c>keys</c>, <c>shared</c>, <c>actors</c> and <c>breakers</c>.</content>
 internal static partial class NodeSettingsReader
 {
     private const int HeapBytesForActiveSaga = 64 << 10;
 
-    private static EventSettings ReadEvents(SettingsReader reader)
+    private static EventSettings ReadEvents(SettingsReader reader) => new(
+        reader.Duration("redeliver-after", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(24)),
+        reader.Integer("max-fetch-events", 1, 100_000),
+        (int)reader.Size("max-fetch-bytes", 1, 64 << 20))
     {
-        var settings = new EventSettings(
-            reader.Duration("redeliver-after", TimeSpan.FromMilliseconds(10), TimeSpan.FromHours(24)),
-            reader.Integer("max-fetch-events", 1, 100_000),
-            (int)reader.Size("max-fetch-bytes", 1, 64 << 20))
-        {
-            MaxTopics = reader.Integer("max-topics", 0, int.MaxValue),
-            MaxGroups = reader.Integer("max-groups", 0, int.MaxValue),
-            Secrets = ReadSecrets(reader.Section("secrets")),
-        };
-        reader.RefuseUnknown();
-        return settings;
-    }
+        MaxTopics = reader.Integer("max-topics", 0, int.MaxValue),
+        MaxGroups = reader.Integer("max-groups", 0, int.MaxValue),
+        Secrets = SecretSource.ReadAll(reader.Section("secrets")),
+    };
 
     private static SagaSettings ReadSagas(SettingsReader reader)
     {
@@ -35,7 +32,7 @@ internal static partial class NodeSettingsReader
                 ? active
                 : (int)(HeapLimit.Bytes / HeapBytesForActiveSaga),
             MaxUnfinished = reader.Integer("max-unfinished", 0, int.MaxValue),
-            Secrets = ReadSecrets(reader.Section("secrets")),
+            Secrets = SecretSource.ReadAll(reader.Section("secrets")),
             CompensateFor = reader.Duration("compensate-for", TimeSpan.FromMilliseconds(10), TimeSpan.FromDays(365)),
         };
         if (settings.BackoffMax < settings.BackoffMin)
@@ -49,27 +46,19 @@ internal static partial class NodeSettingsReader
         }
 
         backoff.RefuseUnknown();
-        reader.RefuseUnknown();
         return settings;
     }
 
-    private static KeySettings ReadKeys(SettingsReader reader)
+    private static KeySettings ReadKeys(SettingsReader reader) => new(reader.Integer("keep-revisions", 0, int.MaxValue))
     {
-        var settings = new KeySettings(reader.Integer("keep-revisions", 0, int.MaxValue))
-        {
-            QuotaBytes = reader.Size("quota-bytes", 0, 1L << 50),
-            WatchProgressInterval = reader.Duration("watch-progress-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
-        };
-        reader.RefuseUnknown();
-        return settings;
-    }
+        QuotaBytes = reader.Size("quota-bytes", 0, 1L << 50),
+        WatchProgressInterval = reader.Duration("watch-progress-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
+    };
 
-    private static SharedSettings ReadShared(SettingsReader reader)
-    {
-        var settings = new SharedSettings((int)reader.Size("max-bytes", 1024, 1 << 20));
-        reader.RefuseUnknown();
-        return settings;
-    }
+    private static SharedSettings ReadShared(SettingsReader reader) => new((int)reader.Size("max-bytes", 1024, 1 << 20));
+
+    private static ActorLimits ReadActors(SettingsReader reader) =>
+        new(reader.Size("quota-bytes", 0, 1L << 50), reader.Size("max-bytes-per-id", 0, 1L << 50));
 
     private static BreakerSettings ReadBreakers(SettingsReader reader)
     {

@@ -48,7 +48,6 @@ internal static partial class NodeSettingsReader
 
         timeout.RefuseUnknown();
         compaction.RefuseUnknown();
-        reader.RefuseUnknown();
         return settings;
     }
 }

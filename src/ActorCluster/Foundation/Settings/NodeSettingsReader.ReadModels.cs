@@ -168,13 +168,8 @@ internal static partial class NodeSettingsReader
         };
     }
 
-    private static FilterSettings? ReadFilterSection(SettingsReader reader, string key, bool hasItems)
-    {
-        var section = reader.Section(key);
-        var filter = ReadFilter(section, hasItems);
-        section.RefuseUnknown();
-        return filter;
-    }
+    private static FilterSettings? ReadFilterSection(SettingsReader reader, string key, bool hasItems) =>
+        reader.Section(key, section => ReadFilter(section, hasItems));
 
     private static FilterSettings? ReadFilter(SettingsReader reader, bool hasItems)
     {
@@ -202,9 +197,7 @@ internal static partial class NodeSettingsReader
     private static QuerySettings ReadQueries(SettingsReader reader)
     {
         var timeout = reader.Duration("timeout", TimeSpan.Zero, TimeSpan.FromHours(1));
-        var settings = new QuerySettings(reader.Integer("max-rows", 1, 1_000_000), timeout > TimeSpan.Zero ? timeout : null);
-        reader.RefuseUnknown();
-        return settings;
+        return new(reader.Integer("max-rows", 1, 1_000_000), timeout > TimeSpan.Zero ? timeout : null);
     }
 
     private static PostgresSettings? ReadReadModelStore(SettingsReader reader)

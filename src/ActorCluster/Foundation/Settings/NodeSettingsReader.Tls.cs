@@ -21,7 +21,6 @@ internal static partial class NodeSettingsReader
             reader.Refuse("peers", "{ … }", "needs the built-in transport, but the settings under akka.remote choose DotNetty");
         }
 
-        reader.RefuseUnknown();
         return settings;
     }
 

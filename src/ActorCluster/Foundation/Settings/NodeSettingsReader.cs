@@ -37,7 +37,7 @@ internal static partial class NodeSettingsReader
         var reader = new SettingsReader(all.GetConfig(Root), Root, errors);
         var members = ReadMembers(reader.Section("members"), name);
         var dataDirectory = Path.Combine(reader.FullPath("data-directory"), name.Name);
-        var journal = ReadJournal(reader.Section("journal"), name, dataDirectory);
+        var journal = reader.Section("journal", section => ReadJournal(section, name, dataDirectory));
         var settings = new NodeSettings(
             name,
             reader.Text("cluster-name", "must be up to 64 letters, digits and '-', and not begin with '-'", IsClusterName),
@@ -45,29 +45,29 @@ internal static partial class NodeSettingsReader
             ReadJoin(reader),
             dataDirectory,
             journal,
-            ReadRaft(reader.Section("raft")),
-            ReadSnapshot(reader.Section("snapshot")),
-            ReadRequests(reader.Section("requests")),
-            ReadEvents(reader.Section("events")),
-            ReadSagas(reader.Section("sagas")),
+            reader.Section("raft", ReadRaft),
+            reader.Section("snapshot", ReadSnapshot),
+            reader.Section("requests", ReadRequests),
+            reader.Section("events", ReadEvents),
+            reader.Section("sagas", ReadSagas),
             ReadBreakers(reader.Section("breakers")),
             ReadReadModels(reader.Section("read-models")),
-            ReadLog(reader.Section("log")))
+            reader.Section("log", ReadLog))
         {
             ListenHost = ReadListenHost(reader),
-            Memory = MemorySettings.Read(reader.Section("memory")),
-            Keys = ReadKeys(reader.Section("keys")),
-            Shared = ReadShared(reader.Section("shared")),
+            Memory = reader.Section("memory", MemorySettings.Read),
+            Keys = reader.Section("keys", ReadKeys),
+            Shared = reader.Section("shared", ReadShared),
             ReadModelStore = ReadReadModelStore(reader.Section("read-model-store")),
-            Queries = ReadQueries(reader.Section("queries")),
-            Store = StoreSettings.Read(reader.Section("store")),
-            Repair = RepairSettings.Read(reader.Section("repair"), journal),
-            Workflows = WorkflowSettings.Read(reader.Section("workflows")),
-            Backups = BackupSettings.Read(reader.Section("backups")),
-            Spaces = SpaceSettings.Read(reader.Section("spaces")),
-            Actors = ReadActors(reader.Section("actors")),
-            Auth = ReadAuth(reader.Section("auth")),
-            Tls = ReadTls(reader.Section("tls"), name, config),
+            Queries = reader.Section("queries", ReadQueries),
+            Store = reader.Section("store", StoreSettings.Read),
+            Repair = reader.Section("repair", section => RepairSettings.Read(section, journal)),
+            Workflows = reader.Section("workflows", WorkflowSettings.Read),
+            Backups = reader.Section("backups", BackupSettings.Read),
+            Spaces = reader.Section("spaces", SpaceSettings.Read),
+            Actors = reader.Section("actors", ReadActors),
+            Auth = reader.Section("auth", ReadAuth),
+            Tls = reader.Section("tls", section => ReadTls(section, name, config)),
         };
         reader.RefuseUnknown();
         return errors.Count == 0 ? settings : throw new SettingsException(errors);
@@ -216,28 +216,18 @@ internal static partial class NodeSettingsReader
             reader.Refuse("database", database, "needs names of members in small letters, digits and '_', which its tables are named by");
         }
 
-        reader.RefuseUnknown();
         return settings;
     }
 
-    private static SnapshotSettings ReadSnapshot(SettingsReader reader)
-    {
-        var settings = new SnapshotSettings(reader.Integer("entries", 1, 1_000_000_000), reader.Size("bytes", 1024, 1L << 40));
-        reader.RefuseUnknown();
-        return settings;
-    }
+    private static SnapshotSettings ReadSnapshot(SettingsReader reader) =>
+        new(reader.Integer("entries", 1, 1_000_000_000), reader.Size("bytes", 1024, 1L << 40));
 
-    private static RequestSettings ReadRequests(SettingsReader reader)
-    {
-        var settings = new RequestSettings(
-            reader.Duration("timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(5)),
-            (int)reader.Size("max-bytes", 1024, 64 << 20),
-            reader.Integer("max-waiting", 1, 1_000_000),
-            reader.Size("max-waiting-bytes", 1 << 20, 16L << 30),
-            reader.Integer("max-operations", 1, 100_000));
-        reader.RefuseUnknown();
-        return settings;
-    }
+    private static RequestSettings ReadRequests(SettingsReader reader) => new(
+        reader.Duration("timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromMinutes(5)),
+        (int)reader.Size("max-bytes", 1024, 64 << 20),
+        reader.Integer("max-waiting", 1, 1_000_000),
+        reader.Size("max-waiting-bytes", 1 << 20, 16L << 30),
+        reader.Integer("max-operations", 1, 100_000));
 
     private static LogSettings ReadLog(SettingsReader reader)
     {
@@ -247,7 +237,6 @@ internal static partial class NodeSettingsReader
             reader.Refuse("file", file, "must be a path");
         }
 
-        reader.RefuseUnknown();
         return settings;
     }
 }

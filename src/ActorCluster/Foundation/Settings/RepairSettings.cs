@@ -26,7 +26,6 @@ internal sealed record RepairSettings(bool IsAutomatic, long ScrubBytesPerSecond
             reader.Refuse("join-when-empty", "on", "needs repair.automatic = on and journal.database = sqlite");
         }
 
-        reader.RefuseUnknown();
         return settings;
     }
 }

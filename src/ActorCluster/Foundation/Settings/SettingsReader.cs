@@ -43,6 +43,15 @@ internal sealed partial class SettingsReader(Config config, string path, List<Se
         return new SettingsReader(inner is null ? Config.Empty : inner.ToConfig(), Full(key), errors);
     }
 
+    /// <summary>Reads a section, and refuses the keys in it that <paramref name="read"/> has not asked for.</summary>
+    public T Section<T>(string key, Func<SettingsReader, T> read)
+    {
+        var section = Section(key);
+        var settings = read(section);
+        section.RefuseUnknown();
+        return settings;
+    }
+
     /// <summary>A section in which what is missing is taken from the section <paramref name="standard"/>.</summary>
     public SettingsReader SectionOver(string standard, string key)
     {
@@ -125,6 +134,18 @@ internal sealed partial class SettingsReader(Config config, string path, List<Se
 
     public long Size(string key, long min, long max) =>
         Number(key, min, max, $"must be a size from {min} to {max} bytes, such as 512, 64KiB or 1MiB", HoconUnits.Bytes);
+
+    /// <summary>A size of memory; null for 0, which leaves the choice to the node.</summary>
+    public long? OptionalSize(string key, long min)
+    {
+        var bytes = Size(key, 0, 1L << 40);
+        if (bytes > 0 && bytes < min)
+        {
+            Refuse(key, $"{bytes}", $"must be 0 or at least {SizeText.Of(min)}; a size without a unit is in bytes");
+        }
+
+        return bytes > 0 ? bytes : null;
+    }
 
     public HostPort Endpoint(string key)
     {

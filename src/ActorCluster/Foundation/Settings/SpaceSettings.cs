@@ -6,16 +6,11 @@ internal sealed record SpaceSettings(string Zone, int MaxCount, int MaxMoves, Ti
     /// <summary>For programs that make their settings themselves, whose nodes hold no spaces.</summary>
     public static SpaceSettings None { get; } = new("", 0, 0, TimeSpan.Zero);
 
-    public static SpaceSettings Read(SettingsReader reader)
-    {
-        var settings = new SpaceSettings(
-            reader.Text("zone", "must have at most 100 characters", zone => zone.Length <= 100),
-            reader.Integer("max-count", 0, 10_000),
-            reader.Integer("max-moves", 1, 100),
-            reader.Duration("sleep-after", TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650)));
-        reader.RefuseUnknown();
-        return settings;
-    }
+    public static SpaceSettings Read(SettingsReader reader) => new(
+        reader.Text("zone", "must have at most 100 characters", zone => zone.Length <= 100),
+        reader.Integer("max-count", 0, 10_000),
+        reader.Integer("max-moves", 1, 100),
+        reader.Duration("sleep-after", TimeSpan.FromSeconds(1), TimeSpan.FromDays(3650)));
 }
 
 /// <summary>Marks the settings of a space's replica, which are derived from its node's.</summary>

@@ -18,16 +18,7 @@ internal sealed record StoreSettings(bool IsOnDisk, long MemoryBytes)
     /// <summary>The part for recently used keys, in the heap. RocksDB gets the rest.</summary>
     public long HeapBytes => MemoryBytes / 4;
 
-    public static StoreSettings Read(SettingsReader reader)
-    {
-        var isOnDisk = reader.OneOf("engine", "rocksdb", "memory") != "memory";
-        var bytes = reader.Size("memory-bytes", 0, 1L << 40);
-        if (bytes is > 0 and < MinBytes)
-        {
-            reader.Refuse("memory-bytes", $"{bytes}", $"must be 0 or at least {SizeText.Of(MinBytes)}; a size without a unit is in bytes");
-        }
-
-        reader.RefuseUnknown();
-        return new(isOnDisk, bytes > 0 ? bytes : Math.Clamp(HeapLimit.Bytes / 6, MinBytes, 256 << 20));
-    }
+    public static StoreSettings Read(SettingsReader reader) => new(
+        IsOnDisk: reader.OneOf("engine", "rocksdb", "memory") != "memory",
+        reader.OptionalSize("memory-bytes", MinBytes) ?? Math.Clamp(HeapLimit.Bytes / 6, MinBytes, 256 << 20));
 }

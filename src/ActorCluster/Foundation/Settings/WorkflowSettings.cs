@@ -18,7 +18,7 @@ internal sealed record WorkflowSettings(
     public static WorkflowSettings Read(SettingsReader reader)
     {
         var (brief, day) = (TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1));
-        var settings = new WorkflowSettings(
+        return new(
             reader.Duration("keep-ended", TimeSpan.Zero, 36_500 * day),
             reader.Size("max-payload-bytes", 1 << 10, 1 << 30),
             reader.Integer("worker-concurrency", 1, MaxWorkerConcurrency),
@@ -31,8 +31,6 @@ internal sealed record WorkflowSettings(
                 Milliseconds("activity-timeout", brief, 365 * day),
                 reader.Size("max-history-bytes", 1 << 10, 512 << 20),
                 reader.Integer("max-history-events", 10, 10_000_000)));
-        reader.RefuseUnknown();
-        return settings;
 
         long Milliseconds(string key, TimeSpan min, TimeSpan max) => (long)reader.Duration(key, min, max).TotalMilliseconds;
     }

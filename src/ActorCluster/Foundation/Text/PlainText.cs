@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Text;
-
 namespace ActorCluster;
 
 /// <summary>Formats user text for places that allow only one line, such as log lines and tables on a terminal.</summary>
@@ -9,28 +6,15 @@ public static class PlainText
     /// <summary>
     /// Replaces each line break and other control character with its escape, such as <c>\n</c>. Returns the same string if it has none.
     /// </summary>
-    public static string OneLine(string text)
+    public static string OneLine(string text) => text.Any(IsControl) ? string.Concat(text.Select(Escape)) : text;
+
+    private static string Escape(char character) => character switch
     {
-        if (!text.Any(IsControl))
-        {
-            return text;
-        }
-
-        var line = new StringBuilder(text.Length + 8);
-        foreach (var character in text)
-        {
-            _ = character switch
-            {
-                '\n' => line.Append("\\n"),
-                '\r' => line.Append("\\r"),
-                '\t' => line.Append("\\t"),
-                _ when IsControl(character) => line.Append(CultureInfo.InvariantCulture, $"\\u{(int)character:x4}"),
-                _ => line.Append(character),
-            };
-        }
-
-        return line.ToString();
-    }
+        '\n' => "\\n",
+        '\r' => "\\r",
+        '\t' => "\\t",
+        _ => IsControl(character) ? $"\\u{(int)character:x4}" : character.ToString(),
+    };
 
     private static bool IsControl(char character) => char.IsControl(character) || character is '\u2028' or '\u2029';
 

@@ -160,9 +160,9 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
     private void Go()
     {
         WriteWaiting();
-        if (_turns.IsWaiting && !Timers.IsTimerActive(TurnDue.Instance))
+        if (_turns.IsWaiting && !Timers.IsTimerActive(nameof(TurnDue)))
         {
-            Timers.StartSingleTimer(TurnDue.Instance, TurnDue.Instance, RegistersActor.Tick);
+            Timers.StartSingleTimer(nameof(TurnDue), new TurnDue(), RegistersActor.Tick);
         }
     }
 

@@ -56,10 +56,7 @@ internal sealed record AcceptorWork(Voter From, IReadOnlyList<AcceptorMessage> M
 internal sealed record ProposerLost(NodeId Name) : INoSerializationVerificationNeeded;
 
 /// <summary>For this node's acceptor, from itself: some proposer has waited for a tick.</summary>
-internal sealed record TurnDue : INoSerializationVerificationNeeded
-{
-    public static readonly TurnDue Instance = new();
-}
+internal sealed record TurnDue : INoSerializationVerificationNeeded;
 
 /// <summary>From this node's acceptor; what it says is on disk.</summary>
 /// <param name="To">The proposer's node.</param>
@@ -79,10 +76,7 @@ internal abstract record RegisterNews : INoSerializationVerificationNeeded
     public sealed record Requested(RegisterOperation Operation) : RegisterNews;
 
     /// <summary>The members may have changed, or the leader.</summary>
-    public sealed record MembersChanged : RegisterNews
-    {
-        public static readonly MembersChanged Instance = new();
-    }
+    public sealed record MembersChanged : RegisterNews;
 
     /// <summary>This node's acceptor has found deletions in its journal that are not forgotten yet.</summary>
     public sealed record DeletionsFound(IReadOnlyList<string> Keys) : RegisterNews;
@@ -100,14 +94,8 @@ internal abstract record RegisterNews : INoSerializationVerificationNeeded
     public sealed record MoveLate(TaskCompletionSource<bool> Moved) : RegisterNews;
 
     /// <summary>All messages that waited are taken: send what came of them.</summary>
-    public sealed record Flush : RegisterNews
-    {
-        public static readonly Flush Instance = new();
-    }
+    public sealed record Flush : RegisterNews;
 
     /// <summary>Time has passed.</summary>
-    public sealed record WakeUp : RegisterNews
-    {
-        public static readonly WakeUp Instance = new();
-    }
+    public sealed record WakeUp : RegisterNews;
 }

@@ -12,17 +12,14 @@ namespace ActorCluster.Registers;
 /// Single keys without a leader: linearizable reads, writes, compare-and-set and deletes that go on without a pause whichever node dies, as
 /// long as a majority of the members runs. They are no part of the log's keys. Safe for use by many threads at once.
 /// </summary>
-internal sealed class RegisterService
+internal sealed class RegisterService(RequestSettings limits)
 {
     private readonly ConcurrentDictionary<long, Waiting> _waiting = new();
     private readonly ConcurrentQueue<TaskCompletionSource<bool>> _moves = new();
-    private readonly RequestSettings _limits;
     private IActorRef _actor = ActorRefs.Nobody;
     private long _ids;
     private long _bytes;
     private volatile bool _isClosed;
-
-    public RegisterService(RequestSettings limits) => _limits = limits;
 
     /// <summary>Why the node has no room for more; null if it has.</summary>
     internal Func<string?> GrowthProblem { get; set; } = () => null;
@@ -30,11 +27,8 @@ internal sealed class RegisterService
     public Task<RegisterAnswer> GetAsync(string key, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Get, default, null, cancellationToken);
 
-    public Task<RegisterAnswer> SetAsync(string key, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
-        AskAsync(key, RegisterOperationKind.Set, value, null, cancellationToken);
-
-    public Task<RegisterAnswer> CompareAndSetAsync(
-        string key, long expectedVersion, ReadOnlyMemory<byte> value, CancellationToken cancellationToken = default) =>
+    public Task<RegisterAnswer> SetAsync(
+        string key, ReadOnlyMemory<byte> value, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Set, value, expectedVersion, cancellationToken);
 
     public Task<RegisterAnswer> DeleteAsync(string key, long? expectedVersion = null, CancellationToken cancellationToken = default) =>
@@ -101,17 +95,7 @@ internal sealed class RegisterService
             return Task.FromCanceled<RegisterAnswer>(cancellationToken);
         }
 
-        if (_isClosed)
-        {
-            return Task.FromResult(RegisterAnswer.Of(Failures.Stopped().Failure));
-        }
-
-        if (kind == RegisterOperationKind.Set && GrowthProblem() is { } full)
-        {
-            return Task.FromResult(RegisterAnswer.Of(Failures.Of(Failure.Types.Code.NoSpace, full).Failure));
-        }
-
-        if (Refusal(key, value.Length, expected) is { } refusal)
+        if (Refusal(key, kind, value.Length, expected) is { } refusal)
         {
             return Task.FromResult(RegisterAnswer.Of(refusal));
         }
@@ -125,11 +109,21 @@ internal sealed class RegisterService
             Close();
         }
 
-        return cancellationToken.CanBeCanceled ? waiting.Answer.Task.WaitAsync(cancellationToken) : waiting.Answer.Task;
+        return waiting.Answer.Task.WaitAsync(cancellationToken);
     }
 
-    private Failure? Refusal(string key, int length, long? expected)
+    private Failure? Refusal(string key, RegisterOperationKind kind, int length, long? expected)
     {
+        if (_isClosed)
+        {
+            return Failures.Stopped().Failure;
+        }
+
+        if (kind == RegisterOperationKind.Set && GrowthProblem() is { } full)
+        {
+            return Failures.Of(Failure.Types.Code.NoSpace, full).Failure;
+        }
+
         if (Names.Check("register", key) is { } rejection)
         {
             return Failures.Of(rejection);
@@ -140,14 +134,14 @@ internal sealed class RegisterService
             return Failures.Invalid($"version {expected}: versions are 1 or more, and 0 is for a register that must not exist").Failure;
         }
 
-        if (length > _limits.MaxBytes)
+        if (length > limits.MaxBytes)
         {
-            return Failures.TooLarge(length, _limits.MaxBytes).Failure;
+            return Failures.TooLarge(length, limits.MaxBytes).Failure;
         }
 
-        if (_waiting.Count < _limits.MaxWaiting)
+        if (_waiting.Count < limits.MaxWaiting)
         {
-            if (Interlocked.Add(ref _bytes, length) <= Math.Max(_limits.MaxWaitingBytes, length))
+            if (Interlocked.Add(ref _bytes, length) <= Math.Max(limits.MaxWaitingBytes, length))
             {
                 return null;
             }
@@ -155,7 +149,7 @@ internal sealed class RegisterService
             Interlocked.Add(ref _bytes, -length);
         }
 
-        return Failures.TooMany(_limits.MaxWaiting, _limits.MaxWaitingBytes).Failure;
+        return Failures.TooMany(limits.MaxWaiting, limits.MaxWaitingBytes).Failure;
     }
 
     private void Complete(Waiting waiting, RegisterAnswer answer)
@@ -169,9 +163,9 @@ internal sealed class RegisterService
         switch (result.Outcome)
         {
             case RegisterOutcome.Unavailable:
-                return RegisterAnswer.Of(Failures.NoMajority(_limits.Timeout).Failure);
+                return RegisterAnswer.Of(Failures.NoMajority(limits.Timeout).Failure);
             case RegisterOutcome.Unknown:
-                return RegisterAnswer.Of(Failures.TimedOut(_limits.Timeout).Failure);
+                return RegisterAnswer.Of(Failures.TimedOut(limits.Timeout).Failure);
         }
 
         var proof = new RegisterProof(result.Ballot.ToString(), result.Accepted, result.Voters);

@@ -271,7 +271,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         if (!_isFlushDue)
         {
             _isFlushDue = true;
-            Self.Tell(RegisterNews.Flush.Instance, ActorRefs.NoSender);
+            Self.Tell(new RegisterNews.Flush(), ActorRefs.NoSender);
         }
     }
 
@@ -341,7 +341,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         if (_rules.TicksUntilDue is { } due && Math.Min(due, 200) is var ticks && Now() + ticks < _wakesAtTick)
         {
             _wakesAtTick = Now() + ticks;
-            Timers.StartSingleTimer(RegisterNews.WakeUp.Instance, RegisterNews.WakeUp.Instance, Tick * ticks);
+            Timers.StartSingleTimer(nameof(RegisterNews.WakeUp), new RegisterNews.WakeUp(), Tick * ticks);
         }
     }
 

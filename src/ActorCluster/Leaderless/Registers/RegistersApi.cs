@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using ActorCluster.Client.Wire;
+using System.Text.Unicode;
 using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
 using ActorCluster.Registers;
@@ -44,13 +44,7 @@ internal sealed class RegistersApi(Replica replica)
         var (key, version) = (KeyOf(context), VersionOf(context));
         JsonBodies.RefusePacked(context.Request);
         var value = (await RequestBodies.ReadAsync(context)).ToArray();
-        await WriteAsync(
-            context,
-            key,
-            version is { } expected
-                ? await replica.RegisterService.CompareAndSetAsync(key, expected, value, context.RequestAborted)
-                : await replica.RegisterService.SetAsync(key, value, context.RequestAborted),
-            isWrite: true);
+        await WriteAsync(context, key, await replica.RegisterService.SetAsync(key, value, version, context.RequestAborted), isWrite: true);
     }
 
     public async Task DeleteAsync(HttpContext context)
@@ -102,20 +96,10 @@ internal sealed class RegistersApi(Replica replica)
     }
 
     /// <summary>As a text where it is one, otherwise in base64.</summary>
-    private static (string? Text, string? Base64) TextOf(ReadOnlyMemory<byte>? value)
+    private static (string? Text, string? Base64) TextOf(ReadOnlyMemory<byte>? value) => value switch
     {
-        if (value is not { } bytes)
-        {
-            return (null, null);
-        }
-
-        try
-        {
-            return (StrictUtf8.Encoding.GetString(bytes.Span), null);
-        }
-        catch (DecoderFallbackException)
-        {
-            return (null, Convert.ToBase64String(bytes.Span));
-        }
-    }
+        null => (null, null),
+        { } bytes when Utf8.IsValid(bytes.Span) => (Encoding.UTF8.GetString(bytes.Span), null),
+        { } bytes => (null, Convert.ToBase64String(bytes.Span)),
+    };
 }

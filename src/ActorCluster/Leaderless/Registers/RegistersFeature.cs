@@ -35,7 +35,7 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
             replica.Setup.Random);
         var actor = replica.Scope.ActorOf(Props.Create(() => new RegistersActor(parts)), RegistersActor.Name);
         registers.Connect(actor);
-        replica.View.ErasChanged = () => actor.Tell(RegisterNews.MembersChanged.Instance, ActorRefs.NoSender);
+        replica.View.ErasChanged = () => actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);
         replica.Scope.Events.Subscribe(actor, typeof(LeadershipChanged));
         replica.Scope.OnStop(registers.Close);
     }

@@ -32,7 +32,7 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
 
         request.Id = ++_lastRequest;
         _waiting[request.Id] = request;
-        timers.StartSingleTimer(request.Id, new TimeIsOver(request), request.Within);
+        timers.StartSingleTimer(request.Id, new Due(() => End(request)), request.Within);
         replicator.Tell(request.Change is { } change
             ? new Update(new SharedKey(request.Key), WriteLocal.Instance, data => Apply((SharedReplica?)data), request)
             : new Get(new SharedKey(request.Key), ReadLocal.Instance, request));
@@ -91,25 +91,6 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
         }
     }
 
-    public void Handle(Timer timer)
-    {
-        switch (timer)
-        {
-            case LookAgain again:
-                IsHere(again.Request);
-                break;
-            case AskAgain due:
-                Ask(due.Request, due.Attempt);
-                break;
-            case TimeIsOver over:
-                End(over.Request);
-                break;
-            default:
-                peers.SpreadChanges();
-                break;
-        }
-    }
-
     /// <summary>Ends all that wait.</summary>
     public void FailAll(Func<SharedRequest, Exception> failureOf)
     {
@@ -131,8 +112,7 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
         var lacksMembers = request.Level != SharedLevel.One && !parts.KnowsMembers;
         if (lacksMembers && !request.IsLate)
         {
-            var again = new LookAgain(request);
-            timers.StartSingleTimer(again, again, SpreadDelay);
+            timers.StartSingleTimer(request, new Due(() => IsHere(request)), SpreadDelay);
             return;
         }
 
@@ -156,7 +136,7 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
         peers.TellAll(
             request.Change is null ? new SharedPull(request.Id, request.Key) : new SharedPush(request.Id, request.Key, request.State!),
             except: request.Nodes);
-        timers.StartSingleTimer(request, new AskAgain(request, attempt + 1), Pauses.After(attempt));
+        timers.StartSingleTimer(request, new Due(() => Ask(request, attempt + 1)), Pauses.After(attempt));
     }
 
     private void CountSelf(SharedRequest request)
@@ -211,20 +191,12 @@ internal sealed class PendingSharedRequests(SharedParts parts, Writer self, IAct
         }
 
         peers.NoteChange(request.Key, request.State!);
-        if (!timers.IsTimerActive(nameof(Spread)))
+        if (!timers.IsTimerActive(nameof(SpreadLater)))
         {
-            timers.StartSingleTimer(nameof(Spread), new Spread(), SpreadDelay);
+            timers.StartSingleTimer(nameof(SpreadLater), new Due(peers.SpreadChanges), SpreadDelay);
         }
     }
 
-    /// <summary>The actor hands these to <see cref="Handle"/>.</summary>
-    internal abstract record Timer : INoSerializationVerificationNeeded;
-
-    private sealed record TimeIsOver(SharedRequest Request) : Timer;
-
-    private sealed record LookAgain(SharedRequest Request) : Timer;
-
-    private sealed record AskAgain(SharedRequest Request, int Attempt) : Timer;
-
-    private sealed record Spread : Timer;
+    /// <summary>The message of a timer. The actor runs its work.</summary>
+    internal sealed record Due(Action Run) : INoSerializationVerificationNeeded;
 }

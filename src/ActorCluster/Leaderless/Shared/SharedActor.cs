@@ -126,8 +126,8 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
             case IUpdateResponse or IGetResponse:
                 _requests!.Continue(message);
                 break;
-            case PendingSharedRequests.Timer timer:
-                _requests!.Handle(timer);
+            case PendingSharedRequests.Due due:
+                due.Run();
                 break;
             case SharedHello:
                 Greet();

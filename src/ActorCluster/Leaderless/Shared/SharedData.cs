@@ -51,7 +51,7 @@ public sealed class SharedData
         var request = new SharedListing();
         Tell(request);
         var keys = await WaitAsync(request.Task, _settings.Requests.Timeout, cancellationToken);
-        return [.. keys.Select(NameOf).Order(Comparer<SharedName>.Create(Compare))];
+        return [.. keys.Select(NameOf).OrderBy(each => each.Kind).ThenBy(each => each.Name, StringComparer.Ordinal)];
     }
 
     /// <summary>Why the node has no room for more; null if it has.</summary>
@@ -139,9 +139,6 @@ public sealed class SharedData
         // After a read of too few nodes, the write may not replace what the others have.
         return read.IsReached ? written : written with { Nodes = [.. written.Nodes.Intersect(read.Nodes)] };
     }
-
-    private static int Compare(SharedName one, SharedName other) =>
-        one.Kind != other.Kind ? one.Kind.CompareTo(other.Kind) : string.CompareOrdinal(one.Name, other.Name);
 
     private static int? SizeOf(string text)
     {

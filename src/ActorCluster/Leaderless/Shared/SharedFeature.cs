@@ -4,6 +4,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Http.Routing;
 using ActorCluster.Settings;
+using Akka.Actor;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Shared;
@@ -18,7 +19,7 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
         if (replica is { IsDefault: true, IsSimulated: false })
         {
             var parts = replica.Services.Add(new SharedParts(replica.Settings, () => replica.Members, () => replica.View.MemberId));
-            var gate = replica.Scope.ActorOf(SharedGate.Props(parts, replica.View.Heap), SharedGate.Name);
+            var gate = replica.Scope.ActorOf(Props.Create<SharedGate>(parts, replica.View.Heap), SharedGate.Name);
             var data = replica.Node.Services.Add(new SharedData(replica.Settings, replica.System, gate));
             data.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblemOf(HeapKind.SharedData);
         }

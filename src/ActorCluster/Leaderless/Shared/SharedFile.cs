@@ -7,7 +7,8 @@ using Microsoft.Data.Sqlite;
 namespace ActorCluster.Shared;
 
 /// <summary>
-/// A node's copy of the shared data on its disk: a SQLite file. What is written is on the disk before the method returns.
+/// A node's copy of the shared data on its disk: a SQLite file. What is written is on the disk before the method returns. For one
+/// thread at a time, except that <see cref="Dispose"/> waits for a <see cref="Write"/> on another thread.
 /// </summary>
 internal sealed class SharedFile : IDisposable
 {
@@ -54,38 +55,14 @@ internal sealed class SharedFile : IDisposable
     }
 
     /// <summary>Whether it has got the other members' data since it was new. Files of earlier releases count as filled.</summary>
-    public bool IsFilled()
-    {
-        lock (_gate)
-        {
-            return Number("SELECT COUNT(*) FROM unfilled") == 0;
-        }
-    }
+    public bool IsFilled() => Number("SELECT COUNT(*) FROM unfilled") == 0;
 
     /// <summary>Whether, while it is not filled, a member whose copy counts has greeted or answered this node.</summary>
-    public bool WasGreeted()
-    {
-        lock (_gate)
-        {
-            return Number("SELECT COUNT(*) FROM unfilled WHERE greeted") > 0;
-        }
-    }
+    public bool WasGreeted() => Number("SELECT COUNT(*) FROM unfilled WHERE greeted") > 0;
 
-    public void MarkGreeted()
-    {
-        lock (_gate)
-        {
-            Execute("UPDATE unfilled SET greeted = 1 WHERE NOT greeted");
-        }
-    }
+    public void MarkGreeted() => Execute("UPDATE unfilled SET greeted = 1 WHERE NOT greeted");
 
-    public void MarkFilled()
-    {
-        lock (_gate)
-        {
-            Execute("DELETE FROM unfilled");
-        }
-    }
+    public void MarkFilled() => Execute("DELETE FROM unfilled");
 
     /// <summary>
     /// Counts a start of this node. The file gets a new identity if it is new or was not <see cref="End"/>ed: it may have lost its last
@@ -93,31 +70,28 @@ internal sealed class SharedFile : IDisposable
     /// </summary>
     public Writer Begin()
     {
-        lock (_gate)
+        CheckPages();
+        using var transaction = _connection.BeginTransaction();
+        var id = RandomNumberGenerator.GetHexString(16, lowercase: true);
+        if (Execute("UPDATE replica SET start = start + 1") == 0)
         {
-            CheckPages();
-            using var transaction = _connection.BeginTransaction();
-            var id = RandomNumberGenerator.GetHexString(16, lowercase: true);
-            if (Execute("UPDATE replica SET start = start + 1") == 0)
-            {
-                Execute("INSERT INTO replica (id, start) VALUES ($0, 1)", id);
-                Execute("INSERT INTO unfilled VALUES (0)");
-            }
-            else if (Number("PRAGMA user_version") != 0)
-            {
-                Execute("UPDATE replica SET id = $0", id);
-            }
-
-            Execute($"PRAGMA user_version = {InUse}");
-            using var command = Command("SELECT id, start FROM replica");
-            using var row = command.ExecuteReader();
-            row.Read();
-            var replica = new ReplicaId(ulong.Parse(row.GetString(0), NumberStyles.HexNumber, CultureInfo.InvariantCulture));
-            var writer = new Writer(replica, row.GetInt64(1));
-            row.Close();
-            transaction.Commit();
-            return writer;
+            Execute("INSERT INTO replica (id, start) VALUES ($0, 1)", id);
+            Execute("INSERT INTO unfilled VALUES (0)");
         }
+        else if (Number("PRAGMA user_version") != 0)
+        {
+            Execute("UPDATE replica SET id = $0", id);
+        }
+
+        Execute($"PRAGMA user_version = {InUse}");
+        using var command = Command("SELECT id, start FROM replica");
+        using var row = command.ExecuteReader();
+        row.Read();
+        var replica = new ReplicaId(ulong.Parse(row.GetString(0), NumberStyles.HexNumber, CultureInfo.InvariantCulture));
+        var writer = new Writer(replica, row.GetInt64(1));
+        row.Close();
+        transaction.Commit();
+        return writer;
     }
 
     /// <summary>A row's checksum cannot tell that another row is missing.</summary>
@@ -133,48 +107,34 @@ internal sealed class SharedFile : IDisposable
     /// <summary>Notes an orderly stop with everything written. The mark of an earlier process's crash stays.</summary>
     public void End()
     {
-        lock (_gate)
+        if (Number("PRAGMA user_version") == InUse)
         {
-            if (Number("PRAGMA user_version") == InUse)
-            {
-                Execute("PRAGMA user_version = 0");
-            }
+            Execute("PRAGMA user_version = 0");
         }
     }
 
     /// <summary>Everything in it.</summary>
     /// <exception cref="FormatException">A state cannot be read.</exception>
-    public IReadOnlyDictionary<string, SharedState> Read()
-    {
-        lock (_gate)
-        {
-            return RowsAfter("").ToDictionary(row => row.Key, row => SharedState.Read(row.State), StringComparer.Ordinal);
-        }
-    }
+    public IReadOnlyDictionary<string, SharedState> Read() =>
+        RowsAfter("").ToDictionary(row => row.Key, row => SharedState.Read(row.State), StringComparer.Ordinal);
 
     /// <summary>The next rows in the order of their keys.</summary>
     /// <exception cref="FormatException">One is damaged.</exception>
     public List<SharedRow> ReadPage(string after)
     {
-        lock (_gate)
-        {
-            var bytes = 0;
-            return [.. RowsAfter(after).TakeWhile((row, i) => (bytes += row.Key.Length + row.State.Length) <= PageBytes || i == 0)];
-        }
+        var bytes = 0;
+        return [.. RowsAfter(after).TakeWhile((row, i) => (bytes += row.Key.Length + row.State.Length) <= PageBytes || i == 0)];
     }
 
     /// <summary>Those of the rows that it does not have just so.</summary>
     public List<SharedRow> Lacking(IEnumerable<SharedRow> rows)
     {
-        lock (_gate)
+        using var command = Command("SELECT state FROM states WHERE key = $0", "");
+        return [.. rows.Where(row =>
         {
-            using var command = Command("SELECT state FROM states WHERE key = $0", "");
-            return [.. rows.Where(row =>
-            {
-                command.Parameters[0].Value = row.Key;
-                return command.ExecuteScalar() is not byte[] own || !row.State.Span.SequenceEqual(own);
-            })];
-        }
+            command.Parameters[0].Value = row.Key;
+            return command.ExecuteScalar() is not byte[] own || !row.State.Span.SequenceEqual(own);
+        })];
     }
 
     /// <summary>Stores all of these, or none.</summary>

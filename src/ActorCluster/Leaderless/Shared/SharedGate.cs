@@ -9,27 +9,17 @@ namespace ActorCluster.Shared;
 /// another node. If there are shared data on the disk it starts a moment after the node, which has better things to do at its start. A node
 /// that has none pays for nothing else.
 /// </summary>
-internal sealed class SharedGate : UntypedActor, IWithTimers
+internal sealed class SharedGate(SharedParts parts, HeapTally heap) : UntypedActor, IWithTimers
 {
     public const string Name = "shared";
     public const string Path = $"/user/{Name}";
 
     private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(1);
 
-    private readonly SharedParts _parts;
-    private readonly HeapTally _heap;
     private IActorRef? _actor;
     private bool _isRegistered;
 
-    public SharedGate(SharedParts parts, HeapTally heap)
-    {
-        _parts = parts;
-        _heap = heap;
-    }
-
     public ITimerScheduler Timers { get; set; } = null!;
-
-    public static Props Props(SharedParts parts, HeapTally heap) => Akka.Actor.Props.Create(() => new SharedGate(parts, heap));
 
     /// <summary>The gate of the member at an address.</summary>
     public static string PathAt(ActorSystem system, HostPort remoting)
@@ -40,7 +30,7 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        if (File.Exists(_parts.File))
+        if (File.Exists(parts.File))
         {
             // Other nodes send at once what this one lacks.
             ReplicatorSerializers.Register((ExtendedActorSystem)Context.System);
@@ -53,24 +43,24 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
     {
         if (message is SharedHello && Sender.Path.Address.HasGlobalScope)
         {
-            _parts.WasGreeted = true;
+            parts.WasGreeted = true;
         }
 
         if (message is SharedStore.DiskChanged disk)
         {
-            _parts.IsDiskFailing = disk.IsFailing;
+            parts.IsDiskFailing = disk.IsFailing;
         }
         else if (message is SharedStore.Grown grown)
         {
-            _heap.Add(HeapKind.SharedData, grown.Bytes);
+            heap.Add(HeapKind.SharedData, grown.Bytes);
         }
         else if (message is not SharedProbe)
         {
             (_actor ?? Start()).Forward(message);
         }
-        else if (!_parts.HasFailed && SharedStore.IsUsedBy(Context.System))
+        else if (!parts.HasFailed && SharedStore.IsUsedBy(Context.System))
         {
-            Sender.Tell(new SharedCopy(File.Exists(_parts.File), _parts.Counts));
+            Sender.Tell(new SharedCopy(File.Exists(parts.File), parts.Counts));
         }
     }
 
@@ -83,6 +73,6 @@ internal sealed class SharedGate : UntypedActor, IWithTimers
 
         Context.System.EventStream.Subscribe(Self, typeof(SharedStore.DiskChanged));
         Context.System.EventStream.Subscribe(Self, typeof(SharedStore.Grown));
-        return _actor = Context.ActorOf(SharedActor.Props(_parts), "data");
+        return _actor = Context.ActorOf(SharedActor.Props(parts), "data");
     }
 }

@@ -44,13 +44,8 @@ internal sealed record SharedCopied(bool IsDone) : ISharedWire;
 internal readonly record struct SharedRow(string Key, ReadOnlyMemory<byte> State);
 
 /// <summary>Asks this node for the keys of all that it has.</summary>
-internal sealed class SharedListing : TaskCompletionSource<IReadOnlyList<string>>, INoSerializationVerificationNeeded
-{
-    public SharedListing()
-        : base(TaskCreationOptions.RunContinuationsAsynchronously)
-    {
-    }
-}
+internal sealed class SharedListing()
+    : TaskCompletionSource<IReadOnlyList<string>>(TaskCreationOptions.RunContinuationsAsynchronously), INoSerializationVerificationNeeded;
 
 /// <summary>
 /// One read or write of this node's users. Only <see cref="SharedActor"/> changes it, until its task is completed.

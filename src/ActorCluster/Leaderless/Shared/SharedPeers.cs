@@ -114,12 +114,8 @@ internal sealed class SharedPeers(SharedParts parts, IActorContext context)
     private sealed record ToPeer(IActorRef Ref, string Key);
 
     /// <summary>A request of another member.</summary>
-    private sealed class FromPeer(IActorRef peer, long request)
+    private sealed record FromPeer(IActorRef Ref, long Request)
     {
-        public IActorRef Ref => peer;
-
-        public long Request => request;
-
         /// <summary>This node's state, if it holds more than the pushed one.</summary>
         public SharedState? More { get; set; }
     }

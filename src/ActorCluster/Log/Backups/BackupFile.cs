@@ -23,7 +23,6 @@ public sealed class BackupFile
     private const int ChecksumBytes = SHA256.HashSizeInBytes;
 
     private readonly string _path;
-    private readonly long _stateBytes;
 
     /// <summary>Reads and checks a whole file.</summary>
     /// <exception cref="FormatException">It is no backup, or damaged.</exception>
@@ -60,7 +59,7 @@ public sealed class BackupFile
         Checksum = end.EndsWith(hash.GetCurrentHash())
             ? Convert.ToHexStringLower(end[sizeof(long)..])
             : throw new FormatException($"{path} is damaged: its checksum is wrong");
-        (_stateBytes, Beginning) = (BinaryPrimitives.ReadInt64LittleEndian(end), new StateBeginning(first));
+        (StateBytes, Beginning) = (BinaryPrimitives.ReadInt64LittleEndian(end), new StateBeginning(first));
     }
 
     /// <summary>The size of the file.</summary>
@@ -78,7 +77,7 @@ public sealed class BackupFile
     internal StateBeginning Beginning { get; }
 
     /// <summary>Where the side records begin.</summary>
-    internal long StateBytes => _stateBytes;
+    internal long StateBytes { get; }
 
     /// <exception cref="FormatException">The path names a folder or a pipe.</exception>
     internal static FileStream Open(string path)
@@ -104,7 +103,7 @@ public sealed class BackupFile
     }
 
     /// <summary>The state after its <see cref="Beginning"/>. Each piece is good until the next is read.</summary>
-    internal IEnumerable<ReadOnlyMemory<byte>> Rest() => Read(Beginning.Length, _stateBytes);
+    internal IEnumerable<ReadOnlyMemory<byte>> Rest() => Read(Beginning.Length, StateBytes);
 
     /// <summary>The state's blocks, and then the side records. The checksum is verified again at the end.</summary>
     /// <exception cref="FormatException">The file has changed since it was checked.</exception>
@@ -112,7 +111,7 @@ public sealed class BackupFile
     {
         using var file = File.OpenRead(_path);
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        for (var length = Beginning.Length; length > 0 && length <= _stateBytes - file.Position; length = PeekBlockLength(file))
+        for (var length = Beginning.Length; length > 0 && length <= StateBytes - file.Position; length = PeekBlockLength(file))
         {
             var block = new byte[length];
             file.ReadExactly(block);
@@ -120,7 +119,7 @@ public sealed class BackupFile
             yield return block;
         }
 
-        var contentBytes = _stateBytes;
+        var contentBytes = StateBytes;
         foreach (var block in SideBlocks())
         {
             hash.AppendData(block.Span);
@@ -128,7 +127,7 @@ public sealed class BackupFile
             yield return block;
         }
 
-        hash.AppendData(EndAfter(_stateBytes, contentBytes));
+        hash.AppendData(EndAfter(StateBytes, contentBytes));
         if (Convert.ToHexStringLower(hash.GetCurrentHash()) != Checksum)
         {
             throw new FormatException($"{_path} is damaged, or has changed while it was read");
@@ -139,7 +138,7 @@ public sealed class BackupFile
     internal IEnumerable<ReadOnlyMemory<byte>> SideBlocks()
     {
         using var file = File.OpenRead(_path);
-        for (file.Position = _stateBytes; file.Position < Bytes - ChecksumBytes - sizeof(long) && file.ReadByte() > 0;)
+        for (file.Position = StateBytes; file.Position < Bytes - ChecksumBytes - sizeof(long) && file.ReadByte() > 0;)
         {
             file.Position--;
             var block = new byte[PeekBlockLength(file)];

@@ -4,33 +4,26 @@ namespace ActorCluster.Snapshots;
 /// <param name="path">Absolute.</param>
 internal sealed class DiskFolder(string path) : ISnapshotFolder
 {
-    /// <inheritdoc />
     public string Path => path;
 
-    /// <inheritdoc />
     public Storage.StoreFolder? Stores { get; init; }
 
     public Action<string> FlushFolder { get; init; } = DiskFlush.FlushFolder;
 
-    /// <inheritdoc />
     public IReadOnlyList<string> Names() =>
         DiskPath.Exists(path) ? [.. Directory.EnumerateFiles(path).Select(file => System.IO.Path.GetFileName(file))] : [];
 
-    /// <inheritdoc />
     public Stream Open(string name) => new FileStream(
         At(name), FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 4 << 10, FileOptions.SequentialScan);
 
-    /// <inheritdoc />
     public Stream Create(string name)
     {
         OwnerOnly.CreateFolder(path);
         return new FileStream(At(name), FileMode.Create, FileAccess.Write, FileShare.Read, bufferSize: 0);
     }
 
-    /// <inheritdoc />
     public void Flush(Stream file) => ((FileStream)file).FlushToDisk();
 
-    /// <inheritdoc />
     public void Rename(string from, string to)
     {
         var isNew = !DiskPath.Exists(At(to));
@@ -47,7 +40,6 @@ internal sealed class DiskFolder(string path) : ISnapshotFolder
         }
     }
 
-    /// <inheritdoc />
     public void Delete(string name) => File.Delete(At(name));
 
     private string At(string name) => System.IO.Path.Combine(path, name);

@@ -179,7 +179,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
 
         if (Try($"{writing.Id} cannot be written", () => writing.Part.Append(block.Bytes.Span)))
         {
-            Sender.Tell(SnapshotMessage.BlockWritten.Instance);
+            Sender.Tell(new SnapshotMessage.BlockWritten());
             return;
         }
 

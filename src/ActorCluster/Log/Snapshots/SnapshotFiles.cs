@@ -115,14 +115,8 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         file.Position = 0;
         var buffer = new byte[1 << 20];
         var (crc, left) = (0u, file.Length - ChecksumSize);
-        while (left > 0)
+        while (left > 0 && file.Read(buffer, 0, (int)Math.Min(buffer.Length, left)) is > 0 and var read)
         {
-            var read = file.Read(buffer, 0, (int)Math.Min(buffer.Length, left));
-            if (read == 0)
-            {
-                break;
-            }
-
             crc = Crc32C.Append(crc, buffer.AsSpan(0, read));
             left -= read;
         }

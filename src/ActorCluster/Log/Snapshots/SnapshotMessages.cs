@@ -55,22 +55,13 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     /// <summary>Its next bytes; answered with <see cref="BlockWritten"/>.</summary>
     public sealed record Block(ReadOnlyMemory<byte> Bytes) : SnapshotMessage;
 
-    public sealed record BlockWritten : SnapshotMessage
-    {
-        public static readonly BlockWritten Instance = new();
-    }
+    public sealed record BlockWritten : SnapshotMessage;
 
     /// <summary>It has all its bytes; answered with <see cref="Ended"/>.</summary>
-    public sealed record End : SnapshotMessage
-    {
-        public static readonly End Instance = new();
-    }
+    public sealed record End : SnapshotMessage;
 
     /// <summary>It is not wanted any more; answered with <see cref="Ended"/>.</summary>
-    public sealed record GiveUp : SnapshotMessage
-    {
-        public static readonly GiveUp Instance = new();
-    }
+    public sealed record GiveUp : SnapshotMessage;
 
     /// <summary>The snapshot is not written any more: it is on the disk, or it is given up.</summary>
     public sealed record Ended(bool IsWritten) : SnapshotMessage

@@ -54,6 +54,5 @@ internal sealed class SnapshotPart(ISnapshotFolder folder, string partName, stri
         return true;
     }
 
-    /// <inheritdoc />
     public void Dispose() => _file.Dispose();
 }

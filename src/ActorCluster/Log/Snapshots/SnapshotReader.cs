@@ -28,15 +28,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
         {
             case Envelope { Message: SnapshotChunk chunk } envelope:
                 Context.SetReceiveTimeout(IdleFor);
-                if (Fill(chunk) is { } filled)
-                {
-                    Sender.Tell(envelope with { Message = filled });
-                }
-                else
-                {
-                    Sender.Tell(new Unusable(chunk.Snapshot.Id));
-                }
-
+                Sender.Tell(Fill(chunk) is { } filled ? envelope with { Message = filled } : new Unusable(chunk.Snapshot.Id));
                 break;
             case ReceiveTimeout:
                 Context.SetReceiveTimeout(null);

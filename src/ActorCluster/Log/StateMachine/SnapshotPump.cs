@@ -151,7 +151,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
             {
                 Close();
                 _sizeOfLast = _written;
-                files.Tell(SnapshotMessage.End.Instance, self);
+                files.Tell(new SnapshotMessage.End(), self);
             }
         }
 
@@ -184,7 +184,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
     {
         if (_cursor is not null)
         {
-            files.Tell(SnapshotMessage.GiveUp.Instance, self);
+            files.Tell(new SnapshotMessage.GiveUp(), self);
         }
 
         Close();

@@ -65,7 +65,7 @@ public sealed class SnapshotActorSpec : FolderTestKit
         _files.Tell(new SnapshotMessage.Load(info), TestActor);
         var loaded = ExpectMsg<SnapshotMessage.Loaded>(LocalCluster.Patience);
         _files.Tell(new SnapshotMessage.Prune(info.Id), TestActor);
-        _files.Tell(SnapshotMessage.GiveUp.Instance, TestActor);
+        _files.Tell(new SnapshotMessage.GiveUp(), TestActor);
         ExpectMsg<SnapshotMessage.Ended>(LocalCluster.Patience);
 
         Assert.True(loaded.Info!.IsSameFile(info));
@@ -310,7 +310,7 @@ public sealed class SnapshotActorSpec : FolderTestKit
             _files.Tell(new SnapshotMessage.Block(block), TestActor);
         }
 
-        _files.Tell(SnapshotMessage.End.Instance, TestActor);
+        _files.Tell(new SnapshotMessage.End(), TestActor);
     }
 
     /// <summary>Writes a state as that of another index, whose configuration it says.</summary>

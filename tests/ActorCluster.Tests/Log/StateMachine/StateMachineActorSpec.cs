@@ -237,7 +237,7 @@ public sealed class StateMachineActorSpec : TestKit
         while (_files.ReceiveOne(TimeSpan.FromSeconds(5)) is SnapshotMessage.Block block)
         {
             bytes.AddRange(block.Bytes.Span);
-            _machine.Tell(SnapshotMessage.BlockWritten.Instance);
+            _machine.Tell(new SnapshotMessage.BlockWritten());
         }
 
         var all = new ReadOnlyMemory<byte>([.. bytes]);

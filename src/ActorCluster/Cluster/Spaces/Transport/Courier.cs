@@ -5,15 +5,6 @@ using Akka.Actor;
 
 namespace ActorCluster.Spaces;
 
-/// <summary>Takes the items of <see cref="Parcel"/>s, one at a time.</summary>
-internal interface IParcelReceiver
-{
-    void Receive(NodeId from, ParcelItem item, IActorRef sender);
-
-    /// <summary>Items from or to this node may have been lost.</summary>
-    void Broken(NodeId peer);
-}
-
 /// <summary>
 /// Carries the messages of all spaces between nodes. Items that are sent while the thread pool works off its queue share one
 /// <see cref="Parcel"/>, so a busy node sends about as many network messages for many spaces as for one. Thread-safe.
@@ -31,10 +22,10 @@ internal sealed class Courier
     private ulong _lastGroup;
     private long _inRow;
 
-    public Courier(Replica root, IParcelReceiver receiver)
+    public Courier(NodeSpaces spaces)
     {
-        _root = root;
-        _actor = root.System.ActorOf(Props.Create<Inbox>(this, receiver), Name);
+        _root = spaces.Root;
+        _actor = _root.System.ActorOf(Props.Create<Inbox>(this, spaces), Name);
     }
 
     public Akka.Event.ILoggingAdapter Log => _root.System.Log;
@@ -130,7 +121,7 @@ internal sealed class Courier
     }
 
     /// <summary>Remoting keeps the order of parcels, but loses some when a connection breaks. Their numbers reveal that.</summary>
-    private sealed class Inbox(Courier courier, IParcelReceiver receiver) : UntypedActor
+    private sealed class Inbox(Courier courier, NodeSpaces spaces) : UntypedActor
     {
         private readonly Dictionary<NodeId, long> _expected = [];
 
@@ -146,7 +137,7 @@ internal sealed class Courier
             var isFirst = (number & ((1L << NumberBits) - 1)) == 0;
             if (isKnown && number != expected)
             {
-                receiver.Broken(from);
+                spaces.Relay.AbortWith(peer => peer == from);
             }
 
             if (number != expected && !isFirst)
@@ -157,7 +148,7 @@ internal sealed class Courier
             _expected[from] = number + 1;
             for (var i = 0; i < items.Count; i++)
             {
-                receiver.Receive(from, items[i], Sender);
+                spaces.Receive(from, items[i], Sender);
             }
         }
     }

@@ -1,3 +1,4 @@
+using ActorCluster.Core;
 using static System.Buffers.Binary.BinaryPrimitives;
 
 namespace ActorCluster.Backups.Etcd;
@@ -20,7 +21,7 @@ internal readonly record struct BoltMeta(int PageBytes, long Root, long Pages, l
     /// <exception cref="FormatException">The page is damaged.</exception>
     public static BoltMeta Read(ReadOnlySpan<byte> page)
     {
-        if (!HasMagic(page) || Fnv1a(page[16..72]) != ReadUInt64LittleEndian(page[72..]))
+        if (!HasMagic(page) || StableId.Of(page[16..72]) != ReadUInt64LittleEndian(page[72..]))
         {
             throw new FormatException("a meta page is damaged");
         }
@@ -29,16 +30,5 @@ internal readonly record struct BoltMeta(int PageBytes, long Root, long Pages, l
         return ReadUInt32LittleEndian(page[20..]) == Version && pageBytes >= 512 && int.IsPow2(pageBytes)
             ? new(pageBytes, ReadInt64LittleEndian(page[32..]), ReadInt64LittleEndian(page[56..]), ReadInt64LittleEndian(page[64..]))
             : throw new FormatException("its bbolt version or page size is unknown");
-    }
-
-    private static ulong Fnv1a(ReadOnlySpan<byte> bytes)
-    {
-        var hash = 0xcbf29ce484222325;
-        foreach (var octet in bytes)
-        {
-            hash = unchecked((hash ^ octet) * 0x100000001b3);
-        }
-
-        return hash;
     }
 }
