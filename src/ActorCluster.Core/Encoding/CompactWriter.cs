@@ -10,6 +10,8 @@ public ref struct CompactWriter(Span<byte> target, bool counts)
 {
     private readonly Span<byte> _target = target;
 
+    internal delegate void Pass<in T>(ref CompactWriter writer, T message);
+
     /// <summary>The number of bytes written or counted so far.</summary>
     public int Length { get; private set; }
 
@@ -18,6 +20,17 @@ public ref struct CompactWriter(Span<byte> target, bool counts)
 
     /// <summary>Creates a writer for a span, which must be large enough for the whole message.</summary>
     public static CompactWriter Into(Span<byte> target) => new(target, false);
+
+    /// <summary>Makes both passes. The caller fills the header, which precedes the message.</summary>
+    internal static byte[] Encode<T>(T message, Pass<T> write, int headerBytes = 0)
+    {
+        var counting = Counting();
+        write(ref counting, message);
+        var bytes = GC.AllocateUninitializedArray<byte>(headerBytes + counting.Length);
+        var writing = Into(bytes.AsSpan(headerBytes));
+        write(ref writing, message);
+        return bytes;
+    }
 
     /// <summary>Writes one byte.</summary>
     public void Octet(byte value)

@@ -1,8 +1,8 @@
 using ActorCluster.Core.Kafka;
+using ActorCluster.Events;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
 using ActorCluster.Kafka.Serving;
-using ActorCluster.Modules;
 
 namespace ActorCluster.Kafka.Apis;
 

@@ -1,10 +1,9 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Events;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Runtime;
-using Akka.Actor;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Kafka.Serving;
@@ -17,8 +16,7 @@ internal sealed class Cluster
     private Cluster(Replica replica)
     {
         (Replica, Time, Brokers) = (replica, replica.Time, new(replica));
-        replica.Scope.Events.Subscribe(
-            replica.Scope.ActorOf(Props.Create<GroupChangesActor>(GroupChanges), "actorcluster-kafka"), typeof(KafkaGroupChanged));
+        replica.Background.On<KafkaGroupChanged>(changed => GroupChanges.Raise(changed.Group));
     }
 
     public Replica Replica { get; }
@@ -78,9 +76,4 @@ internal sealed class Cluster
         Code.NoSpace => KafkaError.PolicyViolation,
         _ => KafkaError.InvalidRequest,
     };
-
-    private sealed class GroupChangesActor(Signals signals) : UntypedActor
-    {
-        protected override void OnReceive(object message) => signals.Raise(((KafkaGroupChanged)message).Group);
-    }
 }

@@ -6,7 +6,6 @@ using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Kafka.Protocol;
-using ActorCluster.Modules;
 
 namespace ActorCluster.Kafka.Serving;
 

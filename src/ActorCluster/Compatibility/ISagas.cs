@@ -14,10 +14,24 @@ public interface ISagas
     /// <inheritdoc cref="SagaService.StartAsync(string, ReadOnlyMemory{byte}, string, CancellationToken)"/>
     Task<Answer> StartAsync(string id, ReadOnlyMemory<byte> definitionJson, string input, CancellationToken cancellationToken = default);
 
-    /// <inheritdoc cref="SagaService.RetryAsync"/>
+    /// <summary>
+    /// Has a stuck saga try the compensation that failed again, and go on. One that waits for its next attempt makes it now; it counts as
+    /// any other. One that needs neither is answered the same. The answer holds <see cref="Wire.SagaAdvanced"/> first, or a failure.
+    /// </summary>
+    /// <param name="id">The saga.</param>
+    /// <param name="cancellationToken">Gives up waiting; the saga may go on all the same.</param>
+    /// <exception cref="ReadUnavailableException">No leader confirmed in time where the saga stands.</exception>
     Task<Answer> RetryAsync(string id, CancellationToken cancellationToken = default);
 
-    /// <inheritdoc cref="SagaService.MarkUndoneAsync"/>
+    /// <summary>
+    /// Says that somebody has undone by hand the step at which a saga is stuck, or that there was nothing to undo: the saga goes on with
+    /// what is left. A step that is undone already is answered the same. The answer holds <see cref="Wire.SagaAdvanced"/> first, or a
+    /// failure.
+    /// </summary>
+    /// <param name="id">The saga.</param>
+    /// <param name="step">The step's name, so that to say it twice does not pass over the next one.</param>
+    /// <param name="cancellationToken">Gives up waiting; the saga may go on all the same.</param>
+    /// <exception cref="ReadUnavailableException">No leader confirmed in time where the saga stands.</exception>
     Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken = default);
 
     /// <summary>

@@ -36,27 +36,27 @@ public sealed class SagaClient : ISagas
 
     /// <inheritdoc/>
     public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken = default) =>
-        _refusals.WatchAsync(id, _service.RetryAsync(id, cancellationToken));
+        _refusals.WatchAsync(id, _service.Interventions.RetryAsync(id, cancellationToken));
 
     /// <inheritdoc/>
     public Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken = default) =>
-        _refusals.WatchAsync(id, _service.MarkUndoneAsync(id, step, cancellationToken));
+        _refusals.WatchAsync(id, _service.Interventions.MarkUndoneAsync(id, step, cancellationToken));
 
     /// <inheritdoc/>
     public Task<Answer> SkipAsync(string id, string step, string output = "", CancellationToken cancellationToken = default) =>
-        _refusals.WatchAsync(id, _service.SkipAsync(id, step, output, cancellationToken));
+        _refusals.WatchAsync(id, _service.Interventions.SkipAsync(id, step, output, isOfAction: null, cancellationToken));
 
     /// <inheritdoc/>
     public Task<Answer> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default) =>
-        _refusals.WatchAsync(id, _service.CancelAsync(id, reason, cancellationToken));
+        _refusals.WatchAsync(id, _service.Interventions.CancelAsync(id, reason, cancellationToken));
 
     /// <inheritdoc/>
     public Task<Answer> SignalAsync(string id, string name, string data = "", CancellationToken cancellationToken = default) =>
-        _refusals.WatchAsync(id, _service.SignalAsync(id, name, data, cancellationToken));
+        _refusals.WatchAsync(id, _service.Interventions.SignalAsync(id, name, data, cancellationToken));
 
     /// <inheritdoc/>
     public Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken = default) =>
-        _refusals.WatchAsync(id, _service.MendAsync(id, mend, cancellationToken));
+        _refusals.WatchAsync(id, _service.Interventions.MendAsync(id, mend, cancellationToken));
 
     /// <inheritdoc/>
     public Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default) =>

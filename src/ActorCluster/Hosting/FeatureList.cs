@@ -5,7 +5,6 @@ using ActorCluster.Client;
 using ActorCluster.Events;
 using ActorCluster.Http.Commits;
 using ActorCluster.Kv;
-using ActorCluster.Modules;
 using ActorCluster.Page;
 using ActorCluster.ReadModels;
 using ActorCluster.Registers;

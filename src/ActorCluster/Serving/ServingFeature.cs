@@ -7,8 +7,6 @@ namespace ActorCluster;
 /// <summary>What the routes of all features need: each replica's handlers, and the OpenAPI document.</summary>
 internal sealed class ServingFeature : ServedFeature
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica) => replica.Services.Add(new ServedReplica(replica));
 
     public override void Declare(RouteTable routes) => routes.Http(RouteScope.Cluster, _ => routes).Route(

@@ -5,7 +5,7 @@ namespace ActorCluster.Tests;
 
 internal static class Admitted
 {
-    public static Modules.OperationCatalog Operations => ActorCluster.Hosting.FeatureList.Operations;
+    public static OperationCatalog Operations => ActorCluster.Hosting.FeatureList.Operations;
 
     public static ParsedCommand Of(ReadOnlyMemory<byte> bytes)
     {

@@ -4,7 +4,6 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Spaces;
 using Akka.Configuration;
 using Google.Protobuf;

@@ -5,9 +5,6 @@ internal static class KeyBytes
 {
     public static readonly IEqualityComparer<ReadOnlyMemory<byte>> Comparer = new Equality();
 
-    public static readonly IComparer<ReadOnlyMemory<byte>> Order =
-        Comparer<ReadOnlyMemory<byte>>.Create((x, y) => x.Span.SequenceCompareTo(y.Span));
-
     private sealed class Equality : IEqualityComparer<ReadOnlyMemory<byte>>
     {
         public bool Equals(ReadOnlyMemory<byte> x, ReadOnlyMemory<byte> y) => x.Span.SequenceEqual(y.Span);

@@ -11,15 +11,7 @@ public abstract class SharedState : IEquatable<SharedState>
     public abstract SharedState Merge(SharedState other);
 
     /// <summary>The state as it is stored and sent; equal states have equal bytes.</summary>
-    public byte[] ToBytes()
-    {
-        var counting = CompactWriter.Counting();
-        Write(ref counting);
-        var bytes = new byte[counting.Length];
-        var writing = CompactWriter.Into(bytes);
-        Write(ref writing);
-        return bytes;
-    }
+    public byte[] ToBytes() => CompactWriter.Encode(this, static (ref writer, state) => state.Write(ref writer));
 
     /// <summary>How many bytes <see cref="ToBytes"/> gives.</summary>
     public int Size()

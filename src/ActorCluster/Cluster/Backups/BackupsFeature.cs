@@ -5,8 +5,6 @@ namespace ActorCluster;
 /// <summary>Backups of the whole cluster, on request and on a schedule.</summary>
 internal sealed class BackupsFeature : Feature
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica)
     {
         if (replica is { IsDefault: true, IsSimulated: false, Settings.Backups: { } settings })

@@ -9,8 +9,6 @@ namespace ActorCluster;
 /// <summary>Adds, removes and replaces members.</summary>
 internal sealed class MembersFeature : ServedFeature
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica)
     {
         RemoteTransfer.Answer(replica);

@@ -2,7 +2,6 @@ using System.Runtime.Serialization;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Journal;
-using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;

@@ -1,6 +1,5 @@
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 
 namespace ActorCluster.Spaces;
 

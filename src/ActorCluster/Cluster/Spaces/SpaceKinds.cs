@@ -1,11 +1,11 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Storage;
+using ActorCluster.Events;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Spaces;
 
 /// <summary>The plan of the spaces, and the rules that forward events between them.</summary>
 internal sealed class SpaceKinds : IOperationSet
@@ -13,10 +13,10 @@ internal sealed class SpaceKinds : IOperationSet
     private const int PlanKind = 1580;
     private const int ForwardKind = 1581;
 
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<SpaceOperation>(PlanKind, SpaceCoding.Decode) { Format = LogFormat.CheckedOutcomes, Cost = CostOf },
-        new HandCodedKind<ForwardOperation>(ForwardKind, ForwardTable.Decode) { Format = LogFormat.CheckedOutcomes, Cost = CostOf },
+        new HandCodedKind<SpaceOperation>(PlanKind, LogFormat.CheckedOutcomes, SpaceCoding.Decode, CostOf),
+        new HandCodedKind<ForwardOperation>(ForwardKind, LogFormat.CheckedOutcomes, ForwardTable.Decode, CostOf),
     ];
 
     public static Machine.Wire.Operation ToWire(SpaceOperation operation) =>

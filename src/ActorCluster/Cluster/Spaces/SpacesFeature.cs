@@ -2,7 +2,6 @@ using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Spaces;

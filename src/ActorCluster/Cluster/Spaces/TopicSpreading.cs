@@ -1,8 +1,8 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Events;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 
 namespace ActorCluster.Spaces;
 

@@ -7,8 +7,6 @@ namespace ActorCluster;
 /// <summary>Health checks, metrics, and the reports that members give each other.</summary>
 internal sealed class StatusFeature : ServedFeature
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica)
     {
         new MemberReports(replica).Answer();

@@ -1,7 +1,6 @@
 using ActorCluster.Core.Machine;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http.Time;

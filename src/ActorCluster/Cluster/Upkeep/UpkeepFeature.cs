@@ -9,8 +9,6 @@ internal sealed class UpkeepFeature : ServedFeature
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica)
     {
         new UpkeepQuestions(replica).Answer();

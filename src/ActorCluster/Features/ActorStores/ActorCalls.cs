@@ -2,7 +2,6 @@ using ActorCluster.ActorStores.Wire;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules;
 
 namespace ActorCluster.ActorStores;
 

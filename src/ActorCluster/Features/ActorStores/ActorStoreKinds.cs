@@ -1,14 +1,12 @@
-using ActorCluster.ActorStores;
 using ActorCluster.Core;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.ActorStores.Wire;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.ActorStores;
 
 /// <summary>The events and snapshots of persistent actors.</summary>
 internal sealed class ActorStoreKinds : IOperationSet
@@ -16,9 +14,9 @@ internal sealed class ActorStoreKinds : IOperationSet
     /// <summary>Under this quota the rules refuse each new write, and still apply deletions and confirm repeats.</summary>
     public const long NoRoom = 1;
 
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new OperationKind<Proto.Changes, ChangeActors>(Field.ActorsFieldNumber, ActorTranslation.ToCore)
+        new ProtobufKind<Proto.Changes, ChangeActors>(Field.ActorsFieldNumber, ActorTranslation.ToCore)
         {
             Format = LogFormat.Actors,
             Cost = CostOf,

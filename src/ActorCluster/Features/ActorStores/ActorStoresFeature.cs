@@ -1,5 +1,4 @@
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
 
 namespace ActorCluster.ActorStores;
 

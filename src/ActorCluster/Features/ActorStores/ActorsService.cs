@@ -2,7 +2,6 @@ using ActorCluster.ActorStores;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
 using Grpc.Core;
 
 namespace ActorCluster.Grpc;

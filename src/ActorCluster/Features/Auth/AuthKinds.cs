@@ -1,21 +1,19 @@
-using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Storage;
-using ActorCluster.Modules.Declaring;
 using static ActorCluster.Core.Auth.AuthOperation;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Auth.Wire;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Auth;
 
 /// <summary>Users and roles.</summary>
 internal sealed class AuthKinds : IOperationSet
 {
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new OperationKind<Proto.ChangeAuth, AuthOperation>(Field.AuthFieldNumber, AuthTranslation.ToCore) { Cost = CostOf },
+        new ProtobufKind<Proto.ChangeAuth, AuthOperation>(Field.AuthFieldNumber, AuthTranslation.ToCore) { Cost = CostOf },
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

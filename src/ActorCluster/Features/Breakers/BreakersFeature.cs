@@ -6,8 +6,6 @@ namespace ActorCluster.Breakers;
 /// <summary>Circuit breakers. They belong to the node, so all its replicas share them.</summary>
 internal sealed class BreakersFeature : ServedFeature
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica)
     {
         if (replica.IsDefault)

@@ -35,7 +35,7 @@ internal sealed class CommitApi(Replica replica)
             LogFormat.OperationOf(LogFormat.RequireKeysKind, new TxnRequest { Compare = { conditions } }),
             .. request.Delivery is { } delivery ? ConsumerKinds.Acknowledging(delivery) : [],
             new() { Txn = new() { Success = { writes } } },
-            .. request.StreamConditions.Select(each => LogFormat.OperationOf(Modules.TopicKinds.StreamConditionKind, each.Encode().Span)),
+            .. request.StreamConditions.Select(each => LogFormat.OperationOf(TopicKinds.StreamConditionKind, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),
             .. workflows.Select(WorkflowCommands.ToWire),
             .. new EventsApi(replica).WithIds(context.Request, batches).Select(TopicService.OperationOf),

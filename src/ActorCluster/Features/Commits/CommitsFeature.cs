@@ -1,19 +1,17 @@
 using ActorCluster.Auth;
 using ActorCluster.Grpc.DurableTask;
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
+using ActorCluster.Kv;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Auth.KeyAccess;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Modules.NamedPermissions;
+using static ActorCluster.NamedPermissions;
 
 namespace ActorCluster.Http.Commits;
 
 /// <summary>Operations of several features in one entry of the log.</summary>
 internal sealed class CommitsFeature : ServedFeature
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica) => replica.Services.Add<CommitReader>(WorkflowCommits.Read);
 
     public override void Declare(RouteTable routes)

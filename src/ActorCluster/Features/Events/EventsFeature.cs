@@ -1,7 +1,6 @@
 using ActorCluster.Breakers;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Telemetry;
 using Akka.Event;
 

@@ -4,10 +4,9 @@ using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Events;
 
 /// <summary>Kafka's partitions, producers and groups. Every member applies them, whether or not it serves Kafka clients.</summary>
 internal sealed class KafkaKinds : IOperationSet
@@ -15,18 +14,10 @@ internal sealed class KafkaKinds : IOperationSet
     public const int ProduceKind = 1570;
     public const int ChangeKind = 1571;
 
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<ProduceBatches>(ProduceKind, KafkaCoding.DecodeProduce)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = CostOf,
-        },
-        new HandCodedKind<KafkaOperation>(ChangeKind, KafkaCoding.Decode)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = CostOf,
-        },
+        new HandCodedKind<ProduceBatches>(ProduceKind, LogFormat.CheckedOutcomes, KafkaCoding.DecodeProduce, CostOf),
+        new HandCodedKind<KafkaOperation>(ChangeKind, LogFormat.CheckedOutcomes, KafkaCoding.Decode, CostOf),
     ];
 
     /// <summary>The cost of giving a topic so many partitions.</summary>

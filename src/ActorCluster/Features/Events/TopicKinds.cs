@@ -1,24 +1,22 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Storage;
-using ActorCluster.Events;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using static ActorCluster.Modules.Declaring.OperationCost;
-using static ActorCluster.Modules.NamedPermissions;
+using static ActorCluster.NamedPermissions;
+using static ActorCluster.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Events.Wire;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Events;
 
 /// <summary>Topics and consumer groups.</summary>
 internal sealed class TopicKinds : IOperationSet
 {
     public const int StreamConditionKind = 1730;
 
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new OperationKind<Proto.Publish, Publish>(Field.PublishFieldNumber, EventsTranslation.ToCore)
+        new ProtobufKind<Proto.Publish, Publish>(Field.PublishFieldNumber, EventsTranslation.ToCore)
         {
             FastDecoder = EventsTranslation.DecodePublish,
             Permission = (caller, publish) => CheckWriteAsync(caller, Named($"+topics/{publish.Topic}")),
@@ -26,68 +24,44 @@ internal sealed class TopicKinds : IOperationSet
             RevisedIn = LogFormat.CheckedOutcomes,
             Revised = (publish, isAlone) => !isAlone || publish.ExpectedLast is not null,
         },
-        new OperationKind<Proto.FetchGroup, FetchGroup>(Field.FetchFieldNumber, EventsTranslation.ToCore)
+        new ProtobufKind<Proto.FetchGroup, FetchGroup>(Field.FetchFieldNumber, EventsTranslation.ToCore)
         {
             Permission = (caller, fetch) => CheckGroupAsync(caller, fetch.Topic, fetch.Group),
             Cost = fetch => ContinuesWork with { Group = (fetch.Topic, fetch.Group) },
         },
-        new OperationKind<Proto.AcknowledgeGroup, AcknowledgeGroup>(Field.AcknowledgeFieldNumber, EventsTranslation.ToCore)
+        new ProtobufKind<Proto.AcknowledgeGroup, AcknowledgeGroup>(Field.AcknowledgeFieldNumber, EventsTranslation.ToCore)
         {
             Permission = (caller, acknowledge) => CheckGroupAsync(caller, acknowledge.Topic, acknowledge.Group),
             Cost = _ => FreesSpace,
         },
-        new OperationKind<Proto.TopicChange, TopicChange>(Field.TopicChangeFieldNumber, TopicChangeTranslation.ToCore)
+        new ProtobufKind<Proto.TopicChange, TopicChange>(Field.TopicChangeFieldNumber, TopicChangeTranslation.ToCore)
         {
             Cost = CostOf,
             RevisedIn = LogFormat.CheckedOutcomes,
             Revised = (change, _) => change is RedriveGroup or ConfigureTopic { Options.RemoveConsumed: true },
         },
-        new OperationKind<Proto.TopicChange, ReceiveEvents>(LogFormat.ShortScanKind, ShortScan)
+        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(LogFormat.ShortScanKind, ShortScan)
         {
             Format = LogFormat.ShortScans,
             Cost = CostOf,
         },
-        new OperationKind<Proto.TopicChange, ReceiveEvents>(LogFormat.RevisedReceiveKind, wire => ShortScan(wire) with { StandsIn = true })
+        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(LogFormat.RevisedReceiveKind, wire => ShortScan(wire) with { StandsIn = true })
         {
             Format = LogFormat.RevisedReceives,
             Cost = CostOf,
         },
-        new HandCodedKind<TopicChange>(LogFormat.QualifiedChangeKind, TopicChangeTranslation.ReadQualified)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = CostOf,
-        },
-        new HandCodedKind<ReportProjections>(LogFormat.ProjectionsKind, EventKinds.ReadProjections)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = _ => StoresNothing,
-        },
-        new HandCodedKind<Publish>(LogFormat.ExtendedPublishKind, block => PublishCoding.Decode(block))
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = CostOf,
-        },
-        new HandCodedKind<PauseGroup>(PauseGroup.Kind, PauseGroup.Decode) { Format = LogFormat.CheckedOutcomes, Cost = CostOf },
-        new HandCodedKind<StreamOperation>(LogFormat.StreamKind, ChangeCoding.DecodeStream)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = CostOf,
-        },
-        new HandCodedKind<RequireStreamVersion>(StreamConditionKind, RequireStreamVersion.Decode)
-        {
-            Format = LogFormat.SafeDeployments,
-            Cost = _ => StoresNothing,
-        },
-        new HandCodedKind<RequireDelivery>(ConsumerKinds.RequireDelivery, ChangeCoding.DecodeDelivery)
-        {
-            Format = LogFormat.SafeDeployments,
-            Cost = _ => StoresNothing,
-        },
-        new HandCodedKind<DeclareInterest>(ConsumerKinds.DeclareInterest, ChangeCoding.DecodeInterest)
-        {
-            Format = LogFormat.SafeDeployments,
-            Cost = CostOf,
-        },
+        new HandCodedKind<TopicChange>(
+            LogFormat.QualifiedChangeKind, LogFormat.CheckedOutcomes, TopicChangeTranslation.ReadQualified, CostOf),
+        new HandCodedKind<ReportProjections>(
+            LogFormat.ProjectionsKind, LogFormat.CheckedOutcomes, EventKinds.ReadProjections, _ => StoresNothing),
+        new HandCodedKind<Publish>(LogFormat.ExtendedPublishKind, LogFormat.CheckedOutcomes, block => PublishCoding.Decode(block), CostOf),
+        new HandCodedKind<PauseGroup>(PauseGroup.Kind, LogFormat.CheckedOutcomes, PauseGroup.Decode, CostOf),
+        new HandCodedKind<StreamOperation>(LogFormat.StreamKind, LogFormat.CheckedOutcomes, ChangeCoding.DecodeStream, CostOf),
+        new HandCodedKind<RequireStreamVersion>(
+            StreamConditionKind, LogFormat.SafeDeployments, RequireStreamVersion.Decode, _ => StoresNothing),
+        new HandCodedKind<RequireDelivery>(
+            ConsumerKinds.RequireDelivery, LogFormat.SafeDeployments, ChangeCoding.DecodeDelivery, _ => StoresNothing),
+        new HandCodedKind<DeclareInterest>(ConsumerKinds.DeclareInterest, LogFormat.SafeDeployments, ChangeCoding.DecodeInterest, CostOf),
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

@@ -2,27 +2,25 @@ using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
-using ActorCluster.Kv;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Kv.Wire;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Kv;
 
 /// <summary>Keys, their leases and alarms.</summary>
 internal sealed class KeyKinds : IOperationSet
 {
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new OperationKind<Proto.PutRequest, Put>(Field.PutFieldNumber, KvTranslation.ToCore)
+        new ProtobufKind<Proto.PutRequest, Put>(Field.PutFieldNumber, KvTranslation.ToCore)
         {
             FastDecoder = KvTranslation.DecodePut,
             Permission = KeyPermissions.CheckPutAsync,
             Cost = _ => KeyData,
         },
-        new OperationKind<Proto.DeleteRangeRequest, DeleteRange>(Field.DeleteRangeFieldNumber, KvTranslation.ToCore)
+        new ProtobufKind<Proto.DeleteRangeRequest, DeleteRange>(Field.DeleteRangeFieldNumber, KvTranslation.ToCore)
         {
             Permission = (caller, delete) =>
             {
@@ -31,28 +29,28 @@ internal sealed class KeyKinds : IOperationSet
             },
             Cost = _ => FreesSpace,
         },
-        new OperationKind<Proto.TxnRequest, Txn>(Field.TxnFieldNumber, KvTranslation.ToCore)
+        new ProtobufKind<Proto.TxnRequest, Txn>(Field.TxnFieldNumber, KvTranslation.ToCore)
         {
             Permission = KeyPermissions.CheckTxnAsync,
             Cost = CostOf,
         },
-        new OperationKind<Proto.TxnRequest, Txn>(
+        new ProtobufKind<Proto.TxnRequest, Txn>(
             LogFormat.LongTxnKind, txn => KvTranslation.ToCore(txn) with { MaxOperations = int.MaxValue })
         {
             Format = LogFormat.LongTxns,
             Cost = CostOf,
         },
-        new OperationKind<Proto.TxnRequest, RequireKeys>(LogFormat.RequireKeysKind, txn => new(KvTranslation.ToCore(txn).Compares))
+        new ProtobufKind<Proto.TxnRequest, RequireKeys>(LogFormat.RequireKeysKind, txn => new(KvTranslation.ToCore(txn).Compares))
         {
             Format = LogFormat.CheckedOutcomes,
             Cost = _ => StoresNothing,
         },
-        new OperationKind<Proto.CompactionRequest, Compact>(Field.CompactFieldNumber, KvTranslation.ToCore) { Cost = _ => FreesSpace },
-        new OperationKind<Proto.AlarmRequest, SetAlarm>(Field.AlarmFieldNumber, KvTranslation.ToCore)
+        new ProtobufKind<Proto.CompactionRequest, Compact>(Field.CompactFieldNumber, KvTranslation.ToCore) { Cost = _ => FreesSpace },
+        new ProtobufKind<Proto.AlarmRequest, SetAlarm>(Field.AlarmFieldNumber, KvTranslation.ToCore)
         {
             Cost = set => SteersWork with { Heap = set.IsRaised ? new(HeapKind.Alarms, Core.Machine.ReplicatedState.AlarmBytes) : null },
         },
-        new OperationKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, LeaseTranslation.ToCore)
+        new ProtobufKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, LeaseTranslation.ToCore)
         {
             Cost = CostOf,
         },

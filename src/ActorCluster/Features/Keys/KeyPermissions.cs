@@ -4,7 +4,7 @@ using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using static ActorCluster.Core.Auth.KeyAccess;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Kv;
 
 /// <summary>The permissions that reads and writes of keys need.</summary>
 internal static class KeyPermissions

@@ -1,6 +1,5 @@
 using ActorCluster.Background;
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Kv;

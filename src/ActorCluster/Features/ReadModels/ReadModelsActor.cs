@@ -10,10 +10,8 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
 {
     public const string Name = "read-model-lanes";
 
-    private static readonly TimeSpan CompareInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AdoptPause = TimeSpan.FromMilliseconds(50);
 
-    private readonly ReadModelControls _controls = new(parts);
     private readonly CancellationTokenSource _stopping = new();
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -35,11 +33,6 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
         {
             LogScope.Of(Context).Events.Subscribe(Self, typeof(SagaTouched));
             LogScope.Of(Context).Events.Subscribe(Self, typeof(Contracts.StateReplaced));
-        }
-
-        if (parts.Store.IsShared && models.Count > 0)
-        {
-            Self.Tell(new Compared(null));
         }
 
         if (parts.Store.IsShared || models.Count == 0 || File.Exists(databaseFile))
@@ -77,19 +70,6 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
 
                 StartLanes();
                 break;
-            case CompareDeclarations:
-                _controls.TakeBackAsync()
-                    .PipeTo(Self, useConfigureAwait: true, success: () => new Compared(null), failure: cause => new Compared(cause));
-                break;
-            case Compared(var failure):
-                if (failure is not null)
-                {
-                    LogScope.LoggerOf(Context).Info(
-                        "The members' declarations of read models cannot be compared now: {0}", failure.Message);
-                }
-
-                Timers.StartSingleTimer(nameof(CompareDeclarations), new CompareDeclarations(), CompareInterval);
-                break;
             default:
                 Unhandled(message);
                 break;
@@ -126,8 +106,4 @@ internal sealed class ReadModelsActor(ReadModelParts parts, string databaseFile)
     private sealed record Adopt;
 
     private sealed record Adopted(Exception? Failure);
-
-    private sealed record CompareDeclarations;
-
-    private sealed record Compared(Exception? Failure);
 }

@@ -14,8 +14,6 @@ namespace ActorCluster.ReadModels;
 /// <summary>SQL tables that follow topics, keys and sagas. Each replica builds its own from the node's definitions.</summary>
 internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     /// <exception cref="ArgumentException">Two read models have the same name.</exception>
     public static IReadOnlyList<IReadModel> ModelsOf(NodeSettings settings, IEnumerable<ProjectionClass> projections)
     {
@@ -58,6 +56,13 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
             var donor = new TableDonor(file, progress.Time);
             replica.PeerCalls.Answer(TableDonor.Question, donor.Read);
             replica.Scope.OnStop(donor.Dispose);
+        }
+
+        if (parts.Store.IsShared && progress.Models.Count > 0)
+        {
+            var controls = replica.QueryService.Controls;
+            replica.Background.Add(BackgroundTask.Every(
+                TimeSpan.FromSeconds(2), "the comparison of read models", TaskRole.Replica, _ => controls.TakeBackAsync()));
         }
 
         if (!replica.IsSimulated)

@@ -23,11 +23,13 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     private const string DoneByHand = "done by hand";
 
     /// <summary>Each stuck step is tried again, and each that waits for its next attempt makes it now. A delayed saga starts now.</summary>
-    public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken) => RetryAsync(id, isMended: false, cancellationToken);
+    public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken = default) =>
+        RetryAsync(id, isMended: false, cancellationToken);
 
     /// <summary>Somebody has done a step by hand, or undone it where the saga is being undone.</summary>
     /// <param name="isOfAction">It was done, not undone. An output says so too. Null if the caller has not said which.</param>
-    public Task<Answer> SkipAsync(string id, string step, string output, bool? isOfAction, CancellationToken cancellationToken)
+    public Task<Answer> SkipAsync(
+        string id, string step, string output = "", bool? isOfAction = null, CancellationToken cancellationToken = default)
     {
         // Plain words count as a text. Broken JSON would too, and the next step that reads it would undo the saga.
         if (output.TrimStart().TrimStart('\'') is ['{' or '[', ..] && JsonProblemOf(Encoding.UTF8.GetBytes(output)) is { } why)
@@ -70,7 +72,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         return answer.Failure is null ? await RetryAsync(id, isMended: true, cancellationToken) : answer;
     }
 
-    public async Task<Answer> SignalAsync(string id, string name, string data, CancellationToken cancellationToken)
+    public async Task<Answer> SignalAsync(string id, string name, string data = "", CancellationToken cancellationToken = default)
     {
         ReadOnlyMemory<byte> json = Encoding.UTF8.GetBytes(data.Trim());
         if (!json.IsEmpty && JsonProblemOf(json) is { } why)
@@ -100,7 +102,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     }
 
     /// <summary>Somebody has undone by hand the step at which a saga is stuck, or one that was done by hand.</summary>
-    public Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken) => MoveAsync(
+    public Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken = default) => MoveAsync(
         id,
         saga => WhereIs(saga, step) switch
         {
@@ -117,7 +119,7 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         cancellationToken);
 
     /// <summary>A running saga is undone.</summary>
-    public Task<Answer> CancelAsync(string id, string? reason, CancellationToken cancellationToken)
+    public Task<Answer> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default)
     {
         var error = string.IsNullOrWhiteSpace(reason) ? Canceled : $"{Canceled}: {SagaText.Short(reason.Trim(), MaxReasonLength)}";
         return MoveAsync(

@@ -2,31 +2,29 @@ using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using ActorCluster.Sagas;
-using static ActorCluster.Modules.Declaring.OperationCost;
-using static ActorCluster.Modules.NamedPermissions;
+using static ActorCluster.NamedPermissions;
+using static ActorCluster.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Sagas.Wire;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Sagas;
 
 /// <summary>Sagas. The costs are those of clients' commands: a running saga's own steps use <see cref="WorkInFlight"/>.</summary>
 internal sealed class SagaKinds : IOperationSet
 {
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new OperationKind<Proto.StartSaga, StartSaga>(Field.StartSagaFieldNumber, SagasTranslation.ToCore)
+        new ProtobufKind<Proto.StartSaga, StartSaga>(Field.StartSagaFieldNumber, SagasTranslation.ToCore)
         {
             Permission = CheckStartAsync,
             Cost = CostOf,
         },
-        new OperationKind<Proto.StartWithBaseline, StartSaga>(LogFormat.StartWithBaselineKind, SagasTranslation.ToCore)
+        new ProtobufKind<Proto.StartWithBaseline, StartSaga>(LogFormat.StartWithBaselineKind, SagasTranslation.ToCore)
         {
             Format = LogFormat.CheckedOutcomes,
             Cost = CostOf,
         },
-        new OperationKind<Proto.AdvanceSaga, AdvanceSaga>(
+        new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(
             Field.AdvanceSagaFieldNumber,
             wire => SagasTranslation.ToCore(wire) ?? throw new FormatException("a saga's step without an outcome"))
         {
@@ -34,16 +32,16 @@ internal sealed class SagaKinds : IOperationSet
             UnknownValue = advance =>
                 advance.Outcome is StepOutcome.Waiting wait && !Enum.IsDefined(wait.For) ? $"Waiting.kind has no value {wait.For}" : null,
         },
-        new OperationKind<Proto.AdvanceSaga, AdvanceSaga>(LogFormat.OvertakenKind, SagaCommands.ReadOvertaken)
+        new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(LogFormat.OvertakenKind, SagaCommands.ReadOvertaken)
         {
             Format = LogFormat.CheckedOutcomes,
             Cost = _ => SteersWork,
         },
-        new OperationKind<Proto.SignalSaga, SignalSaga>(Field.SignalSagaFieldNumber, wire => new(wire.Id, wire.Name, wire.Data.Memory))
+        new ProtobufKind<Proto.SignalSaga, SignalSaga>(Field.SignalSagaFieldNumber, wire => new(wire.Id, wire.Name, wire.Data.Memory))
         {
             Cost = _ => ContinuesWork,
         },
-        new OperationKind<Proto.DeleteSaga, DeleteSaga>(Field.DeleteSagaFieldNumber, wire => new(wire.Id, wire.EndedBeforeUnixMs))
+        new ProtobufKind<Proto.DeleteSaga, DeleteSaga>(Field.DeleteSagaFieldNumber, wire => new(wire.Id, wire.EndedBeforeUnixMs))
         {
             Cost = _ => FreesSpace,
         },

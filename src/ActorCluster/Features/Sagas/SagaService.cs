@@ -12,7 +12,6 @@ internal sealed class SagaService
     private readonly Signals signals;
     private readonly TimeProvider time;
     private readonly SagaStarter starter;
-    private readonly SagaInterventions interventions;
 
     public SagaService(IReplica replica, SagaRegistry registry, Signals signals, TimeProvider time)
     {
@@ -22,18 +21,20 @@ internal sealed class SagaService
         Registry = registry;
         starter = new SagaStarter(replica, registry, time);
         StartsInCommands = new StartsInCommands(registry, starter);
-        interventions = new SagaInterventions(replica, registry, time);
+        Interventions = new SagaInterventions(replica, registry, time);
     }
 
     /// <summary>The definitions that this node knows.</summary>
     public SagaRegistry Registry { get; }
 
+    public SagaInterventions Interventions { get; }
+
     internal CodeCalls Calls { get; init; } = new(Akka.Event.NoLogger.Instance);
 
-    /// <summary>For the calls of all sagas while this node leads.</summary>
+    /// <summary>For the calls of all sagas while this node leads; null: no limit.</summary>
     internal MemoryBudget? Memory { get; init; }
 
-    /// <inheritdoc cref="SagaLeader.Connections"/>
+    /// <summary>Counts the HTTP calls of all sagas, each as 1; null: no limit.</summary>
     internal MemoryBudget? Connections { get; init; }
 
     /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
@@ -85,41 +86,6 @@ internal sealed class SagaService
     /// <exception cref="ReadUnavailableException">No leader confirmed in time whether a saga is there already.</exception>
     public Task<Answer> ExecuteAsync(IReadOnlyList<Operation> operations, CancellationToken cancellationToken = default) =>
         starter.ExecuteAsync(operations, cancellationToken);
-
-    /// <summary>
-    /// Has a stuck saga try the compensation that failed again, and go on. One that waits for its next attempt makes it now; it counts as any other. One
-    /// that needs neither is answered the same. The answer holds <see cref="Wire.SagaAdvanced"/> first, or a failure.
-    /// </summary>
-    /// <param name="id">The saga.</param>
-    /// <param name="cancellationToken">Gives up waiting; the saga may go on all the same.</param>
-    /// <exception cref="ReadUnavailableException">No leader confirmed in time where the saga stands.</exception>
-    public Task<Answer> RetryAsync(string id, CancellationToken cancellationToken = default) => interventions.RetryAsync(id, cancellationToken);
-
-    /// <summary>
-    /// Says that somebody has undone by hand the step at which a saga is stuck, or that there was nothing to undo: the saga goes on with what
-    /// is left. A step that is undone already is answered the same. The answer holds <see cref="Wire.SagaAdvanced"/> first, or a failure.
-    /// </summary>
-    /// <param name="id">The saga.</param>
-    /// <param name="step">The step's name, so that to say it twice does not pass over the next one.</param>
-    /// <param name="cancellationToken">Gives up waiting; the saga may go on all the same.</param>
-    /// <exception cref="ReadUnavailableException">No leader confirmed in time where the saga stands.</exception>
-    public Task<Answer> MarkUndoneAsync(string id, string step, CancellationToken cancellationToken = default) =>
-        interventions.MarkUndoneAsync(id, step, cancellationToken);
-
-    public Task<Answer> SkipAsync(string id, string step, string output = "", CancellationToken cancellationToken = default) =>
-        SkipAsync(id, step, output, isOfAction: null, cancellationToken);
-
-    internal Task<Answer> SkipAsync(string id, string step, string output, bool? isOfAction, CancellationToken cancellationToken) =>
-        interventions.SkipAsync(id, step, output, isOfAction, cancellationToken);
-
-    public Task<Answer> CancelAsync(string id, string? reason = null, CancellationToken cancellationToken = default) =>
-        interventions.CancelAsync(id, reason, cancellationToken);
-
-    public Task<Answer> SignalAsync(string id, string name, string data = "", CancellationToken cancellationToken = default) =>
-        interventions.SignalAsync(id, name, data, cancellationToken);
-
-    public Task<Answer> MendAsync(string id, SagaMend mend, CancellationToken cancellationToken = default) =>
-        interventions.MendAsync(id, mend, cancellationToken);
 
     public async Task<Answer> DeleteAsync(string id, CancellationToken cancellationToken = default)
     {

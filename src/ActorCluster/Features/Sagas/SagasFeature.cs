@@ -3,7 +3,6 @@ using ActorCluster.Breakers;
 using ActorCluster.Client;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Sagas.Calls;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;

@@ -6,7 +6,6 @@ using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules;
 using ActorCluster.Sagas;
 using ActorCluster.Sagas.Starting;
 using ActorCluster.Workflows;

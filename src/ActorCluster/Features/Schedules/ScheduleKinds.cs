@@ -1,23 +1,18 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Schedules;
 
 /// <summary>Schedules. One kind carries all their operations.</summary>
 internal sealed class ScheduleKinds : IOperationSet
 {
     private const int ScheduleKind = 1550;
 
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<ScheduleOperation>(ScheduleKind, ScheduleCoding.Decode)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = CostOf,
-        },
+        new HandCodedKind<ScheduleOperation>(ScheduleKind, LogFormat.CheckedOutcomes, ScheduleCoding.Decode, CostOf),
     ];
 
     public static Machine.Wire.Operation ToWire(ScheduleOperation operation) =>

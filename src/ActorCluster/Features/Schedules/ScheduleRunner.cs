@@ -2,7 +2,6 @@ using ActorCluster.Background;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using Akka.Event;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 

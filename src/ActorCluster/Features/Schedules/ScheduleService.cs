@@ -1,7 +1,6 @@
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules;
 
 namespace ActorCluster.Schedules;
 

@@ -1,8 +1,6 @@
 using ActorCluster.Background;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
-using ActorCluster.Modules.Declaring;
 using ActorCluster.Sagas;
 using ActorCluster.Telemetry;
 using ActorCluster.Workflows;

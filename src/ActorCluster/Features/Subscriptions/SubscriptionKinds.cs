@@ -2,23 +2,18 @@ using ActorCluster.Core;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Subscriptions;
 
 /// <summary>Topics that start or signal workflows. One kind carries all their operations.</summary>
 internal sealed class SubscriptionKinds : IOperationSet
 {
     private const int SubscriptionKind = 1551;
 
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<SubscriptionOperation>(SubscriptionKind, SubscriptionCoding.Decode)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = CostOf,
-        },
+        new HandCodedKind<SubscriptionOperation>(SubscriptionKind, LogFormat.CheckedOutcomes, SubscriptionCoding.Decode, CostOf),
     ];
 
     public static Machine.Wire.Operation ToWire(SubscriptionOperation operation) =>

@@ -8,7 +8,6 @@ using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Events;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Subscriptions;

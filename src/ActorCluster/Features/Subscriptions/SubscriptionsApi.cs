@@ -3,7 +3,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
+using ActorCluster.Subscriptions;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 

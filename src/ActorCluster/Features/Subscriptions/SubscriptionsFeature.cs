@@ -1,6 +1,5 @@
 using ActorCluster.Events;
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Subscriptions;

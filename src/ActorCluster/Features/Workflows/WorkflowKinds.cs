@@ -3,28 +3,20 @@ using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using ActorCluster.Workflows;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster.Workflows;
 
 /// <summary>Workflows. A full node refuses new instances and messages, but lets the running ones finish.</summary>
 internal sealed class WorkflowKinds : IOperationSet
 {
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<WorkflowOperation>(WorkflowCommands.Kind, WorkflowCoding.Decode)
+        new HandCodedKind<WorkflowOperation>(WorkflowCommands.Kind, LogFormat.CheckedOutcomes, WorkflowCoding.Decode, CostOf)
         {
-            Format = LogFormat.CheckedOutcomes,
             RevisedIn = WorkflowStore.RevisedFormat,
-            Cost = CostOf,
         },
-        new HandCodedKind<WorkflowOperation>(WorkflowCommands.RevisedKind, WorkflowCoding.Decode)
-        {
-            Format = LogFormat.SafeDeployments,
-            Cost = CostOf,
-        },
+        new HandCodedKind<WorkflowOperation>(WorkflowCommands.RevisedKind, LogFormat.SafeDeployments, WorkflowCoding.Decode, CostOf),
     ];
 
     private static OperationCost CostOf(WorkflowOperation operation) => operation switch

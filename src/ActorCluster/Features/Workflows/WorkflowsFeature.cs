@@ -1,7 +1,6 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Workflows;

@@ -78,8 +78,6 @@ internal sealed partial class SettingsReader(Config config, string path, List<Se
         return text;
     }
 
-    public string Text(string key) => Text(key, "must not be empty", text => text.Length > 0);
-
     /// <summary>A file or a folder, with its full path.</summary>
     public string FullPath(string key) => Text(key, "must be a path", IsPath) is { Length: > 0 } text ? System.IO.Path.GetFullPath(text) : "";
 

@@ -9,8 +9,6 @@ namespace ActorCluster.Page;
 /// <summary>The dashboard for browsers, and the routes that it needs beside those under <c>/v1</c>.</summary>
 internal sealed class DashboardFeature : ServedFeature
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica)
     {
     }

@@ -75,18 +75,8 @@ internal sealed class ResponsePipe(Action beforeFlush) : PipeWriter
         return count;
     }
 
-    private sealed class ReadingEnd(ResponsePipe pipe) : Stream
+    private sealed class ReadingEnd(ResponsePipe pipe) : SequentialStream
     {
-        public override bool CanRead => true;
-
-        public override bool CanSeek => false;
-
-        public override bool CanWrite => false;
-
-        public override long Length => throw new NotSupportedException();
-
-        public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
-
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
             pipe.ReadAsync(buffer, cancellationToken);
 
@@ -94,14 +84,6 @@ internal sealed class ResponsePipe(Action beforeFlush) : PipeWriter
             pipe.ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
         public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer, offset, count).GetAwaiter().GetResult();
-
-        public override void Flush() => throw new NotSupportedException();
-
-        public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-        public override void SetLength(long value) => throw new NotSupportedException();
-
-        public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
 
         protected override void Dispose(bool disposing)
         {

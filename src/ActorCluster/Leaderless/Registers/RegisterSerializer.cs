@@ -23,16 +23,8 @@ internal sealed class RegisterSerializer(ExtendedActorSystem system) : Serialize
     public override string Manifest(object o) => o is RegisterEvents ? EventsManifest : EnvelopeManifest;
 
     /// <inheritdoc />
-    public override byte[] ToBinary(object obj)
-    {
-        var header = obj is RegisterEvents ? RowFrame.HeaderSize : 0;
-        var counting = CompactWriter.Counting();
-        Write(ref counting, obj);
-        var bytes = new byte[header + counting.Length];
-        var writing = CompactWriter.Into(bytes.AsSpan(header));
-        Write(ref writing, obj);
-        return header > 0 ? RowFrame.Seal(bytes) : bytes;
-    }
+    public override byte[] ToBinary(object obj) =>
+        obj is RegisterEvents ? RowFrame.Seal(CompactWriter.Encode(obj, Write, RowFrame.HeaderSize)) : CompactWriter.Encode(obj, Write);
 
     /// <inheritdoc />
     public override object FromBinary(byte[] bytes, string manifest)

@@ -9,28 +9,6 @@ using Akka.Remote;
 
 namespace ActorCluster.Registers;
 
-/// <summary>What the actor of registers works with.</summary>
-/// <param name="Settings">The node's.</param>
-/// <param name="View">Shows the members that are committed in the log.</param>
-/// <param name="Fault">Stops the node.</param>
-/// <param name="Peers">Where the other members are.</param>
-/// <param name="Resolve">Finds an actor of another member: its system's address, and the path there.</param>
-/// <param name="IsServing">
-/// Whether the cluster has heard this node since its start. A member whose data was lost or is older is not heard: its acceptor must not
-/// answer.
-/// </param>
-/// <param name="Answer">Takes the results of clients' operations.</param>
-/// <param name="Random">Draws the start's name and the pauses.</param>
-internal sealed record RegisterParts(
-    NodeSettings Settings,
-    NodeView View,
-    NodeFault Fault,
-    PeerDirectory Peers,
-    Func<Address, string, IActorRef> Resolve,
-    Func<bool> IsServing,
-    Action<RegisterResult> Answer,
-    Random Random);
-
 /// <summary>
 /// /user/registers: this node's proposer of registers, and the way to its acceptor, a child that exists once somebody has used a register.
 /// Each turn ends with one envelope to each peer, or several if the values are large.
@@ -54,7 +32,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private readonly List<TaskCompletionSource<bool>> _moves = [];
     private readonly Dictionary<(Voter Voter, string After), IActorRef> _listings = [];
     private readonly ITimeProvider _clock = Context.System.Scheduler;
-    private readonly RegisterParts _parts;
+    private readonly Replica _replica;
     private readonly Proposer _rules;
     private readonly TimeSpan _began;
     private LogIndex _followed;
@@ -64,26 +42,32 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private bool _isFlushDue;
     private long _wakesAtTick = long.MaxValue;
 
-    public RegistersActor(RegisterParts parts)
+    public RegistersActor(Replica replica)
     {
-        _parts = parts;
+        _replica = replica;
         _began = _clock.HighResMonotonicClock;
-        var timeout = (int)(parts.Settings.Requests.Timeout / Tick);
+        var timeout = (int)(replica.Settings.Requests.Timeout / Tick);
         var options = new PaxosOptions(timeout, ResendTicks: 10, MaxPauseTicks: 8, KeepDeletedTicks: timeout, SweepTicks: 200, MaxHeld);
-        var start = (ulong)parts.Random.NextInt64(1, long.MaxValue);
-        _rules = new Proposer(parts.Settings.Name, start, options, (ulong)parts.Random.NextInt64());
+        var start = (ulong)replica.Setup.Random.NextInt64(1, long.MaxValue);
+        _rules = new Proposer(replica.Settings.Name, start, options, (ulong)replica.Setup.Random.NextInt64());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>This member, as its own journal has it.</summary>
-    private Voter Own => new(_parts.Settings.Name, _parts.View.MemberId);
+    private Voter Own => new(_replica.Settings.Name, _replica.View.MemberId);
+
+    /// <summary>
+    /// Whether the cluster has heard this node since its start. A member whose data was lost or is older is not heard: its acceptor must
+    /// not answer.
+    /// </summary>
+    private bool IsServing => _replica.WhenServing.IsCompletedSuccessfully;
 
     /// <summary>If the acceptor breaks a rule of safety, the node stops.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
         cause =>
         {
-            _parts.Fault.Report($"{Sender.Path.ToStringWithoutAddress()} failed", cause);
+            _replica.Fault.Report($"{Sender.Path.ToStringWithoutAddress()} failed", cause);
             return Directive.Stop;
         },
         loggingEnabled: false);
@@ -116,7 +100,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
                 break;
             case RegisterNews.Move move:
                 _moves.Add(move.Moved);
-                Timers.StartSingleTimer(move.Moved, new RegisterNews.MoveLate(move.Moved), _parts.Settings.Requests.Timeout);
+                Timers.StartSingleTimer(move.Moved, new RegisterNews.MoveLate(move.Moved), _replica.Settings.Requests.Timeout);
                 Step(ProposerInput.MoveRequested.Instance);
                 break;
             case RegisterNews.MoveLate late:
@@ -153,8 +137,8 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     /// <summary>Takes over the members from the log. After a change the leader's node has every register accepted again.</summary>
     private void Follow()
     {
-        var eras = _parts.View.Eras;
-        if (eras.Count == 0 || !_parts.IsServing())
+        var eras = _replica.View.Eras;
+        if (eras.Count == 0 || !IsServing)
         {
             return;
         }
@@ -169,7 +153,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             _followed = eras[^1].Index;
         }
 
-        if (eras[^1].Index > FirstEra && !_rules.IsMoved && _parts.View.Member.Leader == _parts.Settings.Name)
+        if (eras[^1].Index > FirstEra && !_rules.IsMoved && _replica.View.Member.Leader == _replica.Settings.Name)
         {
             Step(ProposerInput.MoveRequested.Instance);
         }
@@ -177,12 +161,12 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private void Receive(RegisterEnvelope envelope)
     {
-        if (envelope.ClusterId != _parts.View.ClusterId || (envelope.To.Id != 0 && envelope.To != Own) || !_parts.IsServing())
+        if (envelope.ClusterId != _replica.View.ClusterId || (envelope.To.Id != 0 && envelope.To != Own) || !IsServing)
         {
             return;
         }
 
-        _parts.Peers.Asked(envelope.From.Name, Sender);
+        _replica.Peers.Asked(envelope.From.Name, Sender);
         var work = new List<AcceptorMessage>();
         foreach (var message in envelope.Messages)
         {
@@ -205,7 +189,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     /// <summary>Remoting is the first to know that a node died. Proposals that would wait for it do not.</summary>
     private void Lose(Address address)
     {
-        if (_parts.Peers.PeerAt(address) is { } peer)
+        if (_replica.Peers.PeerAt(address) is { } peer)
         {
             Step(new ProposerInput.VoterLost(peer));
             _acceptor?.Tell(new ProposerLost(peer), Self);
@@ -256,7 +240,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
         foreach (var result in output.Results)
         {
-            _parts.Answer(result);
+            _replica.RegisterService.Take(result);
         }
     }
 
@@ -288,7 +272,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             {
                 foreach (var part in RegisterEnvelope.PartsOf(messages))
                 {
-                    RefOf(to.Name)?.Tell(new RegisterEnvelope(_parts.View.ClusterId, Own, to, part), Self);
+                    RefOf(to.Name)?.Tell(new RegisterEnvelope(_replica.View.ClusterId, Own, to, part), Self);
                 }
             }
         }
@@ -298,14 +282,14 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private IActorRef? RefOf(NodeId peer)
     {
-        if (_parts.Peers.AddressOf(peer) is not { } address)
+        if (_replica.Peers.AddressOf(peer) is not { } address)
         {
             return null;
         }
 
         if (!_refs.TryGetValue(peer, out var known) || known.Address != address)
         {
-            _refs[peer] = known = (address, _parts.Resolve(address, Path));
+            _refs[peer] = known = (address, _replica.Setup.Peers.Resolve(address, Path));
         }
 
         return known.Ref;
@@ -316,9 +300,8 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     {
         if (_acceptor is null && _clock.HighResMonotonicClock >= _acceptorFrom)
         {
-            var (settings, fault) = (_parts.Settings, _parts.Fault);
-            var heap = _parts.View.Heap;
-            _acceptor = Context.ActorOf(Props.Create(() => new AcceptorActor(settings, fault, heap)), $"acceptor-{++_acceptors}");
+            var props = ActorProps.Of(() => new AcceptorActor(_replica.Settings, _replica.Fault, _replica.View.Heap));
+            _acceptor = Context.ActorOf(props, $"acceptor-{++_acceptors}");
             Context.Watch(_acceptor);
         }
 

@@ -13,8 +13,6 @@ namespace ActorCluster.Registers;
 /// </summary>
 internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica)
     {
         if (!replica.IsDefault)
@@ -24,16 +22,7 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
 
         var registers = replica.Node.Services.Add(new RegisterService(replica.Settings.Requests));
         registers.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblemOf(HeapKind.Registers);
-        var parts = new RegisterParts(
-            replica.Settings,
-            replica.View,
-            replica.Fault,
-            replica.Peers,
-            replica.Setup.Peers.Resolve,
-            () => replica.WhenServing.IsCompletedSuccessfully,
-            registers.Take,
-            replica.Setup.Random);
-        var actor = replica.Scope.ActorOf(Props.Create(() => new RegistersActor(parts)), RegistersActor.Name);
+        var actor = replica.Scope.ActorOf(ActorProps.Of(() => new RegistersActor(replica)), RegistersActor.Name);
         registers.Connect(actor);
         replica.View.ErasChanged = () => actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);
         replica.Scope.Events.Subscribe(actor, typeof(LeadershipChanged));

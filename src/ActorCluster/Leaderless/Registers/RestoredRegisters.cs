@@ -58,11 +58,7 @@ internal sealed class RestoredRegisters(NodeSettings settings)
 
     private static void Write(BinaryWriter writer, PaxosEvent journalEvent)
     {
-        var counting = CompactWriter.Counting();
-        PaxosCoding.Write(ref counting, journalEvent);
-        var bytes = new byte[counting.Length];
-        var writing = CompactWriter.Into(bytes);
-        PaxosCoding.Write(ref writing, journalEvent);
+        var bytes = CompactWriter.Encode(journalEvent, PaxosCoding.Write);
         writer.Write(StableId.Of(bytes));
         writer.Write(bytes.Length);
         writer.Write(bytes);

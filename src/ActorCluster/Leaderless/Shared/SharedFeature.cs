@@ -12,8 +12,6 @@ namespace ActorCluster.Shared;
 /// <summary>Counters, flags, sets and maps (CRDTs). They are not part of a log, and need remoting and gossip.</summary>
 internal sealed class SharedFeature : ServedFeature, IDataBesideLog
 {
-    public override IEnumerable<IOperationSet> Operations => [];
-
     public override void Start(Replica replica)
     {
         if (replica is { IsDefault: true, IsSimulated: false })

@@ -49,12 +49,7 @@ internal sealed class SharedSerializer(ExtendedActorSystem system) : SerializerW
 
         var state = (obj as SharedPush)?.State ?? (obj as SharedReply)?.State;
         var bytesOfState = state?.ToBytes() ?? [];
-        var counting = CompactWriter.Counting();
-        Write(ref counting, obj, bytesOfState);
-        var bytes = new byte[counting.Length];
-        var writing = CompactWriter.Into(bytes);
-        Write(ref writing, obj, bytesOfState);
-        return bytes;
+        return CompactWriter.Encode(obj, (ref writer, message) => Write(ref writer, message, bytesOfState));
     }
 
     /// <inheritdoc />

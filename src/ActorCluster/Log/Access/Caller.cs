@@ -4,7 +4,6 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Kv.Rows;
-using ActorCluster.Modules;
 
 namespace ActorCluster.Auth;
 

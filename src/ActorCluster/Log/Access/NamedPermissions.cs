@@ -3,7 +3,7 @@ using ActorCluster.Auth;
 using ActorCluster.Core.Kv;
 using static ActorCluster.Core.Auth.KeyAccess;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster;
 
 /// <summary>Permissions for topics, groups and sagas, which have names among the keys, such as <c>+topics/orders</c>.</summary>
 internal static class NamedPermissions

@@ -1,6 +1,5 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Storage;
-using ActorCluster.Modules.Declaring;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 using Answer = ActorCluster.Machine.Wire.Answer;

@@ -1,5 +1,3 @@
-using ActorCluster.Modules.Declaring;
-
 namespace ActorCluster;
 
 /// <summary>Holds a named space's size against its quota.</summary>

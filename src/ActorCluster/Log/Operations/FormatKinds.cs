@@ -1,22 +1,21 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
 using Proto = ActorCluster.Events.Wire;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster;
 
 /// <summary>The members' agreement on a log format.</summary>
 internal sealed class FormatKinds : IOperationSet
 {
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new OperationKind<Proto.Nothing, AgreeOnFormat>(LogFormat.AgreementKind, _ => new(LogFormat.CheckedOutcomes))
+        new ProtobufKind<Proto.Nothing, AgreeOnFormat>(LogFormat.AgreementKind, _ => new(LogFormat.CheckedOutcomes))
         {
             Format = LogFormat.CheckedOutcomes,
             Cost = _ => OperationCost.StoresNothing,
         },
-        new OperationKind<Proto.Nothing, AgreeOnFormat>(LogFormat.SecondAgreementKind, _ => new(LogFormat.SafeDeployments))
+        new ProtobufKind<Proto.Nothing, AgreeOnFormat>(LogFormat.SecondAgreementKind, _ => new(LogFormat.SafeDeployments))
         {
             Format = LogFormat.SafeDeployments,
             Cost = _ => OperationCost.StoresNothing,

@@ -1,12 +1,11 @@
 using ActorCluster.Core;
-using ActorCluster.Modules.Declaring;
 
 namespace ActorCluster;
 
 /// <summary>A feature's operations in the log, and their results.</summary>
 internal interface IOperationSet
 {
-    IEnumerable<OperationKind> Kinds { get; }
+    IEnumerable<DeclaredKind> Kinds { get; }
 
     /// <summary>Returns null for a result of another feature. A local result needs no encoding.</summary>
     Machine.Wire.OperationResult? Encode(OperationResult result) => null;

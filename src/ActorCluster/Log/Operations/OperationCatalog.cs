@@ -1,15 +1,14 @@
 using ActorCluster.Auth;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules.Declaring;
 using Google.Protobuf;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster;
 
 /// <summary>Every kind of operation: the log's own, and those that the features declare.</summary>
 internal sealed class OperationCatalog
 {
     private readonly IOperationSet[] _sets;
-    private readonly Dictionary<int, OperationKind> _byNumber;
+    private readonly Dictionary<int, DeclaredKind> _byNumber;
 
     /// <exception cref="ArgumentException">Two kinds have the same number.</exception>
     public OperationCatalog(IEnumerable<IOperationSet> ofFeatures)
@@ -18,11 +17,11 @@ internal sealed class OperationCatalog
         _byNumber = _sets.SelectMany(set => set.Kinds).ToDictionary(kind => kind.Number);
     }
 
-    public IEnumerable<OperationKind> Kinds => _byNumber.Values;
+    public IEnumerable<DeclaredKind> Kinds => _byNumber.Values;
 
-    public OperationKind? Find(int number) => _byNumber.TryGetValue(number, out var kind) ? kind : null;
+    public DeclaredKind? Find(int number) => _byNumber.TryGetValue(number, out var kind) ? kind : null;
 
-    /// <inheritdoc cref="OperationKind.AuthorizeAsync"/>
+    /// <inheritdoc cref="DeclaredKind.AuthorizeAsync"/>
     public ValueTask AuthorizeAsync(Caller caller, Operation operation)
     {
         if (Find((int)operation.KindCase) is { } kind)

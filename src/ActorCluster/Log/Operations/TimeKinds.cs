@@ -2,12 +2,10 @@ using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Machine;
-using ActorCluster.Modules.Declaring;
-using Google.Protobuf;
-using static ActorCluster.Modules.Declaring.OperationCost;
+using static ActorCluster.OperationCost;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
 
-namespace ActorCluster.Modules;
+namespace ActorCluster;
 
 /// <summary>The clocks of the log and of the leases. Each operation is a list of varints.</summary>
 internal sealed class TimeKinds : IOperationSet
@@ -15,14 +13,10 @@ internal sealed class TimeKinds : IOperationSet
     private const int AdvanceLeaseClockKind = 1530;
     private const int ResetTimeKind = 1531;
 
-    public IEnumerable<OperationKind> Kinds =>
+    public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<AdvanceLeaseClock>(AdvanceLeaseClockKind, DecodeAdvance)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = _ => StoresNothing,
-        },
-        new HandCodedKind<ResetTime>(ResetTimeKind, DecodeReset) { Format = LogFormat.CheckedOutcomes, Cost = _ => StoresNothing },
+        new HandCodedKind<AdvanceLeaseClock>(AdvanceLeaseClockKind, LogFormat.CheckedOutcomes, DecodeAdvance, _ => StoresNothing),
+        new HandCodedKind<ResetTime>(ResetTimeKind, LogFormat.CheckedOutcomes, DecodeReset, _ => StoresNothing),
     ];
 
     public static WireOperation ToWire(AdvanceLeaseClock advance) => OperationOf(
@@ -33,11 +27,9 @@ internal sealed class TimeKinds : IOperationSet
 
     private static WireOperation OperationOf(int kind, long[] numbers)
     {
-        var (content, field) = (new RecordWriter(), new RecordWriter());
+        var content = new RecordWriter();
         Array.ForEach(numbers, content.Number);
-        field.Number(WireFormat.MakeTag(kind, WireFormat.WireType.LengthDelimited));
-        field.Bytes(content.Written.Span);
-        return WireOperation.Parser.ParseFrom(field.Written.Span);
+        return LogFormat.OperationOf(kind, content.Written.Span);
     }
 
     private static AdvanceLeaseClock DecodeAdvance(ReadOnlyMemory<byte> content)

@@ -9,7 +9,7 @@ namespace ActorCluster;
 internal abstract class Feature
 {
     /// <summary>The kinds of operation that the feature writes to the log. Tools that read a log without a node use them too.</summary>
-    public abstract IEnumerable<IOperationSet> Operations { get; }
+    public virtual IEnumerable<IOperationSet> Operations => [];
 
     /// <summary>
     /// Adds the feature's services to a replica, and starts its actors. The features that are listed before this one have started. The

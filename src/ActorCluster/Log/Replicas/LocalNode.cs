@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using ActorCluster.Background;
 using ActorCluster.Client;
 using ActorCluster.Core.Raft;
-using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;

@@ -3,7 +3,6 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
@@ -56,14 +55,8 @@ internal sealed class ReplicatedLog : IReplica
             fault,
             Requests,
             random,
-            isReread => Journal(
-                (dataId, member) => Props.Create(() => new BootstrapActor(bootstrap, dataId, member)),
-                start,
-                settings,
-                fault,
-                isReread,
-                View.Writes),
-            files => StateMachine(replica.Node.Operations, View, Requests, fault, settings.Snapshot, files),
+            isReread => ActorProps.Of(() => new JournalActor(Bootstrap, start, settings, fault, isReread, View.Writes)),
+            files => ActorProps.Of(() => new StateMachineActor(replica.Node.Operations, View, Requests, fault, settings.Snapshot, files)),
             snapshots,
             peers.Resolve,
             peers.Watcher)
@@ -73,20 +66,7 @@ internal sealed class ReplicatedLog : IReplica
             Mark = replica.IsSimulated ? null : new AppliedMark(settings.DataDirectory, View, System.Log),
         };
 
-        // These Props expressions use only parameters as arguments. Akka.NET compiles any other argument on every call, which adds several
-        // milliseconds to a node's start.
-        static Props Journal(
-            Func<Guid, IActorRef, Props> bootstrapProps,
-            ProcessStart start,
-            NodeSettings settings,
-            NodeFault fault,
-            bool isReread,
-            DurationHistogram writes) =>
-            Props.Create(() => new JournalActor(bootstrapProps, start, settings, fault, isReread, writes));
-
-        static Props StateMachine(
-            OperationCatalog kinds, NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings due, IActorRef files) =>
-            Props.Create(() => new StateMachineActor(kinds, view, requests, fault, due, files));
+        Props Bootstrap(Guid dataId, IActorRef member) => ActorProps.Of(() => new BootstrapActor(bootstrap, dataId, member));
     }
 
     public NodeId Name => _replica.Name;
@@ -130,8 +110,7 @@ internal sealed class ReplicatedLog : IReplica
     public void Start()
     {
         View.Replica = this;
-        var parts = _parts;
-        _member = _replica.Scope.ActorOf(Props.Create(() => new MemberActor(parts)).WithDispatcher(BlockingThreads.Dispatcher), "raft");
+        _member = _replica.Scope.ActorOf(ActorProps.Of(() => new MemberActor(_parts)).WithDispatcher(BlockingThreads.Dispatcher), "raft");
     }
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>

@@ -1,5 +1,4 @@
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules.Declaring;
 
 namespace ActorCluster;
 

@@ -119,12 +119,7 @@ internal sealed class JitWarmup
 
     private static RaftMessage Travelled(RaftMessage message)
     {
-        var counting = CompactWriter.Counting();
-        MessageCoding.Write(ref counting, message);
-        var bytes = new byte[counting.Length];
-        var writing = CompactWriter.Into(bytes);
-        MessageCoding.Write(ref writing, message);
-        var reader = new CompactReader(bytes);
+        var reader = new CompactReader(CompactWriter.Encode(message, MessageCoding.Write));
         return MessageCoding.Read(ref reader);
     }
 }

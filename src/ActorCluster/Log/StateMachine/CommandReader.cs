@@ -1,14 +1,12 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
-using ActorCluster.Modules;
-using ActorCluster.Modules.Declaring;
 using Google.Protobuf;
 using Field = ActorCluster.Machine.Wire.Command;
 
 namespace ActorCluster.StateMachine;
 
 /// <summary>An operation with its declaration and its bytes.</summary>
-internal readonly record struct ParsedOperation(OperationKind Kind, ReadOnlyMemory<byte> Content, Operation Value)
+internal readonly record struct ParsedOperation(DeclaredKind Kind, ReadOnlyMemory<byte> Content, Operation Value)
 {
     public OperationCost Cost => Kind.CostOf(Value);
 }

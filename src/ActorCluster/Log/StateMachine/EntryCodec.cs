@@ -4,7 +4,6 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using Answer = ActorCluster.Machine.Wire.Answer;
 
 namespace ActorCluster.StateMachine;

@@ -4,7 +4,6 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Replication;
 using Akka.Actor;
 using Operation = ActorCluster.Machine.Wire.Operation;

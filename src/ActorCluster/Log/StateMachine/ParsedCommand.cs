@@ -2,8 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules;
-using ActorCluster.Modules.Declaring;
 using Google.Protobuf;
 
 namespace ActorCluster.StateMachine;

@@ -4,7 +4,6 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;

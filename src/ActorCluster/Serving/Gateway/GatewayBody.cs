@@ -5,19 +5,9 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Grpc;
 
 /// <summary>A body of any number of JSON values, each of a limited size. It is a stream to count what the parser reads.</summary>
-internal sealed class GatewayBody(Stream body, long maxValueBytes) : Stream
+internal sealed class GatewayBody(Stream body, long maxValueBytes) : SequentialStream
 {
     private long _bytesSinceValue;
-
-    public override bool CanRead => true;
-
-    public override bool CanSeek => false;
-
-    public override bool CanWrite => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     /// <exception cref="BadHttpRequestException">A value is too large.</exception>
     public async IAsyncEnumerable<JsonElement> ReadValuesAsync([EnumeratorCancellation] CancellationToken cancellationToken)
@@ -43,12 +33,4 @@ internal sealed class GatewayBody(Stream body, long maxValueBytes) : Stream
     }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
-
-    public override void Flush() => throw new NotSupportedException();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 }

@@ -1,6 +1,5 @@
 using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
-using ActorCluster.Modules;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 

@@ -1,5 +1,4 @@
 using ActorCluster.Client;
-using ActorCluster.Modules.Declaring;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Upkeep;
 using Xunit;

@@ -5,9 +5,10 @@ using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Hosting;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Sagas;
+using ActorCluster.Schedules;
 using ActorCluster.Spaces;
+using ActorCluster.Subscriptions;
 using ActorCluster.Workflows;
 using Xunit;
 using ActorClusterClient = ActorCluster.Client.ActorClusterClient;
@@ -100,7 +101,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
         (await ExecuteAsync(ScheduleKinds.ToWire(new PutSchedule("tick", everySecond, "")))).EnsureSuccess();
         await FillAsync();
 
-        (await sagas.SignalAsync("s", "go")).EnsureSuccess();
+        (await sagas.Interventions.SignalAsync("s", "go")).EnsureSuccess();
 
         Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("s").WaitAsync(LocalCluster.Patience))!.Status);
         await Eventually.HoldsAsync(

@@ -53,7 +53,7 @@ public sealed class CallMemorySpec : IAsyncLifetime
         await StartAsync("waits");
         await Eventually.HoldsAsync("it waits", () => Sagas.Memory!.IsAwaited);
 
-        (await Sagas.CancelAsync("waits")).EnsureSuccess();
+        (await Sagas.Interventions.CancelAsync("waits")).EnsureSuccess();
         await Sagas.WhenEndedAsync("waits").WaitAsync(LocalCluster.Patience);
         _mayEnd.SetResult();
 

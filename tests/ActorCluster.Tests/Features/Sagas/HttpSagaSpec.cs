@@ -206,12 +206,12 @@ public sealed class HttpSagaSpec : TestKit
         Assert.Equal("POST /release", _service.Calls.Last());
 
         var calls = _service.Calls.Count;
-        Assert.Equal("Compensating", (await _sagas.RetryAsync("o-1")).Results[0].SagaAdvanced.Status);
+        Assert.Equal("Compensating", (await _sagas.Interventions.RetryAsync("o-1")).Results[0].SagaAdvanced.Status);
         Assert.Equal(SagaStatus.Stuck, (await EndAsync()).Status);
-        Assert.Equal("Stuck", (await _sagas.MarkUndoneAsync("o-1", "reserve")).Results[0].SagaAdvanced.Status);
-        Assert.Equal(Failure.Types.Code.Invalid, (await _sagas.MarkUndoneAsync("o-1", "nothing")).Failure.Code);
-        Assert.Equal("Compensated", (await _sagas.MarkUndoneAsync("o-1", "pay")).Results[0].SagaAdvanced.Status);
-        Assert.Equal("Compensated", (await _sagas.MarkUndoneAsync("o-1", "pay")).Results[0].SagaAdvanced.Status);
+        Assert.Equal("Stuck", (await _sagas.Interventions.MarkUndoneAsync("o-1", "reserve")).Results[0].SagaAdvanced.Status);
+        Assert.Equal(Failure.Types.Code.Invalid, (await _sagas.Interventions.MarkUndoneAsync("o-1", "nothing")).Failure.Code);
+        Assert.Equal("Compensated", (await _sagas.Interventions.MarkUndoneAsync("o-1", "pay")).Results[0].SagaAdvanced.Status);
+        Assert.Equal("Compensated", (await _sagas.Interventions.MarkUndoneAsync("o-1", "pay")).Results[0].SagaAdvanced.Status);
         Assert.Equal(calls, _service.Calls.Count);
         var told = _replica.Ask<EventsResult>(new EventsQuery("orders", Offset.First, 10, 100_000)).Events.Select(each => each.Type);
         Assert.Equal(["saga.started", "saga.stuck", "saga.stuck", "saga.compensated"], told);

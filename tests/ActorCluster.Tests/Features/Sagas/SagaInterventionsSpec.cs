@@ -41,10 +41,10 @@ public class SagaInterventionsSpec : TestKit
     {
         await StartAsync(SagaDefinition.Named("order").Step("pay", Call("pay", WhenUp)).WithMaxAttempts(3));
         await WaitsAsync(attempt: 2);
-        await _sagas.RetryAsync("o-1");
+        await _sagas.Interventions.RetryAsync("o-1");
         await WaitsAsync(attempt: 4);
         _isDown = false;
-        await _sagas.RetryAsync("o-1");
+        await _sagas.Interventions.RetryAsync("o-1");
         Assert.Equal(SagaStatus.Completed, (await EndAsync()).Status);
         Assert.Equal(["pay 1", "pay 3", "pay 5"], _calls);
     }
@@ -55,12 +55,12 @@ public class SagaInterventionsSpec : TestKit
         await StartAsync(SagaDefinition.Named("order").Step("pay", Call("pay", WhenUp)));
         await WaitsAsync(attempt: 2);
         _isDown = false;
-        Assert.Equal("Running", Status(await _sagas.RetryAsync("o-1")));
+        Assert.Equal("Running", Status(await _sagas.Interventions.RetryAsync("o-1")));
         var saga = await EndAsync();
         Assert.Equal(SagaStatus.Completed, saga.Status);
         Assert.Equal(["pay 1", "pay 3"], _calls);
         Assert.Equal(["retry", "refused", "succeeded"], saga.History.Select(each => each.Outcome));
-        Assert.Equal(Failure.Types.Code.Conflict, (await _sagas.RetryAsync("o-1")).Failure.Code);
+        Assert.Equal(Failure.Types.Code.Conflict, (await _sagas.Interventions.RetryAsync("o-1")).Failure.Code);
     }
 
     [Fact]
@@ -69,14 +69,14 @@ public class SagaInterventionsSpec : TestKit
         await StartAsync(SagaDefinition.Named("order").PublishingTo("orders")
             .Step("pay", Call("pay", WhenUp)).Step("ship", Call("ship", saga => saga.Outputs["pay"])));
         await WaitsAsync(attempt: 2);
-        Assert.Equal(Failure.Types.Code.Conflict, (await _sagas.SkipAsync("o-1", "ship")).Failure.Code);
-        Assert.Equal(Failure.Types.Code.Invalid, (await _sagas.SkipAsync("o-1", "sip")).Failure.Code);
-        Assert.Equal("Running", Status(await _sagas.SkipAsync("o-1", "pay", """{"receipt":7}""")));
+        Assert.Equal(Failure.Types.Code.Conflict, (await _sagas.Interventions.SkipAsync("o-1", "ship")).Failure.Code);
+        Assert.Equal(Failure.Types.Code.Invalid, (await _sagas.Interventions.SkipAsync("o-1", "sip")).Failure.Code);
+        Assert.Equal("Running", Status(await _sagas.Interventions.SkipAsync("o-1", "pay", """{"receipt":7}""")));
         var saga = await EndAsync();
         Assert.Equal(SagaStatus.Completed, saga.Status);
         Assert.Equal("""{"receipt":7}""", System.Text.Encoding.UTF8.GetString(saga.Outputs[1].Span));
         Assert.Equal("done by hand", saga.History[1].Error);
-        Assert.Equal("Completed", Status(await _sagas.SkipAsync("o-1", "pay")));
+        Assert.Equal("Completed", Status(await _sagas.Interventions.SkipAsync("o-1", "pay")));
         Assert.Equal(["pay 1", "ship 1"], _calls);
     }
 
@@ -85,7 +85,7 @@ public class SagaInterventionsSpec : TestKit
     {
         await StartAsync(SagaDefinition.Named("order").PublishingTo("orders").Step("pay", Call("pay", WhenUp)));
         await WaitsAsync(attempt: 2);
-        Assert.Equal("Completed", Status(await _sagas.SkipAsync("o-1", "pay")));
+        Assert.Equal("Completed", Status(await _sagas.Interventions.SkipAsync("o-1", "pay")));
         var events = _replica.Ask<EventsResult>(new EventsQuery("orders", Offset.First, 10, 100_000)).Events;
         Assert.Equal(["saga.started", "saga.completed"], events.Select(each => each.Type));
     }
@@ -98,13 +98,13 @@ public class SagaInterventionsSpec : TestKit
             .Step("pay", Call("pay", WhenUp), Call("refund"))
             .Step("ship", Call("ship")));
         await WaitsAsync(attempt: 2);
-        Assert.Equal("Compensating", Status(await _sagas.CancelAsync("o-1", "the customer\nhas called")));
+        Assert.Equal("Compensating", Status(await _sagas.Interventions.CancelAsync("o-1", "the customer\nhas called")));
         var saga = await EndAsync();
         Assert.Equal(SagaStatus.Compensated, saga.Status);
         Assert.Equal("pay: canceled: the customer has called", (string?)SagaJson.Summary(saga)["error"]);
         Assert.Equal(["reserve 1", "pay 1", "refund 1", "release 1"], _calls);
-        Assert.Equal("Compensated", Status(await _sagas.CancelAsync("o-1")));
-        Assert.Equal(Failure.Types.Code.NotFound, (await _sagas.CancelAsync("o-2")).Failure.Code);
+        Assert.Equal("Compensated", Status(await _sagas.Interventions.CancelAsync("o-1")));
+        Assert.Equal(Failure.Types.Code.NotFound, (await _sagas.Interventions.CancelAsync("o-2")).Failure.Code);
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public class SagaInterventionsSpec : TestKit
                 Call("refund", saga => saga.Outputs["pay"]))
             .Step("ship", Call("ship")));
         await entered.Task.WaitAsync(s_soon);
-        Assert.Equal("Compensating", Status(await _sagas.CancelAsync("o-1")));
+        Assert.Equal("Compensating", Status(await _sagas.Interventions.CancelAsync("o-1")));
         Assert.Empty(_calls);
         release.SetResult("7");
         Assert.Equal(SagaStatus.Compensated, (await EndAsync()).Status);
@@ -137,7 +137,7 @@ public class SagaInterventionsSpec : TestKit
             .Step("pay", Call("pay"), Call("refund", WhenUp))
             .Step("ship", (_, _) => throw new SagaStepFailedException("no such address")));
         await WaitsAsync(attempt: 2);
-        Assert.Equal("Compensating", Status(await _sagas.SkipAsync("o-1", "pay")));
+        Assert.Equal("Compensating", Status(await _sagas.Interventions.SkipAsync("o-1", "pay")));
         Assert.Equal(SagaStatus.Compensated, (await EndAsync()).Status);
         Assert.Equal(["reserve 1", "pay 1", "refund 1", "release 1"], _calls);
     }

@@ -27,7 +27,7 @@ public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default
         var sagas = await StartAsync();
         Sys.ActorSelection("/user/sagas/*/o-1").Tell(Kill.Instance);
         await ExpectMsgAsync("o-1/0/action");
-        await sagas.SignalAsync("o-1", "go");
+        await sagas.Interventions.SignalAsync("o-1", "go");
         Assert.Equal(SagaStatus.Completed, (await sagas.WhenEndedAsync("o-1").WaitAsync(SagaHost.Patience))!.Status);
     }
 
@@ -53,7 +53,7 @@ public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default
         var sagas = await StartAsync();
         var retention = new SagaRetention(_replica, TimeSpan.FromMilliseconds(1), TimeProvider.System);
         await sagas.StartAsync("o-2", "order", "{}");
-        await sagas.SignalAsync("o-2", "go");
+        await sagas.Interventions.SignalAsync("o-2", "go");
         await Eventually.HoldsAsync("the ended saga is deleted", async () =>
         {
             await retention.RunAsync(CancellationToken.None);

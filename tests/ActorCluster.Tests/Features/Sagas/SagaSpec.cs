@@ -200,7 +200,7 @@ public class SagaSpec : TestKit
               {"name":"b","action":{"keys":{"put":[{"key":"k","value":1}]}}}]}
             """u8.ToArray();
         await sagas.StartAsync("o-1", json, "{}");
-        await sagas.SkipAsync("o-1", "a");
+        await sagas.Interventions.SkipAsync("o-1", "a");
         replica.FailNext(Failure.Types.Code.NoSpace, isApplied: false);
         Lead(1);
         var saga = (await sagas.WhenEndedAsync("o-1").WaitAsync(Soon))!;
@@ -257,10 +257,10 @@ public class SagaSpec : TestKit
             .Step("pay", (_, _) => throw new SagaStepFailedException("no money"));
         Assert.Equal(SagaStatus.Stuck, (await RunAsync(definition)).Status);
         isDown = false;
-        Assert.Equal("Compensating", (await sagas.RetryAsync("o-1")).Results[0].SagaAdvanced.Status);
+        Assert.Equal("Compensating", (await sagas.Interventions.RetryAsync("o-1")).Results[0].SagaAdvanced.Status);
         Assert.Equal(SagaStatus.Compensated, (await sagas.WhenEndedAsync("o-1").WaitAsync(Soon))!.Status);
-        Assert.Equal("Compensated", (await sagas.RetryAsync("o-1")).Results[0].SagaAdvanced.Status);
-        Assert.Equal(Failure.Types.Code.NotFound, (await sagas.RetryAsync("o-2")).Failure.Code);
+        Assert.Equal("Compensated", (await sagas.Interventions.RetryAsync("o-1")).Results[0].SagaAdvanced.Status);
+        Assert.Equal(Failure.Types.Code.NotFound, (await sagas.Interventions.RetryAsync("o-2")).Failure.Code);
     }
 
     [Fact]

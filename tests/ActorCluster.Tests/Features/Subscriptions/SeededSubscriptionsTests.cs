@@ -4,7 +4,7 @@ using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Events;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
+using ActorCluster.Subscriptions;
 using ActorCluster.Tests.Seeded;
 using ActorCluster.Workflows;
 using Xunit;

@@ -1,7 +1,6 @@
 using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Modules.Declaring;
 using ActorCluster.Sagas;
 using Xunit;
 using Actors = ActorCluster.ActorStores;

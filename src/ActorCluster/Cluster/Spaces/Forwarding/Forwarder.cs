@@ -2,7 +2,6 @@ using ActorCluster.Background;
 using ActorCluster.Contracts;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Spaces;

@@ -2,7 +2,6 @@ using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Http.Routing.AccessRule;

@@ -8,7 +8,7 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Modules.NamedPermissions;
+using static ActorCluster.NamedPermissions;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Http;

@@ -6,7 +6,7 @@ using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using static ActorCluster.Core.Auth.KeyAccess;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Modules.KeyPermissions;
+using static ActorCluster.Kv.KeyPermissions;
 
 namespace ActorCluster.Grpc;
 

@@ -6,7 +6,7 @@ using ActorCluster.ReadModels;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Http.RouteShapes;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Modules.NamedPermissions;
+using static ActorCluster.NamedPermissions;
 
 namespace ActorCluster.Http;
 

@@ -6,21 +6,13 @@ namespace ActorCluster.Sagas;
 /// </summary>
 /// <param name="connection">The stream to the service.</param>
 /// <param name="place">Its place among the connections that stay open. Without one, it is closed after any answer.</param>
-internal sealed class ServiceStream(Stream connection, IDisposable? place) : Stream
+internal sealed class ServiceStream(Stream connection, IDisposable? place) : SequentialStream
 {
     private bool _isDecided;
     private int _position;
     private ReadOnlyMemory<byte> _pending;
 
-    public override bool CanRead => true;
-
     public override bool CanWrite => true;
-
-    public override bool CanSeek => false;
-
-    public override long Length => throw new NotSupportedException();
-
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
 
     private static ReadOnlySpan<byte> Version => "HTTP/1.0"u8;
 
@@ -41,10 +33,6 @@ internal sealed class ServiceStream(Stream connection, IDisposable? place) : Str
     public override Task FlushAsync(CancellationToken cancellationToken) => connection.FlushAsync(cancellationToken);
 
     public override void Flush() => connection.Flush();
-
-    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
-
-    public override void SetLength(long value) => throw new NotSupportedException();
 
     protected override void Dispose(bool disposing)
     {

@@ -5,7 +5,7 @@ using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Http.RouteShapes;
 using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Modules.NamedPermissions;
+using static ActorCluster.NamedPermissions;
 
 namespace ActorCluster.Http;
 

@@ -25,6 +25,8 @@ internal sealed class SagasApi(Replica replica)
 
     private DateTimeOffset Now => replica.System.Scheduler.Now;
 
+    private SagaInterventions Interventions => replica.SagaService.Interventions;
+
     /// <summary>
     /// <c>POST /v1/sagas?wait=</c>: {"id"?, "definition": a name or a definition, "input"?}, or {"id"?, "like": an earlier saga, "input"?}.
     /// Both can have "version", and "delay" or "startAt".
@@ -139,8 +141,8 @@ internal sealed class SagasApi(Replica replica)
     {
         var undone = context.Request.Query["undone"];
         var answer = undone.Count == 0
-            ? await replica.SagaService.RetryAsync(IdOf(context), context.RequestAborted)
-            : await replica.SagaService.MarkUndoneAsync(IdOf(context), undone.ToString(), context.RequestAborted);
+            ? await Interventions.RetryAsync(IdOf(context), context.RequestAborted)
+            : await Interventions.MarkUndoneAsync(IdOf(context), undone.ToString(), context.RequestAborted);
         await MovedAsync(context, answer, IgnoredNames.InQuery(context, "undone"));
     }
 
@@ -156,7 +158,7 @@ internal sealed class SagasApi(Replica replica)
         }
 
         var output = (await JsonBodies.TextAsync(context)).Trim();
-        await MovedAsync(context, await replica.SagaService.SkipAsync(IdOf(context), step, output, isOfAction, context.RequestAborted));
+        await MovedAsync(context, await Interventions.SkipAsync(IdOf(context), step, output, isOfAction, context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/cancel?reason=</c>: a running saga is undone.</summary>
@@ -164,7 +166,7 @@ internal sealed class SagasApi(Replica replica)
     {
         QueryParameters.AllowOnly(context, "reason");
         await MovedAsync(
-            context, await replica.SagaService.CancelAsync(IdOf(context), context.Request.Query["reason"], context.RequestAborted));
+            context, await Interventions.CancelAsync(IdOf(context), context.Request.Query["reason"], context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/signal?name=</c>: the body is the signal's data, JSON or nothing.</summary>
@@ -178,7 +180,7 @@ internal sealed class SagasApi(Replica replica)
         }
 
         var data = await JsonBodies.TextAsync(context);
-        await MovedAsync(context, await replica.SagaService.SignalAsync(IdOf(context), name, data, context.RequestAborted));
+        await MovedAsync(context, await Interventions.SignalAsync(IdOf(context), name, data, context.RequestAborted));
     }
 
     /// <summary><c>POST /v1/sagas/{id}/mend</c>: {"step" and "url", or "input", or all three}.</summary>
@@ -192,7 +194,7 @@ internal sealed class SagasApi(Replica replica)
             Url = SagaRequests.OptionalText(body, "url"),
             Input = JsonBodies.Optional(body, "input")?.GetRawText(),
         };
-        await MovedAsync(context, await replica.SagaService.MendAsync(IdOf(context), mend, context.RequestAborted));
+        await MovedAsync(context, await Interventions.MendAsync(IdOf(context), mend, context.RequestAborted));
     }
 
     /// <summary><c>DELETE /v1/sagas/{id}</c>: a completed or compensated saga is forgotten.</summary>

@@ -240,7 +240,7 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         }
 
         (saga.IsOfThisTerm, saga.HadNoCall, saga.Doubts) = (false, false, null);
-        var props = Props.CreateBy(new Producer(() => new SagaActor(_replica, _leader, found, doubts, _log))).WithDeploy(Deploy.Local);
+        var props = ActorProps.Of(() => new SagaActor(_replica, _leader, found, doubts, _log));
         saga.Actor = Context.Watch(Context.ActorOf(props, saga.Id));
     }
 
@@ -376,18 +376,6 @@ internal sealed class SagaTermActor : ReceiveActor, IWithTimers
         if (NextAlarmUnixMs is < long.MaxValue and var next)
         {
             Timers.StartSingleTimer(nameof(Alarm), new Alarm(), SagaActor.TimeUntil(next, _leader));
-        }
-    }
-
-    /// <summary>Spares each saga the reflection of <c>Props.Create</c>.</summary>
-    private sealed class Producer(Func<SagaActor> produce) : IIndirectActorProducer
-    {
-        public Type ActorType => typeof(SagaActor);
-
-        public ActorBase Produce() => produce();
-
-        public void Release(ActorBase actor)
-        {
         }
     }
 

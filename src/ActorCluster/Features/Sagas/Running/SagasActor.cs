@@ -20,21 +20,8 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     public SagasActor(
         IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaService? client, CircuitBreakers? breakers)
     {
-        (_replica, _leader) = (replica, new SagaLeader(registry, settings, TimeSetup.TimeOf(Context.System), Term: 0));
-        if (client is not null)
-        {
-            _leader = _leader with
-            {
-                Auth = client.Auth,
-                Calls = client.Calls,
-                Stranded = client.Stranded,
-                Warnings = client.Warnings,
-                Memory = client.Memory,
-                Connections = client.Connections,
-                CapacityProblem = client.CapacityProblem,
-            };
-        }
-
+        _replica = replica;
+        _leader = new SagaLeader(registry, settings, TimeSetup.TimeOf(Context.System), Term: 0) { Service = client };
         Receive<SagaTouched>(touched =>
         {
             if (touched.IsOver)
@@ -42,7 +29,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
                 signals.Raise(touched.Id);
             }
 
-            _leader.Stranded?.Remove(touched.Id);
+            client?.Stranded.Remove(touched.Id);
             _running?.Tell(touched);
         });
         Receive<LeadershipChanged>(changed =>
@@ -110,8 +97,9 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     private void Lead(long term)
     {
         Timers.CancelAll();
-        _leader.Stranded?.Begin(term);
-        _leader.Late?.EndTerm(new OvertakenActions(_replica, _leader.Calls!.Actions, _leader.Warnings, _leader.Time, _stopping.Token));
+        var service = _leader.Service;
+        service?.Stranded.Begin(term);
+        _leader.Late?.EndTerm(new OvertakenActions(_replica, service!.Calls.Actions, service.Warnings, _leader.Time, _stopping.Token));
         foreach (var child in Context.GetChildren())
         {
             Context.Stop(Context.Unwatch(child));
@@ -121,8 +109,8 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         {
             Term = term,
             SinceUnixMs = _leader.NowUnixMs,
-            Late = _leader.Calls is { } calls ? new LateActions(calls.Actions, calls.AskMembers, term, _leader.Time) : null,
-            Early = new EarlyEvents(_replica, _leader.Warnings),
+            Late = service?.Calls is { } calls ? new LateActions(calls.Actions, calls.AskMembers, term, _leader.Time) : null,
+            Early = new EarlyEvents(_replica, service?.Warnings),
         };
         var (replica, leader) = (_replica, _leader);
         _running = term == 0 ? null : Context.Watch(Context.ActorOf(Akka.Actor.Props.Create(() => new SagaTermActor(replica, leader))));

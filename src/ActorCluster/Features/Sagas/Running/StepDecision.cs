@@ -121,7 +121,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
     {
         if (_step.Wait == SagaWait.Event)
         {
-            SagaRights.Of(saga).Require(leader.Auth(), Core.Auth.KeyAccess.Read, $"+topics/{_step.Subject!.Value.Topic}");
+            SagaRights.Of(saga).Require(leader.Auth, Core.Auth.KeyAccess.Read, $"+topics/{_step.Subject!.Value.Topic}");
         }
 
         var output = SagaJson.OutputOf(data);
@@ -150,7 +150,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         }
 
         var (commit, effects) = (Succeed(), Evaluate(write.Fill));
-        SagaRights.Of(saga).Require(leader.Auth(), effects);
+        SagaRights.Of(saga).Require(leader.Auth, effects);
         return commit with { Move = commit.Move with { NeedsTxn = write.HasKeys }, Effects = effects };
     }
 
@@ -176,12 +176,12 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         if (its is null)
         {
             // The node that started the saga had this definition. So the saga is healthy, and waits for another leader.
-            leader.Stranded?.Add(leader.Term, saga.Id, refusal!.Failure.Message, wanted.Definition);
+            leader.Service?.Stranded.Add(leader.Term, saga.Id, refusal!.Failure.Message, wanted.Definition);
             return new SagaTask.Wait();
         }
 
         // Other children are started at any limit: their definitions bound their number.
-        if (wanted.Inline is null && leader.CapacityProblem() is { } full && leader.Registry.Multiplies(its))
+        if (wanted.Inline is null && leader.Service?.CapacityProblem() is { } full && leader.Registry.Multiplies(its))
         {
             // To fail after the pivot is to be stuck. But those that wait may be the ones that take the room.
             var givesUpAt = saga.ChangedUnixMs + (long)leader.Settings.StepTimeout.TotalMilliseconds;

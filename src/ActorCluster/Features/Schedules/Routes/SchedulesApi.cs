@@ -1,7 +1,6 @@
 using ActorCluster.Auth;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Http.Routing;
-using ActorCluster.Modules;
 using ActorCluster.Schedules;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Auth.KeyAccess;

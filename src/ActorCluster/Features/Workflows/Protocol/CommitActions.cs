@@ -6,7 +6,6 @@ using ActorCluster.Events;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
-using ActorCluster.Modules;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 using WireOperation = ActorCluster.Machine.Wire.Operation;

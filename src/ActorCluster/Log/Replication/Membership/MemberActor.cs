@@ -46,7 +46,7 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
             _stateMachine,
             _snapshots,
             parts.Snapshots);
-        _role = Context.ActorOf(Props.CreateBy(new RoleProducer(roles)), "role");
+        _role = Context.ActorOf(RoleActor.PropsOf(roles), "role");
         _journal = Context.ActorOf(parts.Journal(false), "journal");
         _watcher = parts.PeerWatcher is { } watcher ? Context.ActorOf(watcher(_peers, Self), "peers") : null;
     }

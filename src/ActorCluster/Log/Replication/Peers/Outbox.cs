@@ -52,14 +52,6 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
         }
     }
 
-    public void Add(IReadOnlyList<Envelope> envelopes)
-    {
-        for (var i = 0; i < envelopes.Count; i++)
-        {
-            Add(envelopes[i]);
-        }
-    }
-
     public void Add(Envelope envelope)
     {
         if (envelope.Message is AppendReply { Accepted: true, Stamps.SentAt.Value: not 0 })

@@ -35,15 +35,7 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
     };
 
     /// <inheritdoc />
-    public override byte[] ToBinary(object obj)
-    {
-        var counting = CompactWriter.Counting();
-        Write(ref counting, obj);
-        var bytes = GC.AllocateUninitializedArray<byte>(counting.Length);
-        var writing = CompactWriter.Into(bytes);
-        Write(ref writing, obj);
-        return bytes;
-    }
+    public override byte[] ToBinary(object obj) => CompactWriter.Encode(obj, Write);
 
     /// <inheritdoc />
     public override object FromBinary(byte[] bytes, string manifest)

@@ -41,15 +41,7 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
     };
 
     /// <inheritdoc />
-    public override byte[] ToBinary(object obj)
-    {
-        var counting = CompactWriter.Counting();
-        Write(ref counting, obj);
-        var bytes = GC.AllocateUninitializedArray<byte>(RowFrame.HeaderSize + counting.Length);
-        var writing = CompactWriter.Into(bytes.AsSpan(RowFrame.HeaderSize));
-        Write(ref writing, obj);
-        return RowFrame.Seal(bytes);
-    }
+    public override byte[] ToBinary(object obj) => RowFrame.Seal(CompactWriter.Encode(obj, Write, RowFrame.HeaderSize));
 
     /// <inheritdoc />
     public override object FromBinary(byte[] bytes, string manifest)

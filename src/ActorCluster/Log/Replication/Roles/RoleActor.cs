@@ -41,8 +41,22 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
 
     protected RuleRunner Rules { get; }
 
-    /// <summary>Whether clients' commands are waiting and can be submitted now.</summary>
-    protected abstract bool MaySubmitCommands { get; }
+    /// <summary>Creates the actor for the current role, at each restart.</summary>
+    public static Props PropsOf(RoleParts parts)
+    {
+        var rules = new RuleRunner(parts);
+        return ActorProps.Of<RoleActor>(() => rules.Role switch
+        {
+            null => new RecoveringActor(parts, rules),
+            Follower => new FollowerActor(parts, rules),
+            Candidate => new CandidateActor(parts, rules),
+            Leader => new LeaderActor(parts, rules),
+            var role => throw new InvalidOperationException($"{role.GetType()} has no actor"),
+        });
+    }
+
+    /// <summary>Whether clients' commands are waiting and can be submitted now. They wait until there is a leader.</summary>
+    protected virtual bool MaySubmitCommands => false;
 
     /// <summary>A node has one clock, which follows the default log.</summary>
     private bool SetsClock => Parts.Settings.Replica is null;
@@ -104,7 +118,7 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
     }
 
     /// <summary>Appends clients' commands, or forwards them to the leader. Called only if some can be submitted.</summary>
-    protected abstract void SubmitCommands();
+    protected virtual void SubmitCommands() => throw new InvalidOperationException("there is no leader to hand commands to");
 
     /// <summary>Takes commands that another node has forwarded. Only the leader of their term accepts them.</summary>
     protected virtual void Take(NodeId from, ForwardedCommands forwarded) =>

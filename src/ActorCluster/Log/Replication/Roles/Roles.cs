@@ -3,28 +3,6 @@ using Akka.Actor;
 
 namespace ActorCluster.Replication;
 
-/// <summary>Creates the actor for the current role, at each restart.</summary>
-internal sealed class RoleProducer(RoleParts parts) : IIndirectActorProducer
-{
-    private readonly RuleRunner _rules = new(parts);
-
-    public Type ActorType => typeof(RoleActor);
-
-    public ActorBase Produce() => _rules.Role switch
-    {
-        null => new RecoveringActor(parts, _rules),
-        Follower => new FollowerActor(parts, _rules),
-        Candidate => new CandidateActor(parts, _rules),
-        Leader => new LeaderActor(parts, _rules),
-        var role => throw new InvalidOperationException($"{role.GetType()} has no actor"),
-    };
-
-    public void Release(ActorBase actor)
-    {
-        // An actor releases all its resources when it stops.
-    }
-}
-
 /// <summary>Waits until the journal is read, and takes no part meanwhile.</summary>
 internal sealed class RecoveringActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)
 {
@@ -42,14 +20,6 @@ internal sealed class RecoveringActor(RoleParts parts, RuleRunner rules) : RoleA
                 base.Handle(message);
                 break;
         }
-    }
-
-    /// <summary>Commands wait until there is a leader.</summary>
-    protected override bool MaySubmitCommands => false;
-
-    protected override void SubmitCommands()
-    {
-        // There is no leader to hand commands to.
     }
 }
 
@@ -83,13 +53,4 @@ internal sealed class FollowerActor(RoleParts parts, RuleRunner rules) : RoleAct
 }
 
 /// <summary>Stands for election.</summary>
-internal sealed class CandidateActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)
-{
-    /// <summary>Commands wait until there is a leader.</summary>
-    protected override bool MaySubmitCommands => false;
-
-    protected override void SubmitCommands()
-    {
-        // There is no leader to hand commands to.
-    }
-}
+internal sealed class CandidateActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules);

@@ -168,10 +168,10 @@ public sealed class SagaSimulation
         reply.Events.Add(_registry.Find("child")!.Steps.Select(each => new NewEvent { Type = each.Name, Key = $"{saga.Id}:{step}" }));
         await (_random.Next(20) switch
         {
-            0 => _client.CancelAsync(saga.Id),
-            < 4 when saga.Flow is not { Gate: SagaWait.Start } => _client.RetryAsync(saga.Id),
+            0 => _client.Interventions.CancelAsync(saga.Id),
+            < 4 when saga.Flow is not { Gate: SagaWait.Start } => _client.Interventions.RetryAsync(saga.Id),
             < 9 => _client.ExecuteAsync([new Machine.Wire.Operation { Publish = reply }]),
-            _ => _client.SignalAsync(saga.Id, step),
+            _ => _client.Interventions.SignalAsync(saga.Id, step),
         });
     }
 
@@ -188,7 +188,7 @@ public sealed class SagaSimulation
 
             if (FlowRules.IsBeingUndone(saga) || _random.Next(2) == 0)
             {
-                await _client.RetryAsync(saga.Id);
+                await _client.Interventions.RetryAsync(saga.Id);
                 continue;
             }
 
@@ -200,7 +200,7 @@ public sealed class SagaSimulation
             }
 
             var isMissing = step.IsPivot && !_books.Done.Contains((saga.Id, step.Name));
-            await (isMissing ? _client.CancelAsync(saga.Id) : _client.SkipAsync(saga.Id, step.Name));
+            await (isMissing ? _client.Interventions.CancelAsync(saga.Id) : _client.Interventions.SkipAsync(saga.Id, step.Name));
         }
     }
 

@@ -3,16 +3,16 @@ using ActorCluster.Core;
 using ActorCluster.Machine;
 using Google.Protobuf;
 
-namespace ActorCluster.Modules.Declaring;
+namespace ActorCluster;
 
 /// <summary>Declares one kind of operation in the log. The store of the decoded operation's feature applies it.</summary>
 /// <param name="number">The field number in machine.proto's Operation.</param>
-internal abstract class OperationKind(int number)
+/// <param name="format">The first <see cref="LogFormat"/> that has this kind.</param>
+internal abstract class DeclaredKind(int number, int format = LogFormat.First)
 {
     public int Number => number;
 
-    /// <summary>The first <see cref="LogFormat"/> that has this kind.</summary>
-    public int Format { get; init; } = LogFormat.First;
+    public int Format { get; init; } = format;
 
     /// <summary>The latest format that has changed the rules of this kind. The members try to agree on it first. 0 for none.</summary>
     public int RevisedIn { get; init; }
@@ -37,7 +37,7 @@ internal abstract class OperationKind(int number)
 }
 
 /// <summary>A kind whose content is a message of a .proto file.</summary>
-internal sealed class OperationKind<TWire, TOperation>(int number, Func<TWire, TOperation> toCore) : OperationKind(number)
+internal sealed class ProtobufKind<TWire, TOperation>(int number, Func<TWire, TOperation> toCore) : DeclaredKind(number)
     where TWire : IMessage<TWire>, new()
     where TOperation : Operation
 {
@@ -60,7 +60,7 @@ internal sealed class OperationKind<TWire, TOperation>(int number, Func<TWire, T
     /// <summary>Decides which limits refuse the operation.</summary>
     public required Func<TOperation, OperationCost> Cost { get; init; }
 
-    /// <summary>Narrows <see cref="OperationKind.RevisedIn"/> to some operations. Its second argument: whether one is alone.</summary>
+    /// <summary>Narrows <see cref="DeclaredKind.RevisedIn"/> to some operations. Its second argument: whether one is alone.</summary>
     public Func<TOperation, bool, bool>? Revised { get; init; }
 
     public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
@@ -90,13 +90,12 @@ internal sealed class OperationKind<TWire, TOperation>(int number, Func<TWire, T
 }
 
 /// <summary>A kind that only nodes write, with a codec of its own. The decoder must throw on anything that it does not know.</summary>
-internal sealed class HandCodedKind<TOperation>(int number, Func<ReadOnlyMemory<byte>, TOperation> decode) : OperationKind(number)
+internal sealed class HandCodedKind<TOperation>(
+    int number, int format, Func<ReadOnlyMemory<byte>, TOperation> decode, Func<TOperation, OperationCost> cost)
+    : DeclaredKind(number, format)
     where TOperation : Operation
 {
     public override MessageParser? Parser => null;
-
-    /// <summary>Decides which limits refuse the operation.</summary>
-    public required Func<TOperation, OperationCost> Cost { get; init; }
 
     public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
     {
@@ -104,7 +103,7 @@ internal sealed class HandCodedKind<TOperation>(int number, Func<ReadOnlyMemory<
         return decode(content);
     }
 
-    public override OperationCost CostOf(Operation operation) => Cost((TOperation)operation);
+    public override OperationCost CostOf(Operation operation) => cost((TOperation)operation);
 
     public override bool IsRevised(Operation operation, bool isAlone) => true;
 
