@@ -3,7 +3,6 @@ using ActorCluster.Core.Kafka;
 using ActorCluster.Events;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Machine;
-using ActorCluster.Runtime;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Kafka.Serving;

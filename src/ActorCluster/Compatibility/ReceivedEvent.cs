@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using System.Text.Json;
 using ActorCluster.Core.Events;
 
 namespace ActorCluster.Events;

@@ -3,7 +3,6 @@ using ActorCluster.Events;
 using ActorCluster.Kv;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
-using ActorCluster.Shared;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,4 @@
 using ActorCluster.Core;
-using ActorCluster.Core.Raft;
 using ActorCluster.Hosting;
 using ActorCluster.Journal;
 using ActorCluster.ReadModels;
@@ -7,7 +6,6 @@ using ActorCluster.Replication;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
-using ActorCluster.Spaces;
 using ActorCluster.Storage;
 using Akka.Actor;
 using Akka.Actor.Setup;

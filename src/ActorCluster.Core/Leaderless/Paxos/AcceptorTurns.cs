@@ -1,5 +1,3 @@
-using ActorCluster.Core.Raft;
-
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>What an acceptor asks for in answer to one message.</summary>

@@ -1,5 +1,3 @@
-using ActorCluster.Core.Raft;
-
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>Takes the proposal of a register through its phases, as long as voters answer.</summary>

@@ -1,5 +1,3 @@
-using ActorCluster.Core.Raft;
-
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>Everything that can happen to a proposer.</summary>

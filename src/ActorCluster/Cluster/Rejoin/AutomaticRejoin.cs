@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using ActorCluster.Client;
-using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Configuration;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Machine;
 using Akka.Event;
 
 namespace ActorCluster.Spaces;

@@ -1,4 +1,3 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Storage;
 using ActorCluster.Events;

@@ -1,4 +1,3 @@
-using ActorCluster.Replication;
 using Akka.Event;
 
 namespace ActorCluster.Upkeep;

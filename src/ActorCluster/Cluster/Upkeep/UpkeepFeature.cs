@@ -1,6 +1,5 @@
 using ActorCluster.Background;
 using ActorCluster.Http.Routing;
-using ActorCluster.Replication;
 
 namespace ActorCluster.Upkeep;
 

@@ -1,4 +1,3 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
-using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Kv;
 

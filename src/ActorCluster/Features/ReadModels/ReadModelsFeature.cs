@@ -7,7 +7,6 @@ using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
-using Akka.Event;
 
 namespace ActorCluster.ReadModels;
 

@@ -7,7 +7,6 @@ using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
-using ActorCluster.Sagas.Starting;
 using ActorCluster.Workflows;
 using Google.Protobuf;
 

@@ -1,4 +1,3 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
 using static ActorCluster.OperationCost;

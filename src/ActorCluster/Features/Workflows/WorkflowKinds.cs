@@ -1,4 +1,3 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;

@@ -1,7 +1,6 @@
 using ActorCluster.Backups;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
 using Akka.Actor;
 
 namespace ActorCluster.Registers;

@@ -2,8 +2,6 @@ using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
-using ActorCluster.Replication;
-using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Remote;
 

@@ -3,7 +3,6 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
-using ActorCluster.Machine;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 using Answer = ActorCluster.Machine.Wire.Answer;

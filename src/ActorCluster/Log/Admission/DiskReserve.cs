@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
-using ActorCluster.Replication;
 using ActorCluster.Settings;
 
 namespace ActorCluster.Upkeep;

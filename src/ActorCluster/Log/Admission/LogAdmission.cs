@@ -3,7 +3,6 @@ using ActorCluster.Core;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
-using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 
 namespace ActorCluster;

@@ -4,10 +4,8 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
-using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
-using ActorCluster.Telemetry;
 using ActorCluster.Upkeep;
 using Akka.Actor;
 

@@ -1,8 +1,6 @@
 using ActorCluster.Contracts;
-using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
-using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Replication;
 using ActorCluster.Settings;

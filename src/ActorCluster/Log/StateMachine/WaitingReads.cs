@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
-using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Replication;
 using ActorCluster.Settings;

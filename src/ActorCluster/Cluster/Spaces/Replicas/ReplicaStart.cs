@@ -1,9 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Replication;
 using ActorCluster.Settings;
-using ActorCluster.Snapshots;
 
 namespace ActorCluster.Spaces;
 

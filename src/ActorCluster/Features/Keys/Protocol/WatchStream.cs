@@ -4,7 +4,6 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Storage;
 using ActorCluster.Grpc.Wire;
-using ActorCluster.Kv;
 
 namespace ActorCluster.Grpc;
 

@@ -1,5 +1,3 @@
-using ActorCluster.Settings;
-
 namespace ActorCluster.ReadModels;
 
 /// <summary>

@@ -1,7 +1,6 @@
 using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using ActorCluster.Core.Events;
-using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 

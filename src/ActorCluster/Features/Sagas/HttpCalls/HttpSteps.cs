@@ -1,9 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Text;
 using System.Text.Json.Nodes;
-using ActorCluster.Client.Wire;
-using ActorCluster.Core;
 
 namespace ActorCluster.Sagas;
 

@@ -1,4 +1,3 @@
-using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 

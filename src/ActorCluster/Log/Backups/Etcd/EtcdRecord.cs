@@ -1,5 +1,3 @@
-using ActorCluster.Core;
-
 namespace ActorCluster.Backups.Etcd;
 
 /// <summary>

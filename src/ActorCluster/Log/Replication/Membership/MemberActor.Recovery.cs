@@ -1,7 +1,5 @@
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
-using ActorCluster.Replication;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;

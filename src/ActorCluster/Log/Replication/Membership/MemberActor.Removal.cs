@@ -1,6 +1,4 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;

@@ -1,7 +1,4 @@
 using ActorCluster.Core;
-using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
-using ActorCluster.Replication;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;

@@ -1,4 +1,3 @@
-using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;

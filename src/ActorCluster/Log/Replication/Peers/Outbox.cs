@@ -1,6 +1,5 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
 using Akka.Actor;
 using Envelope = ActorCluster.Core.Raft.Envelope;
 

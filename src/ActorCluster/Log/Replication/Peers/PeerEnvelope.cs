@@ -1,6 +1,5 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
 
 namespace ActorCluster.Replication;
 

@@ -1,7 +1,6 @@
 using System.Runtime.Serialization;
 using ActorCluster.Backups;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using Akka.Actor;

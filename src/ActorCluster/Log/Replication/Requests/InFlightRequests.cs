@@ -4,7 +4,6 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
 

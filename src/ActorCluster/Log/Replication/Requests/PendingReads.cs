@@ -1,5 +1,4 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
 
 namespace ActorCluster.Replication;
 

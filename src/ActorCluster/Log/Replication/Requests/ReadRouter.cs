@@ -1,6 +1,4 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
-using ActorCluster.Replication;
 using Akka.Actor;
 
 namespace ActorCluster.Replication;

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
 

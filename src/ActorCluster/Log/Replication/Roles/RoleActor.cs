@@ -1,6 +1,5 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;

@@ -1,5 +1,4 @@
 using ActorCluster.Core.Raft;
-using Akka.Actor;
 
 namespace ActorCluster.Replication;
 

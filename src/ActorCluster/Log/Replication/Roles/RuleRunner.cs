@@ -1,6 +1,4 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
-using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
