@@ -74,9 +74,15 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
         {
             _grants = auth.State.IsEnabled ? auth.GrantsOf(await VerifyAsync(auth.State)) : null;
             var space = SpaceRoles.DefaultSpaceOf(auth.State, Credentials?.User);
-            OtherSpace = space == (replica.Scope.Space ?? Space.Default) ? null
+            var other = space == (replica.Scope.Space ?? Space.Default) ? null
                 : isLogin && replica.IsDefault ? space
                 : throw new AuthenticationException($"the default space of {Credentials?.User} has changed");
+            if (_grants is not null && (other is null ? auth : auth.Within(other)).ExclusionOf(Credentials!.Value.User) is { } reason)
+            {
+                throw new AuthenticationException(reason);
+            }
+
+            OtherSpace = other;
             _checked = auth;
         }
     }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using ActorCluster.Tests.Duties;
 using ActorCluster.Tests.Events;
 using Json.Schema;
 using Xunit;
@@ -10,7 +11,7 @@ namespace ActorCluster.Tests.Http;
 /// <summary>Holds the OpenAPI document against real requests and answers. A field that the document lacks fails too.</summary>
 public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNode>
 {
-    /// <summary>Status, method, path and body. Every route outside etcd's gateway has to be among them.</summary>
+    /// <summary>Status, method, path and body. A route that is not among them is tried with its <see cref="RouteCase"/>.</summary>
     private const string Calls = """
         201 PUT /v1/topics/kept {"maxEvents": 2}
         201 POST /v1/topics/kept/events?envelope=true {"events": [{"data": {"id": "a"}}, {"data": {"id": "b"}, "messageId": "b"}]}
@@ -84,8 +85,6 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         200 POST /v1/workflows/w/terminate?reason=no
         200 GET /v1/workflows/w/history
         200 DELETE /v1/workflows/w
-        200 GET /v1/parked-work
-        200 GET /v1/workers
         200 PUT /v1/topics/carts/groups/g/workflow {"workflow": "order"}
         200 GET /v1/workflow-subscriptions
         200 DELETE /v1/topics/carts/groups/g/workflow
@@ -142,13 +141,7 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         409 PUT /v1/members/n1/drain
         200 DELETE /v1/members/n1/drain
         409 DELETE /v1/spaces/s
-        200 GET /livez
-        ANY GET /readyz
         200 GET /health?serializable=true
-        200 GET /version
-        200 GET /metrics
-        200 GET /v1/schemas/saga.json
-        200 GET /v1/openapi.json
         """;
 
     private readonly List<string> _mistakes = [];
@@ -172,6 +165,12 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
             var route = routes.Keys.Single(pattern => Matches(pattern.Split('/'), $"{call[1]} {call[2].Split('?')[0]}".Split('/')));
             untried.Remove(route);
             await CheckAsync(routes[route], call[0], call[1], call[2], call.ElementAtOrDefault(3));
+        }
+
+        foreach (var sample in RouteCase.All.Where(sample => untried.Remove(sample.Name)))
+        {
+            var body = sample.Body == "{}" ? null : RouteCase.ToJson(sample.Body, _ => "1");
+            await CheckAsync(routes[sample.Name], "ANY", sample.Request.Split(' ')[0], sample.Request.Split(' ')[1], body);
         }
 
         Assert.True(_mistakes.Count == 0, string.Join('\n', _mistakes));

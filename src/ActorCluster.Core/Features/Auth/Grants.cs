@@ -21,6 +21,8 @@ public sealed class Grants
 
     public bool IsRoot { get; }
 
+    internal bool IsEmpty => !IsRoot && _readable.Count == 0 && _writable.Count == 0;
+
     /// <summary>Whether the access is allowed to every key that the range can hold.</summary>
     public bool Allow(KeyAccess access, KeyRange keys) =>
         IsRoot || ((access == KeyAccess.Write || Cover(_readable, keys)) && (access == KeyAccess.Read || Cover(_writable, keys)));

@@ -5,6 +5,7 @@ using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Modules.Declaring;
 using Google.Protobuf;
 using KeyValue = ActorCluster.Core.Kv.KeyValue;
 
@@ -79,6 +80,12 @@ internal sealed class ActorLeases(Replica replica)
 
     private async Task<LeaseReply?> TakeAsync(LeaseRequest request, KeyValue? held, CancellationToken cancellation)
     {
+        // Each lease is small enough to pass as running work, but a client can take any number of them.
+        if (replica.Log.Admission.Capacity.ProblemOf(Limits.Overdraft) is { } problem)
+        {
+            throw new CommandFailedException(Failures.Of(Failure.Types.Code.NoSpace, problem).Failure);
+        }
+
         var lease = new LeaseRecord { Id = Random.Shared.NextInt64(1, long.MaxValue), TtlSeconds = request.TtlSeconds };
         var put = new PutRequest { Key = KeyOf(request), Value = ValueOf(request), Lease = lease.Id };
         var txn = new TxnRequest { Compare = { Unchanged(put.Key, held) }, Success = { new RequestOp { RequestPut = put } } };

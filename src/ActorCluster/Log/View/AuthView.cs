@@ -40,7 +40,7 @@ internal sealed class AuthView
 }
 
 /// <summary>One state of users and roles, with what was computed from it.</summary>
-internal sealed class AppliedAuth(AuthState state, Task? whenSourceReplaced = null)
+internal sealed class AppliedAuth(AuthState state, Task? whenSourceReplaced = null, string? ofSpace = null)
 {
     private readonly ConcurrentDictionary<string, AppliedAuth> _spaces = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, Grants> _grants = new(StringComparer.Ordinal);
@@ -53,10 +53,14 @@ internal sealed class AppliedAuth(AuthState state, Task? whenSourceReplaced = nu
     public bool HasDefaultSpaces { get; } = SpaceRoles.HasDefaultSpaces(state);
 
     public AppliedAuth Within(string space) =>
-        _spaces.GetOrAdd(space, static (name, all) => new(SpaceRoles.Within(all.State, name), all.WhenReplaced), this);
+        _spaces.GetOrAdd(space, static (name, all) => new(SpaceRoles.Within(all.State, name), all.WhenReplaced, name), this);
 
     /// <param name="user">A user who exists in this state.</param>
     public Grants GrantsOf(string user) => _grants.GetOrAdd(user, static (name, state) => new Grants(state, state.Users[name]), state);
+
+    /// <summary>Why a named space refuses a user even the requests that need only a login; null if it does not.</summary>
+    public string? ExclusionOf(string user) =>
+        ofSpace is not null && GrantsOf(user).IsEmpty ? $"{user} has no permission in space '{ofSpace}'" : null;
 
     public void Replace() => _replaced.SetResult();
 }

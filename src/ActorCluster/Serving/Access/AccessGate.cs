@@ -79,8 +79,8 @@ internal sealed class AccessGate
         await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
         {
             var login = await Logins.OfAsync(context, certificate, auth.State);
-            var caller = new Caller(login, auth, _replica, _replica.Node.Operations, context.RequestAborted);
-            SpaceChoice.Confirm(context, auth, caller.Login.User, _replica.Scope.Space);
+            SpaceChoice.Confirm(context, auth, login.User, _replica.Scope.Space);
+            var caller = CallerOf(login, auth, context);
             await (caller.Grants.IsRoot ? default : check(caller));
             context.Features.Set(caller);
         });
@@ -114,9 +114,7 @@ internal sealed class AccessGate
     {
         var login = stream.Features.Get<Caller>()?.Login
             ?? throw stream.Features.Get<AccessRefusedException>() ?? AccessRefusedException.NoUser();
-        var caller = login.HoldsIn(auth.State)
-            ? new Caller(login, auth, _replica, _replica.Node.Operations, stream.RequestAborted)
-            : throw AccessRefusedException.InvalidToken();
+        var caller = login.HoldsIn(auth.State) ? CallerOf(login, auth, stream) : throw AccessRefusedException.InvalidToken();
         return caller.Grants.IsRoot ? default : check(caller);
     });
 
@@ -142,6 +140,10 @@ internal sealed class AccessGate
     }
 
     private static bool Checks(HttpContext context, AppliedAuth auth) => auth.State.IsEnabled && !OwnCaller.HasSent(context);
+
+    private Caller CallerOf(Login login, AppliedAuth auth, HttpContext context) => auth.ExclusionOf(login.User) is { } reason
+        ? throw AccessRefusedException.Denied(reason)
+        : new(login, auth, _replica, _replica.Node.Operations, context.RequestAborted);
 
     /// <summary>A refusal gets a second look if this node may not yet have applied what was just granted at another.</summary>
     private async ValueTask JudgeAsync(HttpContext context, bool mayBeBehind, Func<AppliedAuth, ValueTask> judge)

@@ -35,7 +35,8 @@ internal sealed class GrpcGuard(Func<HttpContext, GrpcRoute, RequestTarget, Task
     {
         var began = Stopwatch.GetTimestamp();
         var rule = method.Access;
-        switch (rule.NeedsLogin ? await RefusalAsync(context, rule, target) : null)
+        var needsLogin = rule.NeedsLoginAt(target.Replica);
+        switch (needsLogin ? await RefusalAsync(context, rule, target) : null)
         {
             case AccessRefusedException refusal when rule.RefusesMessages:
                 context.Features.Set(refusal);
@@ -43,7 +44,7 @@ internal sealed class GrpcGuard(Func<HttpContext, GrpcRoute, RequestTarget, Task
             case { } refusal:
                 Refuse(context, refusal, target.Replica, Stopwatch.GetElapsedTime(began));
                 return;
-            case null when !rule.NeedsLogin:
+            case null when !needsLogin:
                 // Tells the guard of streams that this call was seen, and has no permissions to lose.
                 context.Features.Set(AccessRefusedException.NoUser());
                 break;

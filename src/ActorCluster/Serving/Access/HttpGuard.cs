@@ -18,7 +18,7 @@ internal static class HttpGuard
         // Taken before the check, which may wait: a change meanwhile must start the guard, too.
         var auth = replica.View.Auth.Current;
         var isStream = rule.IsStream?.Invoke(context.Request) == true;
-        if (rule.NeedsLogin && !replica.Gate.IsOpenTo(context) && (auth.State.IsEnabled || !rule.IsDiagnosis))
+        if (rule.NeedsLoginAt(replica) && !replica.Gate.IsOpenTo(context) && (auth.State.IsEnabled || !rule.IsDiagnosis))
         {
             var isRead = route.About is { IsRead: true } || HttpMethods.IsGet(route.Method);
             var level = rule.IsLocal || isStream ? Consistency.Local

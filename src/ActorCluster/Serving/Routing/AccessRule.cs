@@ -11,11 +11,9 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
 {
     public static AccessRule AnyUser { get; } = new((_, _, _) => default);
 
-    public static AccessRule Anyone { get; } = AnyUser with { NeedsLogin = false };
+    public static AccessRule Anyone { get; } = AnyUser with { IsAnonymous = true };
 
     public static AccessRule Root { get; } = Request((caller, _) => caller.RequireRoot());
-
-    public bool NeedsLogin { get; private init; } = true;
 
     /// <summary>Reads the single message of a gRPC call; null if the check does not need it.</summary>
     public MessageParser? Parser { get; init; }
@@ -40,6 +38,11 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
 
     /// <summary>Whether it tells of the node alone, and so is answered while the node cannot know yet that authentication is on.</summary>
     public bool IsDiagnosis { get; init; }
+
+    private bool IsAnonymous { get; init; }
+
+    /// <summary>A named space shows nothing without a login, not even its health and its metrics.</summary>
+    public bool NeedsLoginAt(Replica replica) => !IsAnonymous || (!replica.IsDefault && replica.View.Auth.Current.State.IsEnabled);
 
     public static AccessRule Local(AccessRule rule) => rule with { IsLocal = true };
 

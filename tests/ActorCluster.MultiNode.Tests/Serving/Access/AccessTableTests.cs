@@ -1,6 +1,4 @@
 using System.Net;
-using System.Text;
-using System.Text.RegularExpressions;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
@@ -10,6 +8,7 @@ using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Tests.Duties;
 using ActorCluster.Workflows;
 using Google.Protobuf;
 using Xunit;
@@ -31,16 +30,6 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
 
     public static IEnumerable<object[]> Cases => AccessCase.All.Select(one => new object[] { one.Way, one.Needs, one.Body });
 
-    [Fact]
-    public void Every_method_and_route_has_a_case_and_no_case_is_left_over()
-    {
-        string[] served = [.. _routes.All.Select(route => route.Name)];
-        string[] tried = [.. AccessCase.All.Select(one => one.Way.Split('?')[0])];
-
-        Assert.True(!served.Except(tried).Any(), $"AccessCase.All lacks:\n{string.Join('\n', served.Except(tried))}");
-        Assert.Empty(tried.Except(served));
-    }
-
     [Theory]
     [MemberData(nameof(Cases))]
     public async Task A_request_needs_exactly_its_permissions(string way, string needs, string body)
@@ -48,7 +37,7 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
         await PrepareKeysAsync();
         foreach (var (user, expected) in await CallersAsync(needs))
         {
-            foreach (var (entrance, send) in Entrances(way, ToJson(body)))
+            foreach (var (entrance, send) in Entrances(way, RouteCase.ToJson(body, _ => "1")))
             {
                 var outcome = await send(user is null ? null : _node.TokenOf(user));
                 if (!_node.Replica.View.Auth.Current.State.IsEnabled)
@@ -160,9 +149,4 @@ public sealed class AccessTableTests(GuardedNode guarded) : IClassFixture<Guarde
             new StartWorkflow("id", "order", null) { Replaces = WorkflowStatuses.All }, default);
         await _node.Replica.WorkflowService.ExecuteAsync(new TerminateWorkflow("id", null), default);
     }
-
-    private static string ToJson(string body) => Regex.Replace(
-        Regex.Replace(body, @"(?<=[{,])(\w+):", "'$1':"),
-        "<(.*?)>",
-        bytes => $"'{Convert.ToBase64String(Encoding.UTF8.GetBytes(bytes.Groups[1].Value))}'").Replace('\'', '"');
 }

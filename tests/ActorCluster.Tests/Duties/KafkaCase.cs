@@ -1,0 +1,80 @@
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Records;
+using static ActorCluster.Tests.Duties.Effect;
+
+namespace ActorCluster.Tests.Duties;
+
+/// <summary>A sample request of one of Kafka's APIs. As in routes.txt, the order counts, and none relies on one that adds data.</summary>
+/// <param name="Effect">What it does.</param>
+/// <param name="Key">The API's number.</param>
+/// <param name="Version">The API's version.</param>
+/// <param name="Response">The type of its response.</param>
+/// <param name="Request">Makes the request from the response to the join, if there has been one.</param>
+internal sealed record KafkaCase(Effect Effect, short Key, short Version, Type Response, Func<JoinGroupResponse, object> Request)
+{
+    private const int TimeoutMs = 60_000;
+    private const sbyte TopicResource = 2;
+
+    /// <summary>A consumer's subscription to the topic "t".</summary>
+    private static readonly byte[] Subscription = [0, 0, 0, 0, 0, 1, 0, 1, (byte)'t', 0, 0, 0, 0];
+
+    public static KafkaCase Produce { get; } =
+        Of<ProduceResponse>(Bulk, 0, 8, _ => new ProduceRequest(null, -1, TimeoutMs, In(new PartitionRecords(0, Batch()))));
+
+    public static IReadOnlyList<KafkaCase> Preparation { get; } = [Create("t"), Produce];
+
+    public static IReadOnlyList<KafkaCase> All { get; } =
+    [
+        Of<ApiVersionsResponse>(Reads, 18, 0, _ => new EmptyRequest()),
+        Of<MetadataResponse>(Reads, 3, 8, _ => new MetadataRequest(["t"], CreatesTopics: false)),
+        Create("new"),
+        Of<CreatePartitionsResponse>(Data, 37, 1, _ => new CreatePartitionsRequest([new("t", 2, [])], TimeoutMs, false)),
+        Of<InitProducerIdResponse>(Writes, 22, 1, _ => new InitProducerIdRequest(null, TimeoutMs)),
+        Produce,
+        Of<FetchResponse>(Reads, 1, 4, _ => new FetchRequest(-1, 0, 0, 1000, 0, 0, 0, In(new WantedRecords(0, -1, 0, 0, 1000)))),
+        Of<ListOffsetsResponse>(Reads, 2, 1, _ => new ListOffsetsRequest(-1, 0, In(new WantedOffset(0, -1, -1)))),
+        Of<DescribeConfigsResponse>(Reads, 32, 0, _ => new DescribeConfigsRequest([new(TopicResource, "t", ["retention.ms"])])),
+        Of<AlterConfigsResponse>(
+            Writes, 33, 0, _ => new AlterConfigsRequest<Config>([new(TopicResource, "t", [new("retention.ms", "3600000")])], false)),
+        Of<AlterConfigsResponse>(
+            Writes, 44, 0, _ => new AlterConfigsRequest<ConfigChange>([new(TopicResource, "t", [new("retention.ms", 1, null)])], false)),
+        Of<FindCoordinatorResponse>(Reads, 10, 2, _ => new FindCoordinatorRequest("g")),
+        Of<JoinGroupResponse>(
+            Writes, 11, 1, _ => new JoinGroupRequest("g", TimeoutMs, TimeoutMs, "", null, "consumer", [new("range", Subscription)])),
+        Of<SyncGroupResponse>(Writes, 14, 0, join => new SyncGroupRequest("g", join.Generation, join.Member, null, [])),
+        Of<HeartbeatResponse>(Acts, 12, 0, join => new HeartbeatRequest("g", join.Generation, join.Member, null)),
+        Of<OffsetCommitResponse>(Writes, 8, 5, join =>
+            new OffsetCommitRequest("g", join.Generation, join.Member, null, 0, In(new OffsetToCommit(0, 1, -1, "")))),
+        Of<OffsetFetchResponse>(Reads, 9, 5, _ => new OffsetFetchRequest("g", In(0))),
+        Of<DescribeGroupsResponse>(Reads, 15, 0, _ => new NamesRequest(["g"])),
+        Of<ListGroupsResponse>(Reads, 16, 0, _ => new EmptyRequest()),
+        Of<LeaveGroupResponse>(Writes, 13, 0, join => new LeaveGroupRequest("g", join.Member, [])),
+        Of<DeleteGroupsResponse>(Writes, 42, 0, _ => new NamesRequest(["g"])),
+        Of<DeleteRecordsResponse>(Writes, 21, 0, _ => new DeleteRecordsRequest(In(new PartitionOffset(0, 1)), TimeoutMs)),
+        Of<DeleteTopicsResponse>(Writes, 20, 0, _ => new NamesRequest(["t"])),
+    ];
+
+    public static KafkaCase[] LoginOf(string user) =>
+    [
+        Of<SaslHandshakeResponse>(Acts, 17, 1, _ => new SaslHandshakeRequest("PLAIN")),
+        Of<SaslAuthenticateResponse>(Acts, 36, 1, _ => new SaslAuthenticateRequest(System.Text.Encoding.UTF8.GetBytes($"\0{user}\0pw"))),
+    ];
+
+    public override string ToString() => $"Kafka's API {Key} ({Response.Name})";
+
+    private static KafkaCase Of<TResponse>(Effect effect, short key, short version, Func<JoinGroupResponse, object> request) =>
+        new(effect, key, version, typeof(TResponse), request);
+
+    private static KafkaCase Create(string topic) =>
+        Of<CreateTopicsResponse>(Data, 19, 4, _ => new CreateTopicsRequest([new(topic, 1, 1, [], [])], TimeoutMs, false));
+
+    private static OfTopic<T>[] In<T>(T partition) => [new("t", [partition])];
+
+    /// <summary>One record without a key, whose value is "x".</summary>
+    private static Memory<byte> Batch()
+    {
+        byte[] batch = [.. new byte[BatchHeader.Bytes], 14, 0, 0, 0, 1, 2, (byte)'x', 0];
+        var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        return BatchWriter.Seal(batch, new(0, batch.Length - BatchHeader.LengthEnd, -1, 2, 0, 0, 0, now, now, -1, -1, -1, 1));
+    }
+}
