@@ -6,7 +6,6 @@ using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
 using ActorCluster.Spaces;
 using Akka.Event;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http.Features;
@@ -17,12 +16,10 @@ namespace ActorCluster.Kafka;
 public sealed class KafkaListener : IAsyncDisposable
 {
     private readonly Cluster _cluster;
-    private readonly WebApplication _server;
-    private int _isDisposed;
+    private ClientListener? _server;
     private long _warnedAtSecond;
 
-    private KafkaListener(ClusterNode node, Settings.HostPort address) =>
-        (_cluster, _server) = (Cluster.Of(node.Replica), ClientListener.BuildFor(node, address, ServeAsync));
+    private KafkaListener(Cluster cluster) => _cluster = cluster;
 
     /// <summary>Begins to listen.</summary>
     /// <param name="node">Answers the clients. It may still be starting.</param>
@@ -32,18 +29,10 @@ public sealed class KafkaListener : IAsyncDisposable
     public static async Task<KafkaListener> StartAsync(ClusterNode node)
     {
         ArgumentNullException.ThrowIfNull(node);
-        var listener = new KafkaListener(node, node.Settings.Self.Kafka ?? throw new InvalidOperationException(
-            $"set actorcluster.members.{node.Name}.kafka to the address for Kafka clients, such as \"127.0.0.1:9092\""));
-        try
-        {
-            await listener._server.StartAsync();
-        }
-        catch
-        {
-            await listener._server.DisposeAsync();
-            throw;
-        }
-
+        var address = node.Settings.Self.Kafka ?? throw new InvalidOperationException(
+            $"set actorcluster.members.{node.Name}.kafka to the address for Kafka clients, such as \"127.0.0.1:9092\"");
+        var listener = new KafkaListener(Cluster.Of(node.Replica));
+        listener._server = await ClientListener.StartForAsync(node, address, listener.ServeAsync);
         node.Replica.Node.Spaces.Access.Offer(RelayProtocol.Kafka, SpaceConnections.ServeRelayedAsync);
         node.Replica.View.KafkaAddress = $"{node.Settings.Self.KafkaAdvertised}";
         node.System.Log.Info("{0} serves Kafka clients at {1}", node.Name, node.Settings.Self.KafkaAdvertised);
@@ -53,11 +42,11 @@ public sealed class KafkaListener : IAsyncDisposable
     /// <summary>Answers the produce requests that are under way, and ends.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (Interlocked.Exchange(ref _isDisposed, 1) == 0)
+        if (Interlocked.Exchange(ref _server, null) is { } server)
         {
             _cluster.Replica.View.KafkaAddress = null;
-            await _server.StopAsync();
-            await _server.DisposeAsync();
+            await server.StopAsync();
+            await server.DisposeAsync();
         }
     }
 

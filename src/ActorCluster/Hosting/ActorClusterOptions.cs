@@ -12,9 +12,6 @@ namespace ActorCluster.Hosting;
 /// <summary>How an application runs a node: see <see cref="ActorClusterServices.AddActorCluster"/>.</summary>
 public sealed class ActorClusterOptions
 {
-    private readonly List<Func<IServiceProvider, SagaDefinition>> _sagas = [];
-    private readonly List<Func<IServiceProvider, ProjectionClass>> _projections = [];
-
     /// <summary>
     /// Which of the members this node is. Null: the one that the host's configuration names under <c>ActorCluster:Node</c>; without that,
     /// the only member.
@@ -44,14 +41,14 @@ public sealed class ActorClusterOptions
     /// </summary>
     public JsonSerializerOptions? Json { get; set; }
 
-    internal IReadOnlyList<Func<IServiceProvider, SagaDefinition>> Sagas => _sagas;
+    internal List<Func<IServiceProvider, SagaDefinition>> Sagas { get; } = [];
 
-    internal IReadOnlyList<Func<IServiceProvider, ProjectionClass>> Projections => _projections;
+    internal List<Func<IServiceProvider, ProjectionClass>> Projections { get; } = [];
 
     /// <summary>A saga whose steps need no services. The same at every node.</summary>
     public ActorClusterOptions AddSaga(SagaDefinition definition)
     {
-        _sagas.Add(_ => definition);
+        Sagas.Add(_ => definition);
         return this;
     }
 
@@ -59,7 +56,7 @@ public sealed class ActorClusterOptions
     public ActorClusterOptions AddSaga<TState>(SagaDefinition<TState> definition)
         where TState : class
     {
-        _sagas.Add(services => definition.Build(new SagaServices(services)));
+        Sagas.Add(services => definition.Build(new SagaServices(services)));
         return this;
     }
 
@@ -75,7 +72,7 @@ public sealed class ActorClusterOptions
     {
         var steps = new SagaSteps<T>(name);
         define(steps);
-        _sagas.Add(steps.Build);
+        Sagas.Add(steps.Build);
         return this;
     }
 
@@ -95,7 +92,7 @@ public sealed class ActorClusterOptions
             throw new ArgumentException($"{typeof(T).Name}: {rejection.Message}");
         }
 
-        _projections.Add(services =>
+        Projections.Add(services =>
         {
             ScopedInstance.EnsureServicesOf<T>(services);
             var scopes = services.GetRequiredService<IServiceScopeFactory>();

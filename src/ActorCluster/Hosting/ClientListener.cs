@@ -5,6 +5,7 @@ using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -28,17 +29,22 @@ public sealed class ClientListener : IAsyncDisposable
     /// <exception cref="System.Net.Sockets.SocketException">An address is none of this machine.</exception>
     public static async Task<ClientListener> StartAsync(ClusterNode node)
     {
-        var web = Build(node, node.Settings);
-        try
+        var pipeline = node.Pipeline;
+        var web = Build(node, kestrel =>
         {
-            await web.StartAsync();
-            return new ClientListener(web);
-        }
-        catch
-        {
-            await web.DisposeAsync();
-            throw;
-        }
+            kestrel.AddServerHeader = false;
+            kestrel.RequestHeaderEncodingSelector = name => AuthorityEncoding.Of(name) ?? CloudEventBodies.EncodingOf(name);
+            kestrel.Limits.MaxRequestBodySize = node.Replica.Served.MaxBodyBytes;
+            kestrel.Limits.MinRequestBodyDataRate = null;
+            kestrel.Limits.MinResponseDataRate = null;
+            kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
+            kestrel.Limits.Http2.InitialConnectionWindowSize = 1024 * 1024;
+            kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
+            new ClientPorts(kestrel, node.Settings, node.System.Log).ListenForHttp();
+        });
+        var target = new RequestTarget(node.Replica, web.Lifetime.ApplicationStopping);
+        web.Run(context => pipeline.AnswerAsync(context, target));
+        return await StartServerAsync(web);
     }
 
     /// <summary>Answers the requests that are under way, and ends.</summary>
@@ -51,15 +57,24 @@ public sealed class ClientListener : IAsyncDisposable
     public ValueTask DisposeAsync() => _web.DisposeAsync();
 
     /// <summary>A server for another protocol, within the same budget of connections.</summary>
-    internal static WebApplication BuildFor(ClusterNode node, HostPort address, ConnectionDelegate serve)
+    internal static Task<ClientListener> StartForAsync(ClusterNode node, HostPort address, ConnectionDelegate serve) =>
+        StartServerAsync(Build(node, kestrel => new ClientPorts(kestrel, node.Settings, node.System.Log).Listen(address, serve)));
+
+    private static async Task<ClientListener> StartServerAsync(WebApplication web)
     {
-        var builder = CreateBuilder(node);
-        builder.WebHost.UseKestrelCore()
-            .ConfigureKestrel(kestrel => ClientPorts.Listen(kestrel, address, node.Settings, node.System.Log, serve));
-        return builder.Build();
+        try
+        {
+            await web.StartAsync();
+            return new ClientListener(web);
+        }
+        catch
+        {
+            await web.DisposeAsync();
+            throw;
+        }
     }
 
-    private static WebApplicationBuilder CreateBuilder(ClusterNode node)
+    private static WebApplication Build(ClusterNode node, Action<KestrelServerOptions> configure)
     {
         // The other builders watch the working directory for changed settings: every write of a journal in it would wake a thread.
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -72,33 +87,12 @@ public sealed class ClientListener : IAsyncDisposable
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(services),
             ConnectionBudget.OfProcess,
             node.Replica.Node.Checkup.NoteRefusedClient));
-        return builder;
-    }
-
-    private static WebApplication Build(ClusterNode node, NodeSettings settings)
-    {
-        var builder = CreateBuilder(node);
-        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
-        {
-            kestrel.AddServerHeader = false;
-            kestrel.RequestHeaderEncodingSelector = name => AuthorityEncoding.Of(name) ?? CloudEventBodies.EncodingOf(name);
-            kestrel.Limits.MaxRequestBodySize = node.Replica.Served.MaxBodyBytes;
-            kestrel.Limits.MinRequestBodyDataRate = null;
-            kestrel.Limits.MinResponseDataRate = null;
-            kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
-            kestrel.Limits.Http2.InitialConnectionWindowSize = 1024 * 1024;
-            kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
-            ClientPorts.Listen(kestrel, settings, node.System.Log);
-        });
-        var web = builder.Build();
-        var pipeline = node.Pipeline;
-        var target = new RequestTarget(node.Replica, web.Lifetime.ApplicationStopping);
-        web.Run(context => pipeline.AnswerAsync(context, target));
-        return web;
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(configure);
+        return builder.Build();
     }
 
     /// <summary>Leaves the signals to the process. The default lifetime would catch them and end only the streams.</summary>
-    private sealed class OwnedLifetime : IHostLifetime
+    internal sealed class OwnedLifetime : IHostLifetime
     {
         public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -29,8 +29,6 @@ internal sealed class ClientPipeline
     private readonly RouteTable _routes;
     private readonly CrossSiteGuard _crossSite;
     private readonly SpaceRouter _router;
-    private readonly GrpcEndpoint _direct;
-    private readonly GrpcServices _services;
     private readonly GrpcGuard _grpc;
     private readonly RequestDelegate _http;
 
@@ -41,9 +39,10 @@ internal sealed class ClientPipeline
         _crossSite = new CrossSiteGuard(node.Settings.Auth.TrustedOrigins);
         _router = new SpaceRouter(_default.Node.Spaces, AnswerHereAsync);
         var services = CreateServices();
-        _direct = new GrpcEndpoint(node);
-        _services = new GrpcServices(services);
-        _grpc = new GrpcGuard(AnswerAdmittedAsync);
+        var direct = new GrpcEndpoint(node);
+        var bound = new GrpcServices(services);
+        _grpc = new GrpcGuard((call, method, target) =>
+            method.Service is null ? direct.AnswerAsync(call, method, target) : bound.AnswerAsync(call, method, target));
         _http = new ApplicationBuilder(services).UseRouting().Use(HttpEndpoint.ExplainMissingRouteAsync).UseEndpoints(MapOwn).Build();
         ReleaseAsync(services).Observe("the release of the request pipeline", node.System.Log);
     }
@@ -124,9 +123,6 @@ internal sealed class ClientPipeline
 
     private Task AnswerJsonAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
         JsonGateway.AnswerAsync(context, method, call => _grpc.PassAsync(call, method, target));
-
-    private Task AnswerAdmittedAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
-        method.Service is null ? _direct.AnswerAsync(context, method, target) : _services.AnswerAsync(context, method, target);
 
     private ServiceProvider CreateServices()
     {

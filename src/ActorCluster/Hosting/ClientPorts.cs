@@ -19,57 +19,38 @@ namespace ActorCluster.Hosting;
 /// The two addresses at which a node serves clients, with or without TLS. Without TLS, Kestrel speaks one version of HTTP at an address.
 /// So the client address looks at the first bytes of a connection, and hands HTTP/1.1 to the server of the HTTP address.
 /// </summary>
-internal static class ClientPorts
+internal sealed class ClientPorts(KestrelServerOptions kestrel, NodeSettings settings, ILoggingAdapter log)
 {
     private const int SecondsBeforeProbes = 60;
     private const int SecondsBetweenProbes = 10;
     private static readonly TimeSpan FirstBytesWithin = TimeSpan.FromMinutes(2);
 
+    private readonly TlsHandshakes? _tls = settings.Tls.Clients?.Handshakes(problem => log.Warning("TLS for clients: {0}", problem));
+    private readonly HandshakeWarnings _warnings = new(log);
+
     /// <summary>How every connection of HTTP/2 begins (RFC 9113, section 3.4).</summary>
     private static ReadOnlySpan<byte> Preface => "PRI"u8;
 
-    public static void Listen(KestrelServerOptions kestrel, NodeSettings settings, ILoggingAdapter log)
+    public void ListenForHttp()
     {
-        var tls = settings.Tls.Clients?.Handshakes(problem => log.Warning("TLS for clients: {0}", problem));
-        var certificates = settings.Tls.Clients?.Certificates ?? ClientCertificates.None;
-        var warnings = new HandshakeWarnings(log);
         var http1 = new TaskCompletionSource<ConnectionDelegate>(TaskCreationOptions.RunContinuationsAsynchronously);
 
         // Clients that encrypt below their HTTP library, and proxies that end TLS, name another scheme than the connection has.
         kestrel.AllowAlternateSchemes = true;
-        kestrel.Listen(PlaceOf(settings.Self.Client, settings, log), listen =>
+        Listen(settings.Self.Client, HttpProtocols.Http2, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11], server =>
         {
-            listen.Protocols = HttpProtocols.Http2;
-            listen.Use(ProbeWhenSilent);
-            Encrypt(listen, tls, certificates, warnings, [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11]);
-            listen.Use(http2 => connection => ServeAsync(connection, http1.Task, http2));
-            listen.Use(LingeringClose.Under);
-            listen.Use(OrderlyClose.Under);
+            var http2 = LingeringClose.Under(OrderlyClose.Under(server));
+            return connection => ServeAsync(connection, http1.Task, http2);
         });
-        kestrel.Listen(PlaceOf(settings.Self.Http, settings, log), listen =>
+        Listen(settings.Self.Http, HttpProtocols.Http1, [SslApplicationProtocol.Http11], server =>
         {
-            listen.Protocols = HttpProtocols.Http1;
-            listen.Use(ProbeWhenSilent);
-            Encrypt(listen, tls, certificates, warnings, [SslApplicationProtocol.Http11]);
-            listen.Use(server =>
-            {
-                http1.SetResult(server);
-                return server;
-            });
+            http1.SetResult(server);
+            return server;
         });
     }
 
     /// <summary>Serves a protocol other than HTTP, with the same TLS settings.</summary>
-    public static void Listen(
-        KestrelServerOptions kestrel, HostPort address, NodeSettings settings, ILoggingAdapter log, ConnectionDelegate serve) =>
-        kestrel.Listen(PlaceOf(address, settings, log), listen =>
-        {
-            var tls = settings.Tls.Clients?.Handshakes(problem => log.Warning("TLS for clients: {0}", problem));
-            listen.Protocols = HttpProtocols.Http1;
-            listen.Use(ProbeWhenSilent);
-            Encrypt(listen, tls, settings.Tls.Clients?.Certificates ?? ClientCertificates.None, new HandshakeWarnings(log), []);
-            listen.Use(_ => serve);
-        });
+    public void Listen(HostPort address, ConnectionDelegate serve) => Listen(address, HttpProtocols.Http1, [], _ => serve);
 
     /// <summary>A quiet watch writes nothing, so only TCP's probes end the connection of a client that has lost power.</summary>
     private static ConnectionDelegate ProbeWhenSilent(ConnectionDelegate next) => connection =>
@@ -88,29 +69,6 @@ internal static class ClientPorts
 
         return next(connection);
     };
-
-    private static void Encrypt(
-        ListenOptions listen,
-        TlsHandshakes? tls,
-        ClientCertificates certificates,
-        HandshakeWarnings warnings,
-        List<SslApplicationProtocol> protocols)
-    {
-        if (tls is null)
-        {
-            return;
-        }
-
-        listen.UseHttps(new TlsHandshakeCallbackOptions
-        {
-            OnConnection = context =>
-            {
-                var options = tls.AsServer(certificates, reason => warnings.Add("a client", reason, context.Connection.RemoteEndPoint));
-                options.ApplicationProtocols = protocols;
-                return ValueTask.FromResult(options);
-            },
-        });
-    }
 
     private static async Task ServeAsync(ConnectionContext connection, Task<ConnectionDelegate> http1, ConnectionDelegate http2)
     {
@@ -139,7 +97,28 @@ internal static class ClientPorts
         }
     }
 
-    private static IPEndPoint PlaceOf(HostPort address, NodeSettings settings, ILoggingAdapter log)
+    private void Listen(
+        HostPort address, HttpProtocols version, List<SslApplicationProtocol> offered, Func<ConnectionDelegate, ConnectionDelegate> wrap) =>
+        kestrel.Listen(PlaceOf(address), listen =>
+        {
+            listen.Protocols = version;
+            listen.Use(ProbeWhenSilent);
+            if (_tls is not null)
+            {
+                listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = call => new(OptionsOf(call.Connection, offered)) });
+            }
+
+            listen.Use(wrap);
+        });
+
+    private SslServerAuthenticationOptions OptionsOf(ConnectionContext client, List<SslApplicationProtocol> offered)
+    {
+        var options = _tls!.AsServer(settings.Tls.Clients!.Certificates, why => _warnings.Add("a client", why, client.RemoteEndPoint));
+        options.ApplicationProtocols = offered;
+        return options;
+    }
+
+    private IPEndPoint PlaceOf(HostPort address)
     {
         var place = settings.ListenHost is { } host ? new IPEndPoint(host, address.Port) : address.ToEndPoint();
         if (settings.ListenHost is null && IPAddress.IsLoopback(place.Address) && !IPAddress.TryParse(address.Host, out _)

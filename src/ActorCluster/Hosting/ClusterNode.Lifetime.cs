@@ -56,18 +56,19 @@ public sealed partial class ClusterNode
     /// <inheritdoc cref="Start(Config, NodeId, MemberLookup, IEnumerable{SagaDefinition})"/>
     /// <param name="projections">Read models that the application defines as classes.</param>
     /// <param name="setups">Additional setups for the node's actor system.</param>
+    /// <param name="values">The serializer with the application's JSON options.</param>
     internal static ClusterNode Start(
         Config config,
         NodeId name,
         MemberLookup? lookup,
         IEnumerable<SagaDefinition> sagas,
         IEnumerable<ProjectionClass> projections,
-        IReadOnlyList<Setup> setups)
+        IReadOnlyList<Setup> setups,
+        Client.ValueSerializer? values = null)
     {
         var settings = NodeSettings.Read(config, name);
         RequiredLibraries.Load(settings);
-        var values = setups.OfType<ApplicationValues>().SingleOrDefault()?.Serializer ?? Client.ValueSerializer.Default;
-        var features = FeatureList.Of(settings, sagas, projections, values);
+        var features = FeatureList.Of(settings, sagas, projections, values ?? Client.ValueSerializer.Default);
         var claim = DataDirectory.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.

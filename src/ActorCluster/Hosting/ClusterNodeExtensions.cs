@@ -17,7 +17,7 @@ public static class ClusterNodeExtensions
 
     internal static ClusterCalls CreateCalls(this ClusterNode node, TimeSpan? retryFor = null)
     {
-        var transport = new InProcessTransport(new InProcessServer(() => node.Pipeline, node.Replica));
+        var transport = new InProcessTransport(() => node.Pipeline, node.Replica);
         return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
         {
             Values = node.Replica.Node.Values,

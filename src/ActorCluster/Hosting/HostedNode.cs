@@ -38,10 +38,9 @@ internal sealed class HostedNode : IAsyncDisposable
         setups = services.GetService<IHostApplicationLifetime>() is { } lifetime ? [.. setups, new ApplicationStart(lifetime)] : setups;
         setups = overrides is null ? setups : [.. setups, new TimeSetup(overrides.Time)];
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));
-        setups = [.. setups, new ApplicationValues(Client.ValueSerializer.For(options.Json))];
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];
-        Node = ClusterNode.Start(settings, node, null, sagas, projections, setups);
+        Node = ClusterNode.Start(settings, node, null, sagas, projections, setups, Client.ValueSerializer.For(options.Json));
     }
 
     public ClusterNode Node { get; }

@@ -1,5 +1,7 @@
 using System.IO.Pipelines;
 using System.Net;
+using ActorCluster.Http.Routing;
+using Akka.Event;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -21,7 +23,7 @@ internal sealed class InProcessCall
         var features = new FeatureCollection(initialCapacity: 16);
         features.Set<IHttpRequestFeature>(request);
         features.Set<IRequestBodyPipeFeature>(request);
-        features.Set<IHttpMaxRequestBodySizeFeature>(request.IsReadOnly ? null : request);
+        features.Set<IHttpMaxRequestBodySizeFeature>(request);
         features.Set<IHttpRequestLifetimeFeature>(this);
         features.Set<IHttpResponseFeature>(this);
         features.Set<IHttpResponseBodyFeature>(this);
@@ -34,8 +36,6 @@ internal sealed class InProcessCall
     /// <summary>Completes once the headers are final; with null if the call is aborted before that.</summary>
     public Task<HttpResponseMessage?> Response => _response.Task;
 
-    public bool IsAborted => _body.Aborted.IsCancellationRequested;
-
     public override bool HasStarted => _message is not null;
 
     public CancellationToken RequestAborted { get; set; }
@@ -45,6 +45,34 @@ internal sealed class InProcessCall
     public PipeWriter Writer => _body;
 
     public Stream Stream => _body.AsStream(leaveOpen: true);
+
+    /// <summary>Has the node's pipeline answer. <paramref name="closed"/> aborts the call, like a closed connection.</summary>
+    public async Task AnswerAsync(Func<ClientPipeline> pipeline, RequestTarget target, CancellationToken closed)
+    {
+        using var atClose = closed.Register(Abort);
+        using var atStop = target.Served.Stopped.Register(Abort);
+        try
+        {
+            await pipeline().AnswerAsync(Context, target);
+            await CompleteAsync();
+        }
+        catch (Exception cause)
+        {
+            if (!_body.Aborted.IsCancellationRequested)
+            {
+                target.Replica.System.Log.Error(cause, "{0} failed", Context.Request.Path);
+            }
+
+            Abort();
+        }
+        finally
+        {
+            while (_onCompleted.TryPop(out var release))
+            {
+                await release.Run(release.State);
+            }
+        }
+    }
 
     /// <summary>Either side may call this, on any thread.</summary>
     public void Abort()
@@ -71,15 +99,6 @@ internal sealed class InProcessCall
         throw new NotSupportedException("set the headers before the first write: an in-process call runs no callbacks at that point");
 
     public override void OnCompleted(Func<object, Task> callback, object state) => _onCompleted.Push((callback, state));
-
-    /// <summary>Frees the resources that the node has registered with the response.</summary>
-    public async Task ReleaseAsync()
-    {
-        while (_onCompleted.TryPop(out var callback))
-        {
-            await callback.Run(callback.State);
-        }
-    }
 
     public void DisableBuffering()
     {

@@ -27,13 +27,12 @@ internal sealed class InProcessRequest : HttpRequestFeature, IRequestBodyPipeFea
         MaxRequestBodySize = maxBodyBytes;
     }
 
-    /// <summary>A request whose body arrives while it is answered. The caller sets the other properties.</summary>
+    /// <summary>A request whose body arrives while it is answered. The caller sets the other properties, and applies the limit.</summary>
     public InProcessRequest(PipeReader body) => (Protocol, Reader, Body) = (HttpProtocol.Http2, body, body.AsStream());
 
     public PipeReader Reader { get; private set; } = null!;
 
-    /// <summary>The server that has accepted a streamed body also limits it.</summary>
-    public bool IsReadOnly => _body is null;
+    public bool IsReadOnly => false;
 
     /// <summary>An endpoint may raise this before it reads, as the one for workers' responses does.</summary>
     public long? MaxRequestBodySize
@@ -41,10 +40,12 @@ internal sealed class InProcessRequest : HttpRequestFeature, IRequestBodyPipeFea
         get;
         set
         {
-            var body = _body ?? throw new InvalidOperationException("the limit of a streamed body cannot be changed");
             field = value;
-            Reader = body.Length > value ? TooLarge() : PipeReader.Create(new ReadOnlySequence<byte>(body));
-            Body = Reader.AsStream();
+            if (_body is not null)
+            {
+                Reader = _body.Length > value ? TooLarge() : PipeReader.Create(new ReadOnlySequence<byte>(_body));
+                Body = Reader.AsStream();
+            }
         }
     }
 

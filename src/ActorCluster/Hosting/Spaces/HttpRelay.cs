@@ -102,11 +102,11 @@ internal static class HttpRelay
     /// <summary>Answers a request that another node has relayed.</summary>
     public static async Task ServeAsync(ClientPipeline pipeline, Replica replica, RelayCall call)
     {
-        var (body, limit) = (new Pipe(new(useSynchronizationContext: false)), new BodyLimit(replica.Served.MaxBodyBytes));
-        var inner = RelayedHead.Read(await call.RequireAsync(), body.Reader);
-        inner.Context.Features.Set<IHttpMaxRequestBodySizeFeature>(limit);
-        ReceiveBodyAsync(call, body.Writer, limit).Observe("the receiving of a relayed body");
-        var answering = new InProcessServer(() => pipeline, replica).AnswerAsync(inner, call.Aborted);
+        var body = new Pipe(new(useSynchronizationContext: false));
+        var request = new InProcessRequest(body.Reader) { MaxRequestBodySize = replica.Served.MaxBodyBytes };
+        var inner = RelayedHead.Read(await call.RequireAsync(), request);
+        ReceiveBodyAsync(call, body.Writer, request).Observe("the receiving of a relayed body");
+        var answering = inner.AnswerAsync(() => pipeline, new(replica, CancellationToken.None), call.Aborted);
         try
         {
             using var response = await inner.Response ?? throw new IOException($"{replica.Name} has aborted the request");
@@ -144,14 +144,14 @@ internal static class HttpRelay
     }
 
     /// <summary>The pipe holds this back until the route reads, and by then the route has set its limit.</summary>
-    private static async Task ReceiveBodyAsync(RelayCall call, PipeWriter body, BodyLimit limit)
+    private static async Task ReceiveBodyAsync(RelayCall call, PipeWriter body, InProcessRequest request)
     {
         try
         {
             for (var total = 0L; await call.ReceiveAsync() is { } piece;)
             {
                 total += piece.Length;
-                if (total > limit.MaxRequestBodySize)
+                if (total > request.MaxRequestBodySize)
                 {
                     throw new BadHttpRequestException("the body is too large", StatusCodes.Status413PayloadTooLarge);
                 }
@@ -168,12 +168,5 @@ internal static class HttpRelay
         {
             await body.CompleteAsync(cause is RelayException ? new OperationCanceledException(cause.Message, cause) : cause);
         }
-    }
-
-    private sealed class BodyLimit(long bytes) : IHttpMaxRequestBodySizeFeature
-    {
-        public bool IsReadOnly => false;
-
-        public long? MaxRequestBodySize { get; set; } = bytes;
     }
 }

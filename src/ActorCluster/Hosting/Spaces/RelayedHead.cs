@@ -1,4 +1,3 @@
-using System.IO.Pipelines;
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Auth;
@@ -32,16 +31,13 @@ internal static class RelayedHead
         return WriteHeaders(writer, request.Headers);
     }
 
-    public static InProcessCall Read(ReadOnlyMemory<byte> bytes, PipeReader body)
+    public static InProcessCall Read(ReadOnlyMemory<byte> bytes, InProcessRequest request)
     {
         var reader = new CompactReader(bytes);
-        var request = new InProcessRequest(body)
-        {
-            Method = reader.Text(),
-            Scheme = reader.Text(),
-            Path = reader.Text(),
-            QueryString = reader.Text(),
-        };
+        request.Method = reader.Text();
+        request.Scheme = reader.Text();
+        request.Path = reader.Text();
+        request.QueryString = reader.Text();
         var call = new InProcessCall(request);
         var context = call.Context;
         if (reader.Flag())

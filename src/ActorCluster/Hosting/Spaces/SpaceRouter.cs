@@ -8,6 +8,7 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 using Route = ActorCluster.Http.Routing.Route;
 
 namespace ActorCluster.Hosting.Spaces;
@@ -123,27 +124,22 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
     /// <summary>A missing space is an invalid request. Clients would take "not found" for a missing key or topic.</summary>
     private static Task RefuseAsync(HttpContext context, Route route, Exception cause)
     {
-        var (status, code, refusal) = cause switch
+        var code = cause switch
         {
-            FormatException => (StatusCodes.Status400BadRequest, "invalid", new(GrpcStatusCode.InvalidArgument, cause.Message)),
-            RelayException { IsUntouched: false } =>
-                (StatusCodes.Status504GatewayTimeout, "outcome_unknown", Unavailable(GrpcException.TimedOutText)),
-            _ => (StatusCodes.Status503ServiceUnavailable, "unavailable", Unavailable(GrpcException.NoLeaderText)),
+            FormatException => Code.Invalid,
+            RelayException { IsUntouched: false } => Code.OutcomeUnknown,
+            _ => Code.Unavailable,
         };
+        var failure = Failures.Of(code, cause.Message).Failure;
         context.Response.Clear();
-        if (route is GatewayRoute)
+        if (route is GrpcRoute)
         {
-            return JsonGateway.FailAsync(context.Response, refusal);
+            GrpcEndpoint.Refuse(context, GrpcErrors.Of(failure));
+            return Task.CompletedTask;
         }
 
-        if (route is HttpRoute)
-        {
-            return HttpReplies.FailAsync(context, status, code, cause.Message);
-        }
-
-        GrpcEndpoint.Refuse(context, refusal);
-        return Task.CompletedTask;
-
-        GrpcException Unavailable(string text) => new(GrpcStatusCode.Unavailable, text) { Detail = cause.Message };
+        return route is HttpRoute
+            ? HttpReplies.FailAsync(context, failure)
+            : JsonGateway.FailAsync(context.Response, GrpcErrors.Of(failure));
     }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -29,7 +30,7 @@ public sealed class ActorClusterTestHost : IAsyncDisposable
         Action<IServiceCollection>? configure = null, DateTimeOffset? startTime = null, CancellationToken cancellationToken = default)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<IHostLifetime, NoSignals>();
+        builder.Services.AddSingleton<IHostLifetime, ClientListener.OwnedLifetime>();
         configure?.Invoke(builder.Services);
         builder.Services.UseActorClusterTestNode(startTime);
         var host = new ActorClusterTestHost(builder.Build());
@@ -55,13 +56,5 @@ public sealed class ActorClusterTestHost : IAsyncDisposable
         {
             await Task.Run(() => _host.StopAsync()).ConfigureAwait(false);
         }
-    }
-
-    /// <summary>Leaves Ctrl+C and SIGTERM to the test runner.</summary>
-    private sealed class NoSignals : IHostLifetime
-    {
-        public Task WaitForStartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
-
-        public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
     }
 }

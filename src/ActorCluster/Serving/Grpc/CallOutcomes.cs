@@ -30,7 +30,7 @@ internal sealed class CallOutcomes : Interceptor
         }
         finally
         {
-            var outcome = status == GrpcStatusCode.Ok ? RequestOutcome.Ok : GrpcErrors.OutcomeOf(status);
+            var outcome = GrpcErrors.OutcomeOf(status);
             RequestSpans.EndGrpc(span, outcome, (int)status);
 
             // A wait takes as long as another client holds a lock or writes nothing, or as a workflow runs.

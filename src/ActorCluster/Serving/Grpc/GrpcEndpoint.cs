@@ -76,7 +76,7 @@ internal sealed class GrpcEndpoint(LocalNode node)
             status = Fail(context, cause);
         }
 
-        var outcome = status == GrpcStatusCode.Ok ? RequestOutcome.Ok : GrpcErrors.OutcomeOf(status);
+        var outcome = GrpcErrors.OutcomeOf(status);
         _durations[outcome].Record(Stopwatch.GetElapsedTime(began));
         RequestSpans.EndGrpc(span, outcome, (int)status);
         span?.Dispose();

@@ -1,5 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
+using ActorCluster.Http;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Telemetry;
 using Google.Protobuf;
@@ -36,14 +37,16 @@ internal static class GrpcErrors
     {
         GrpcException known => known,
         CommandFailedException failed => Of(new Failure { Code = failed.Code, Message = failed.Message }),
+        BadRequestException => new(GrpcStatusCode.InvalidArgument, cause.Message),
         ReadUnavailableException => TimedOut(cause.Message),
         InvalidProtocolBufferException => new(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {cause.Message}"),
         _ => null,
     };
 
-    /// <summary>How metrics and traces count a call that ended with an error.</summary>
+    /// <summary>How metrics and traces count a call.</summary>
     public static RequestOutcome OutcomeOf(GrpcStatusCode code) => code switch
     {
+        GrpcStatusCode.Ok => RequestOutcome.Ok,
         GrpcStatusCode.Unavailable or GrpcStatusCode.ResourceExhausted or GrpcStatusCode.DeadlineExceeded
             or GrpcStatusCode.Internal or GrpcStatusCode.Unknown => RequestOutcome.Failed,
         GrpcStatusCode.Cancelled => RequestOutcome.Canceled,

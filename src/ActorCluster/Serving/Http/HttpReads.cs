@@ -22,13 +22,13 @@ internal static class HttpReads
         return answer;
     }
 
-    /// <summary>What the request's headers ask for; linearizable where they do not say.</summary>
+    /// <summary>What the request's headers ask for; <paramref name="otherwise"/> where they do not say.</summary>
     /// <exception cref="BadRequestException">The headers are wrong.</exception>
-    public static ReadDemand LevelOf(HttpContext context)
+    public static ReadDemand LevelOf(HttpContext context, Consistency otherwise = Consistency.Linearizable)
     {
         try
         {
-            return ReadHeaders.Read(context.Request.Headers, Consistency.Linearizable);
+            return ReadHeaders.Read(context.Request.Headers, otherwise);
         }
         catch (FormatException e)
         {

@@ -28,7 +28,7 @@ internal static class KeyMethods
         kv.Direct("Txn", service => service.TxnAsync, txn, "kv/txn");
         kv.Direct("Compact", service => service.CompactAsync, Root, "kv/compaction");
 
-        // StreamAccess checks each message of Watch and of LeaseKeepAlive.
+        // Watch and LeaseKeepAlive check each message of their streams.
         routes.Grpc(RouteScope.Space, "etcdserverpb.Watch", replica => new WatchService(replica), () => Watch.Descriptor)
             .Method("Watch", AnyUser with { IsLocal = true, RefusesMessages = true }, "watch");
         DeclareLeases(routes);

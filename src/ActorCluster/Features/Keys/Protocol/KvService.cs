@@ -1,8 +1,8 @@
 using System.Buffers;
-using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
@@ -38,7 +38,7 @@ internal sealed class KvService(Replica replica)
     {
         var request = Contiguous(bytes);
         Require(KvRequests.ValidatePut(request));
-        var answer = await ExecuteAsync(CommandBytes.Put(request.Span), context.RequestAborted);
+        var answer = (await replica.ExecuteAsync(CommandBytes.Put(request.Span), context.RequestAborted)).EnsureSuccess();
         var response = answer.Results[0].Put;
         response.Header = replica.Header(answer);
         return response;
@@ -47,7 +47,7 @@ internal sealed class KvService(Replica replica)
     public async ValueTask<IMessage?> DeleteRangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         Require(KvRequests.Validate(DeleteRangeRequest.Parser.ParseFrom(bytes)));
-        var answer = await ExecuteAsync(CommandBytes.DeleteRange(Contiguous(bytes).Span), context.RequestAborted);
+        var answer = (await replica.ExecuteAsync(CommandBytes.DeleteRange(Contiguous(bytes).Span), context.RequestAborted)).EnsureSuccess();
         var response = answer.Results[0].DeleteRange;
         response.Header = replica.Header(answer);
         return response;
@@ -60,21 +60,20 @@ internal sealed class KvService(Replica replica)
         Require(KvRequests.Validate(request, most));
         if (KvTranslation.ToCore(request) is { IsReadOnly: true } reading)
         {
-            return await ReadAsync(reading with { MaxOperations = most }, IsSerializable(request), context);
+            // A transaction that only reads is a read, and needs no place in the log.
+            var read = await ReadAsync(new TxnQuery(reading with { MaxOperations = most }), IsSerializable(request), context);
+            return WithHeaders(KvTranslation.ToWire(((TxnQueryResult)read.Result!).Txn), replica.Header(read));
         }
 
-        var answer = await ExecuteAsync(CommandBytes.Txn(Contiguous(bytes).Span), context.RequestAborted);
-        var response = answer.Results[0].Txn;
-        response.Header = replica.Header(answer);
-        FillHeaders(response, answer.Revision);
-        return response;
+        var answer = (await replica.ExecuteAsync(CommandBytes.Txn(Contiguous(bytes).Span), context.RequestAborted)).EnsureSuccess();
+        return WithHeaders(answer.Results[0].Txn, replica.Header(answer));
     }
 
     /// <summary>Waits for the removal if etcd's <c>physical</c> asks for it, or if the client's next put needs the room.</summary>
     public async ValueTask<IMessage?> CompactAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = CompactionRequest.Parser.ParseFrom(bytes);
-        var answer = await ExecuteAsync(CommandBytes.Compact(request.Revision), context.RequestAborted);
+        var answer = (await replica.ExecuteAsync(CommandBytes.Compact(request.Revision), context.RequestAborted)).EnsureSuccess();
         if (request.Physical || replica.View.KeySpace.Exceeds(replica.Log.Admission.Capacity.KeyRoom))
         {
             await replica.CatchUpAsync(Consistency.Local, context.RequestAborted);
@@ -82,16 +81,6 @@ internal sealed class KvService(Replica replica)
         }
 
         return new CompactionResponse { Header = replica.Header(answer) };
-    }
-
-    /// <summary>A transaction that only reads is a read, and needs no place in the log.</summary>
-    private async ValueTask<IMessage> ReadAsync(Txn txn, bool isSerializable, HttpContext context)
-    {
-        var answer = await ReadAsync(new TxnQuery(txn), isSerializable, context);
-        var response = KvTranslation.ToWire(((TxnQueryResult)answer.Result!).Txn);
-        response.Header = replica.Header(answer);
-        FillHeaders(response, answer.Revision);
-        return response;
     }
 
     /// <summary>How fresh the users must be: as fresh as the data, for a transaction that only reads.</summary>
@@ -112,9 +101,14 @@ internal sealed class KvService(Replica replica)
 
     /// <summary>
     /// The answers inside a transaction have headers of their own, in which etcd says the revision alone: up to the first change the one
-    /// before the transaction, from there on <paramref name="latest"/>.
+    /// before the transaction, from there on that of <paramref name="header"/>.
     /// </summary>
-    private static void FillHeaders(TxnResponse txn, long latest) => FillHeaders(txn, txn.HasChanges() ? latest - 1 : latest, latest);
+    private static TxnResponse WithHeaders(TxnResponse txn, ResponseHeader header)
+    {
+        txn.Header = header;
+        FillHeaders(txn, txn.HasChanges() ? header.Revision - 1 : header.Revision, header.Revision);
+        return txn;
+    }
 
     private static long FillHeaders(TxnResponse txn, long revision, long latest)
     {
@@ -142,17 +136,11 @@ internal sealed class KvService(Replica replica)
         return revision;
     }
 
-    private async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
-    {
-        var answer = await replica.ExecuteAsync(command, cancellation);
-        Require(answer.Failure);
-        return answer;
-    }
-
     /// <summary>Etcd's serializable is local; the metadata of <see cref="ReadHeaders"/> may ask for something else.</summary>
     private async Task<ReadAnswer> ReadAsync(Query query, bool isSerializable, HttpContext context)
     {
-        var answer = await replica.ReadAsync(query, Level(context, isSerializable), context.RequestAborted);
+        var level = HttpReads.LevelOf(context, isSerializable ? Consistency.Local : Consistency.Linearizable);
+        var answer = await replica.ReadAsync(query, level, context.RequestAborted);
         if (answer.Rejection is { } rejection)
         {
             throw GrpcErrors.Of(Failures.Of(rejection));
@@ -160,18 +148,6 @@ internal sealed class KvService(Replica replica)
 
         ReadHeaders.Prove(context.Response.Headers, answer);
         return answer;
-    }
-
-    private static ReadDemand Level(HttpContext context, bool isSerializable)
-    {
-        try
-        {
-            return ReadHeaders.Read(context.Request.Headers, isSerializable ? Consistency.Local : Consistency.Linearizable);
-        }
-        catch (FormatException e)
-        {
-            throw new GrpcException(GrpcStatusCode.InvalidArgument, e.Message);
-        }
     }
 
     private static void Require(Failure? failure)

@@ -35,7 +35,7 @@ internal sealed class LeaseService(Replica replica) : Lease.LeaseBase
         {
             await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
             {
-                await replica.Gate.CheckRenewalAsync(context, request.ID);
+                await (replica.Gate.IsOpen ? default : replica.Gate.CheckAsync(context.GetHttpContext(), WritesKeysOf(request.ID)));
                 await renewals.Writer.WriteAsync((request.ID, replica.Leases.RenewAsync(request.ID)), cancellationToken);
             }
 
@@ -78,4 +78,6 @@ internal sealed class LeaseService(Replica replica) : Lease.LeaseBase
         var leases = replica.Leases.Ids().Select(id => new LeaseStatus { ID = id });
         return new LeaseLeasesResponse { Header = replica.Header(answer), Leases = { leases } };
     }
+
+    private static AccessCheck WritesKeysOf(long lease) => caller => caller.RequireLeaseAsync(Core.Auth.KeyAccess.Write, lease);
 }

@@ -1,3 +1,5 @@
+using ActorCluster.Auth;
+using ActorCluster.Core.Auth;
 using ActorCluster.Grpc.Wire;
 using Grpc.Core;
 
@@ -18,8 +20,31 @@ internal sealed class WatchService(Replica replica) : Watch.WatchBase
         {
             await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
             {
-                await stream.AnswerAsync(request, await replica.Gate.DenialAsync(context, request), cancellationToken);
+                await stream.AnswerAsync(request, await DenialAsync(context, request), cancellationToken);
             }
+        }
+    }
+
+    /// <summary>Why a caller may not create a watch, as etcd words it; null if it may. The stream's other watches go on.</summary>
+    private async ValueTask<string?> DenialAsync(ServerCallContext context, WatchRequest request)
+    {
+        if (replica.Gate.IsOpen || request.CreateRequest is not { } create)
+        {
+            return null;
+        }
+
+        try
+        {
+            await replica.Gate.CheckAsync(context.GetHttpContext(), caller =>
+            {
+                caller.Require(KeyAccess.Read, ClientWatch.KeysOf(create));
+                return default;
+            });
+            return null;
+        }
+        catch (AccessRefusedException refusal)
+        {
+            return $"rpc error: code = {refusal.Code} desc = {refusal.Message}";
         }
     }
 }
