@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Security.Authentication;
 using ActorCluster.Core;
+using ActorCluster.Hosting;
 using ActorCluster.Kafka.Apis;
 using ActorCluster.Kafka.Serving;
 using ActorCluster.Spaces;
@@ -41,10 +42,10 @@ internal static class SpaceConnections
         var (requests, responses) = (new Pipe(), new Pipe());
         Action abort = () => call.Abort(new("the connection is closed"));
         var session = new Session(Cluster.Of(replica), head.Text(), abort, call.Aborted) { Credentials = (head.Text(), head.Text()) };
-        var pumping = PumpAsync(call, new Duplex(responses.Reader, requests.Writer), call.Aborted);
+        var pumping = PumpAsync(call, new DuplexPipe(responses.Reader, requests.Writer), call.Aborted);
         try
         {
-            await ServeAsync(replica, session, new Duplex(requests.Reader, responses.Writer), abort, call.Aborted);
+            await ServeAsync(replica, session, new DuplexPipe(requests.Reader, responses.Writer), abort, call.Aborted);
         }
         catch (Exception cause) when (cause is FormatException or AuthenticationException or Protocol.KafkaException)
         {
@@ -116,6 +117,4 @@ internal static class SpaceConnections
             await input.CompleteAsync();
         }
     }
-
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

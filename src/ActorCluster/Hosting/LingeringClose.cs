@@ -21,7 +21,7 @@ internal static class LingeringClose
     private static async Task ServeAsync(ConnectionContext connection, ConnectionDelegate next)
     {
         var transport = connection.Transport;
-        connection.Transport = new OpenPipe(new OpenReader(transport.Input), new OpenWriter(transport.Output));
+        connection.Transport = new DuplexPipe(new OpenReader(transport.Input), new OpenWriter(transport.Output));
         try
         {
             await next(connection);
@@ -52,8 +52,6 @@ internal static class LingeringClose
             // The other side has let us wait too long, or the connection has broken: it is closed now, as it was to be.
         }
     }
-
-    private sealed record OpenPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 
     /// <summary>Reads from a connection, and leaves it open.</summary>
     private sealed class OpenReader(PipeReader inner) : PipeReader
@@ -100,3 +98,5 @@ internal static class LingeringClose
         }
     }
 }
+
+internal sealed record DuplexPipe(PipeReader Input, PipeWriter Output) : IDuplexPipe;

@@ -36,7 +36,7 @@ internal sealed class GatewayCall
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(aborted);
         var call = new InnerGrpcCall(_context, _route.Path, ended.Token);
         var (serving, sending) = (call.RunAsync(_server), SendRequestsAsync(requests, call, ended));
-        var answering = WriteResponsesAsync(call, respond);
+        var answering = call.ReceiveAllAsync(_route.Response.Parser, response => respond(GatewayResponses.Of(response, _route)));
         await Task.WhenAny(answering);
         await ended.CancelAsync();
         call.EndResponses();
@@ -78,14 +78,6 @@ internal sealed class GatewayCall
         {
             // Grpc.AspNetCore waits for a request until the body ends, even when the call is canceled.
             call.EndRequests();
-        }
-    }
-
-    private async Task WriteResponsesAsync(InnerGrpcCall call, Func<string, Task> respond)
-    {
-        while (await call.ReceiveAsync(_route.Response.Parser) is { } response)
-        {
-            await respond(GatewayResponses.Of(response, _route));
         }
     }
 }

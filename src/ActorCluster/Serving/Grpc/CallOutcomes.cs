@@ -75,7 +75,7 @@ internal sealed class CallOutcomes : Interceptor
         }
 
         var isCanceled = cause is IOException or OperationCanceledException || context.CancellationToken.IsCancellationRequested;
-        var refusal = GrpcErrors.OfExpected(cause) ?? (isCanceled
+        var refusal = GrpcErrors.OfExpected(cause, context.GetHttpContext().Features.Get<GrpcRoute>()!) ?? (isCanceled
             ? new GrpcException(GrpcStatusCode.Cancelled, cause.Message)
             : new GrpcException(GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {cause.Message}"));
         if (refusal.Code == GrpcStatusCode.Internal)

@@ -73,7 +73,7 @@ internal sealed class GrpcEndpoint(LocalNode node)
         }
         catch (Exception cause)
         {
-            status = Fail(context, cause);
+            status = Fail(context, route, cause);
         }
 
         var outcome = GrpcErrors.OutcomeOf(status);
@@ -121,11 +121,11 @@ internal sealed class GrpcEndpoint(LocalNode node)
         return maxBytes;
     }
 
-    private GrpcStatusCode Fail(HttpContext context, Exception cause)
+    private GrpcStatusCode Fail(HttpContext context, GrpcRoute route, Exception cause)
     {
         var refusal = cause is InvalidProtocolBufferException
             ? new(GrpcStatusCode.InvalidArgument, $"{context.Request.Path}: the request is not valid protobuf: {cause.Message}")
-            : GrpcErrors.OfExpected(cause);
+            : GrpcErrors.OfExpected(cause, route);
         if (refusal is null && (context.RequestAborted.IsCancellationRequested || cause.GetBaseException() is ConnectionAbortedException))
         {
             return GrpcStatusCode.Cancelled; // The client has gone, and reads no status.

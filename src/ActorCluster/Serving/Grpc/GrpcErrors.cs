@@ -1,6 +1,7 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
 using ActorCluster.Http;
+using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Telemetry;
 using Google.Protobuf;
@@ -42,6 +43,12 @@ internal static class GrpcErrors
         InvalidProtocolBufferException => new(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {cause.Message}"),
         _ => null,
     };
+
+    /// <summary>In the Durable Task protocol a failure keeps its own message, which etcd's clients would not accept.</summary>
+    public static GrpcException? OfExpected(Exception cause, GrpcRoute method) =>
+        method.Scope == RouteScope.TaskHub && cause is CommandFailedException or ReadUnavailableException
+            ? new(OfExpected(cause)!.Code, cause.Message)
+            : OfExpected(cause);
 
     /// <summary>How metrics and traces count a call.</summary>
     public static RequestOutcome OutcomeOf(GrpcStatusCode code) => code switch

@@ -22,6 +22,7 @@ internal sealed class GrpcServices(IServiceProvider services)
 
     public Task AnswerAsync(HttpContext context, GrpcRoute method, RequestTarget target)
     {
+        context.Features.Set(method);
         context.Features.Set(target);
         context.RequestServices = new WithInstance(target.Served.Get(method.Service!.Create), services);
         return (_handlers.TryGetValue(method.Path, out var handler) ? handler : Bind(method))(context);

@@ -75,20 +75,17 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
     /// <summary>Frees a method that waits for its responses to be read.</summary>
     public void EndResponses() => _responses.Reader.Complete();
 
-    /// <summary>The next response; null after the last.</summary>
-    public async Task<IMessage?> ReceiveAsync(MessageParser parser)
+    /// <summary>Hands on each response, until the method has ended.</summary>
+    public async Task ReceiveAllAsync(MessageParser parser, Func<IMessage, Task> respond)
     {
         var reader = _responses.Reader;
-        var read = await reader.ReadAsync(_context.RequestAborted);
-        if (read.Buffer.IsEmpty)
+        while ((await reader.ReadAsync(_context.RequestAborted)).Buffer is { IsEmpty: false } arrived)
         {
-            return null;
+            reader.AdvanceTo(arrived.Start);
+            var (bytes, end) = await GrpcFrame.ReadAsync(reader, _context, int.MaxValue, uploads: null);
+            var response = parser.ParseFrom(bytes);
+            reader.AdvanceTo(end);
+            await respond(response);
         }
-
-        reader.AdvanceTo(read.Buffer.Start);
-        var (bytes, end) = await GrpcFrame.ReadAsync(reader, _context, int.MaxValue, uploads: null);
-        var response = parser.ParseFrom(bytes);
-        reader.AdvanceTo(end);
-        return response;
     }
 }

@@ -115,21 +115,13 @@ internal sealed class KvService(Replica replica)
         foreach (var inner in txn.Responses)
         {
             revision = inner.IsChange() ? latest : revision;
-            switch (inner.ResponseCase)
+            inner.ResponseRange?.Header = new ResponseHeader { Revision = revision };
+            inner.ResponsePut?.Header = new ResponseHeader { Revision = revision };
+            inner.ResponseDeleteRange?.Header = new ResponseHeader { Revision = revision };
+            if (inner.ResponseTxn is { } nested)
             {
-                case ResponseOp.ResponseOneofCase.ResponseRange:
-                    inner.ResponseRange.Header = new ResponseHeader { Revision = revision };
-                    break;
-                case ResponseOp.ResponseOneofCase.ResponsePut:
-                    inner.ResponsePut.Header = new ResponseHeader { Revision = revision };
-                    break;
-                case ResponseOp.ResponseOneofCase.ResponseDeleteRange:
-                    inner.ResponseDeleteRange.Header = new ResponseHeader { Revision = revision };
-                    break;
-                case ResponseOp.ResponseOneofCase.ResponseTxn:
-                    revision = FillHeaders(inner.ResponseTxn, revision, latest);
-                    inner.ResponseTxn.Header = new ResponseHeader { Revision = latest };
-                    break;
+                revision = FillHeaders(nested, revision, latest);
+                nested.Header = new ResponseHeader { Revision = latest };
             }
         }
 

@@ -1,4 +1,3 @@
-using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -97,24 +96,6 @@ internal static class ProtocolValues
         LockedBy = info.LockedBy,
         SerializedState = info.State,
     };
-
-    /// <summary>Gives a call's failures their gRPC status. They keep their own messages, which etcd's clients would not accept.</summary>
-    public static async Task<T> ExplainAsync<T>(Task<T> call, GrpcStatusCode ofConflict = GrpcStatusCode.FailedPrecondition)
-    {
-        try
-        {
-            return await call;
-        }
-        catch (CommandFailedException failed)
-        {
-            var code = GrpcErrors.Of(new() { Code = failed.Code, Message = failed.Message }).Code;
-            throw new GrpcException(code == GrpcStatusCode.FailedPrecondition ? ofConflict : code, failed.Message);
-        }
-        catch (ReadUnavailableException unavailable)
-        {
-            throw new GrpcException(GrpcStatusCode.Unavailable, unavailable.Message);
-        }
-    }
 
     private static long UnixMsOf(Timestamp time, long addedNanos) =>
         Math.Clamp((Math.Clamp(time.Seconds, -1, MaxUnixMs) * 1000) + ((time.Nanos + addedNanos) / NanosPerMs), 0, MaxUnixMs);

@@ -35,16 +35,11 @@ internal sealed class ResponseEndpoint(Replica replica)
         WorkToken.Parse(text) ?? throw new GrpcException(GrpcStatusCode.InvalidArgument, "the completion token is missing or malformed");
 
     private static GrpcMethod Method<T>(MessageParser<T> parser, Func<T, HttpContext, Task> record)
-        where T : IMessage<T>
-    {
-        return (bytes, call) => new(ProtocolValues.ExplainAsync(AnswerAsync(parser.ParseFrom(bytes), call)));
-
-        async Task<IMessage?> AnswerAsync(T response, HttpContext call)
+        where T : IMessage<T> => async (bytes, call) =>
         {
-            await record(response, call).WaitAsync(call.RequestAborted);
+            await record(parser.ParseFrom(bytes), call).WaitAsync(call.RequestAborted);
             return Done;
-        }
-    }
+        };
 
     private static CompleteWork Read(string token, WorkKind kind, Func<List<WorkflowEvent>> events)
     {

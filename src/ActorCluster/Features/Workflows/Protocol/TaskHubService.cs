@@ -30,10 +30,16 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
             Tags = TagsOf(request.Tags),
             Trace = ToCore(request.ParentTraceContext),
             Replaces = request.OrchestrationIdReusePolicy is { } policy ? ToCore(policy.ReplaceableStatus) : WorkflowStatuses.Ended,
-            Hub = await ExplainAsync(HubAsync(WorkerStream.HubOf(context), context)),
+            Hub = await HubAsync(context),
         };
-        await ExplainAsync(_service.ExecuteAsync(start, context.CancellationToken), ofConflict: GrpcStatusCode.AlreadyExists);
-        return new() { InstanceId = start.Id };
+        try
+        {
+            return await ExecuteAsync(start, context, new P.CreateInstanceResponse { InstanceId = start.Id });
+        }
+        catch (CommandFailedException taken) when (taken.Code == Machine.Wire.Failure.Types.Code.Conflict)
+        {
+            throw new GrpcException(GrpcStatusCode.AlreadyExists, taken.Message);
+        }
     }
 
     public override async Task<P.RestartInstanceResponse> RestartInstance(P.RestartInstanceRequest request, ServerCallContext context)
@@ -43,7 +49,7 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
         {
             Version = old.Version,
             Tags = old.Tags,
-            Hub = old.Hub != "" ? old.Hub : await ExplainAsync(HubAsync(WorkerStream.HubOf(context), context)),
+            Hub = old.Hub != "" ? old.Hub : await HubAsync(context),
         };
         return await ExecuteAsync(start, context, new P.RestartInstanceResponse { InstanceId = start.Id });
     }
@@ -73,23 +79,23 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
         ExecuteAsync(new RewindWorkflow(request.InstanceId, request.Reason), context, new P.RewindInstanceResponse());
 
     public override Task<P.QueryInstancesResponse> QueryInstances(P.QueryInstancesRequest request, ServerCallContext context) =>
-        ExplainAsync(Lists(context).QueryAsync(request.Query ?? new P.InstanceQuery()));
+        Lists(context).QueryAsync(request.Query ?? new P.InstanceQuery());
 
     public override Task<P.ListInstanceIdsResponse> ListInstanceIds(P.ListInstanceIdsRequest request, ServerCallContext context) =>
-        ExplainAsync(Lists(context).ListAsync(request));
+        Lists(context).ListAsync(request);
 
     public override Task<P.PurgeInstancesResponse> PurgeInstances(P.PurgeInstancesRequest request, ServerCallContext context) =>
         request.RequestCase == P.PurgeInstancesRequest.RequestOneofCase.None
             ? throw new GrpcException(GrpcStatusCode.InvalidArgument, "a purge needs an instance ID, a list of them or a filter")
-            : ExplainAsync(Lists(context).PurgeAsync(request));
+            : Lists(context).PurgeAsync(request);
 
     public override Task GetWorkItems(
         P.GetWorkItemsRequest request, IServerStreamWriter<P.WorkItem> responseStream, ServerCallContext context) =>
-        RunLongAsync(context, cancellation => new WorkerStream(replica, context).SendWorkAsync(request, cancellation));
+        LongCalls.RunAsync(context, cancellation => new WorkerStream(replica, context).SendWorkAsync(request, cancellation));
 
     public override Task StreamInstanceHistory(
         P.StreamInstanceHistoryRequest request, IServerStreamWriter<P.HistoryChunk> responseStream, ServerCallContext context) =>
-        RunLongAsync(context, cancellation => new WorkerStream(replica, context).SendHistoryAsync(request, responseStream, cancellation));
+        LongCalls.RunAsync(context, token => new WorkerStream(replica, context).SendHistoryAsync(request, responseStream, token));
 
     public override Task<P.AbandonActivityTaskResponse> AbandonTaskActivityWorkItem(
         P.AbandonActivityTaskRequest request, ServerCallContext context) =>
@@ -110,7 +116,7 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
         {
             RequestId = (Guid.TryParse(request.RequestId, out var given) ? given : Guid.NewGuid()).ToString(),
             DueUnixMs = DueOf(request.ScheduledTime),
-            Hub = await ExplainAsync(HubAsync(WorkerStream.HubOf(context), context)),
+            Hub = await HubAsync(context),
         };
         return await ExecuteAsync(signal, context, new P.SignalEntityResponse());
     }
@@ -118,12 +124,12 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
     public override async Task<P.GetEntityResponse> GetEntity(P.GetEntityRequest request, ServerCallContext context)
     {
         var query = new EntityQuery(request.InstanceId, request.IncludeState);
-        var page = await ExplainAsync(_service.AskAsync<EntityPage>(query, Consistency.Linearizable, context.CancellationToken));
+        var page = await _service.AskAsync<EntityPage>(query, Consistency.Linearizable, context.CancellationToken);
         return page.Entities is [{ HasState: true } entity] ? new() { Exists = true, Entity = ToWire(entity) } : new();
     }
 
     public override Task<P.QueryEntitiesResponse> QueryEntities(P.QueryEntitiesRequest request, ServerCallContext context) =>
-        ExplainAsync(Lists(context).QueryAsync(request.Query ?? new P.EntityQuery()));
+        Lists(context).QueryAsync(request.Query ?? new P.EntityQuery());
 
     /// <summary>Finds nothing: the rules remove an empty entity at once, and release an instance's locks when it ends.</summary>
     public override Task<P.CleanEntityStorageResponse> CleanEntityStorage(P.CleanEntityStorageRequest request, ServerCallContext context) =>
@@ -134,14 +140,14 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
     private static GrpcException NotFound(string id) => new(GrpcStatusCode.NotFound, WorkflowNames.NotFound(id).Message);
 
     /// <summary>While a member runs release 0.6, work has no hub.</summary>
-    private async Task<string> HubAsync(string hub, ServerCallContext context) =>
-        hub != "" && await _service.CanReviseAsync(context.CancellationToken) ? hub : "";
+    private async Task<string> HubAsync(ServerCallContext context) =>
+        WorkerStream.HubOf(context) is not "" and var hub && await _service.CanReviseAsync(context.CancellationToken) ? hub : "";
 
     private InstanceLists Lists(ServerCallContext context) => new(_service, context.CancellationToken);
 
     private async Task<T> ExecuteAsync<T>(WorkflowOperation operation, ServerCallContext context, T response)
     {
-        await ExplainAsync(_service.ExecuteAsync(operation, context.CancellationToken));
+        await _service.ExecuteAsync(operation, context.CancellationToken);
         return response;
     }
 
@@ -149,12 +155,12 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
         where T : new() => ExecuteAsync(new AbandonWork(ResponseEndpoint.TokenOf(token), kind, Abandoned), context, new T());
 
     private async Task<WorkflowInfo?> FindAsync(WorkflowQuery query, ServerCallContext context) =>
-        (await ExplainAsync(_service.AskAsync<WorkflowFound>(query, Consistency.Linearizable, context.CancellationToken))).Workflow;
+        (await _service.AskAsync<WorkflowFound>(query, Consistency.Linearizable, context.CancellationToken)).Workflow;
 
     private async Task<P.GetInstanceResponse> WaitAsync(P.GetInstanceRequest request, WorkflowStatuses statuses, ServerCallContext context)
     {
         var (query, found) = (new WorkflowQuery(request.InstanceId, request.GetInputsAndOutputs), default(WorkflowInfo));
-        await RunLongAsync(context, async cancellation => found = await _service.WaitAsync(query, statuses, cancellation));
+        await LongCalls.RunAsync(context, async cancellation => found = await _service.WaitAsync(query, statuses, cancellation));
         return await ResponseOfAsync(found ?? throw NotFound(request.InstanceId), context);
     }
 
@@ -172,16 +178,5 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
             return default;
         });
         return new() { Exists = true, OrchestrationState = ToWire(found) };
-    }
-
-    private static Task<bool> RunLongAsync(ServerCallContext context, Func<CancellationToken, Task> call)
-    {
-        return ExplainAsync(RunAsync());
-
-        async Task<bool> RunAsync()
-        {
-            await LongCalls.RunAsync(context, call);
-            return true;
-        }
     }
 }

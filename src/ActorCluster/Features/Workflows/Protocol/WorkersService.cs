@@ -10,8 +10,21 @@ namespace ActorCluster.Grpc.DurableTask;
 /// <summary>The service of workers.proto: heartbeats, cancellation and graceful stops.</summary>
 internal sealed class WorkersService(Replica replica)
 {
-    public ValueTask<IMessage?> ReportWork(ReadOnlySequence<byte> bytes, HttpContext call) =>
-        new(ProtocolValues.ExplainAsync(ReportAsync(WorkReport.Parser.ParseFrom(bytes), call.RequestAborted)));
+    /// <summary>A report on activities whose stream is open and that send no heartbeats costs no log entry.</summary>
+    public async ValueTask<IMessage?> ReportWork(ReadOnlySequence<byte> bytes, HttpContext call)
+    {
+        var report = WorkReport.Parser.ParseFrom(bytes);
+        var cancellation = call.RequestAborted;
+        var service = replica.WorkflowService;
+        List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
+        if (OperationsOf(report, running) is [_, ..] operations && await service.CanReviseAsync(cancellation))
+        {
+            (await service.SubmitAsync(operations, cancellation)).EnsureSuccess();
+        }
+
+        var unwanted = await service.AskAsync<UnwantedAttempts>(new UnwantedAttemptsQuery(running), Consistency.Linearizable, cancellation);
+        return new WorkReportResponse { Unwanted = { unwanted.Attempts.Select(token => token.ToString()) } };
+    }
 
     private static List<WorkflowOperation> OperationsOf(WorkReport report, List<WorkToken> running)
     {
@@ -30,19 +43,5 @@ internal sealed class WorkersService(Replica replica)
         }
 
         return operations;
-    }
-
-    /// <summary>A report on activities whose stream is open and that send no heartbeats costs no log entry.</summary>
-    private async Task<IMessage?> ReportAsync(WorkReport report, CancellationToken cancellation)
-    {
-        var service = replica.WorkflowService;
-        List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
-        if (OperationsOf(report, running) is [_, ..] operations && await service.CanReviseAsync(cancellation))
-        {
-            (await service.SubmitAsync(operations, cancellation)).EnsureSuccess();
-        }
-
-        var unwanted = await service.AskAsync<UnwantedAttempts>(new UnwantedAttemptsQuery(running), Consistency.Linearizable, cancellation);
-        return new WorkReportResponse { Unwanted = { unwanted.Attempts.Select(token => token.ToString()) } };
     }
 }
