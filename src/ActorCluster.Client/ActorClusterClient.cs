@@ -1,5 +1,4 @@
 using ActorCluster.Client.Administration;
-using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -131,7 +130,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(_calls.Values));
         await commit.VerifyAsync(_calls, cancellationToken).ConfigureAwait(false);
         var response = await _calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
-        return response.Deserialize<CommitResult>(TopicsClient.BodyOptions)!;
+        return response.Read<CommitResult>();
     }
 
     /// <inheritdoc />

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -19,7 +20,7 @@ namespace ActorCluster.Client;
 /// </example>
 public sealed class AtomicCommit
 {
-    private readonly List<(string List, Action<Utf8JsonWriter, ValueSerializer> Write)> _items = [];
+    private readonly List<Func<ValueSerializer, object>> _items = [];
     private readonly List<EventBatch> _batches = [];
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), Func<ClusterCalls, CancellationToken, Task>> _appendChecks = [];
     private volatile bool _isClosed;
@@ -39,22 +40,22 @@ public sealed class AtomicCommit
     internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
 
     /// <summary>Requires that a key does not exist.</summary>
-    public AtomicCommit IfMissing(Bytes key) => If(key, json => json.WriteBoolean("exists", false));
+    public AtomicCommit IfMissing(Bytes key) => If(key, new(Exists: false));
 
     /// <summary>Requires that a key exists.</summary>
-    public AtomicCommit IfExists(Bytes key) => If(key, json => json.WriteBoolean("exists", true));
+    public AtomicCommit IfExists(Bytes key) => If(key, new(Exists: true));
 
     /// <summary>Requires that a key has this <see cref="KeyValue.Version"/>; 0: that it does not exist.</summary>
-    public AtomicCommit IfVersion(Bytes key, long version) => If(key, json => json.WriteNumber("version", version));
+    public AtomicCommit IfVersion(Bytes key, long version) => If(key, new(Version: version));
 
     /// <summary>Requires that a key has exactly these bytes as its value.</summary>
-    public AtomicCommit IfValue(Bytes key, Bytes value) => If(key, json => WriteBytes(json, "value", value));
+    public AtomicCommit IfValue(Bytes key, Bytes value) => If(key, new(Value: TextOf(value), ValueBase64: Base64Of(value)));
 
     /// <summary>Requires that a key was not written since it was read. Unlike a version, this notices a key that was recreated.</summary>
     public AtomicCommit IfUnchanged(KeyValue read)
     {
         ArgumentNullException.ThrowIfNull(read);
-        return If(read.Key, json => json.WriteNumber("modRevision", read.ModRevision));
+        return If(read.Key, new(ModRevision: read.ModRevision));
     }
 
     /// <summary>Requires that a stream has no new events since it was loaded.</summary>
@@ -65,7 +66,7 @@ public sealed class AtomicCommit
     public AtomicCommit IfHeld(IHeldLock held)
     {
         ArgumentNullException.ThrowIfNull(held);
-        return If(held.Key, json => json.WriteNumber("createRevision", held.Token));
+        return If(held.Key, new(CreateRevision: held.Token));
     }
 
     /// <summary>Writes a string or bytes to a key. With a lease, the key is deleted when the lease ends.</summary>
@@ -76,7 +77,7 @@ public sealed class AtomicCommit
         AddPut(key, value is string ? values => values.WriteKeyValue(value) : new CapturedValue(value).WriteWith, lease);
 
     /// <summary>Deletes a key if it exists.</summary>
-    public AtomicCommit Delete(Bytes key) => Add("delete", (json, _) => WriteBytes(json, "key", key));
+    public AtomicCommit Delete(Bytes key) => Add(_ => new KeyDeleteBody(TextOf(key), Base64Of(key)));
 
     /// <summary>Appends one or more events to a topic.</summary>
     public AtomicCommit Publish(string topic, params NewEvent[] events) => Publish(new EventBatch(topic, events));
@@ -102,11 +103,8 @@ public sealed class AtomicCommit
         NewEvent[] events = [.. batch.Events];
         batch = batch with { ExpectedVersions = batch.ExpectedVersions?.ToDictionary() };
         _batches.Add(batch with { Events = events });
-        return Add("publish", (json, values) =>
-        {
-            json.WriteText("topic", batch.Topic);
-            PublishBodies.Write(json, EventWire.RequestOf(batch with { Events = [.. events.Select(each => each.With(values))] }));
-        });
+        return Add(values =>
+            PublishBodies.BatchOf(EventWire.RequestOf(batch with { Events = [.. events.Select(each => each.With(values))] })));
     }
 
     /// <summary>
@@ -121,12 +119,7 @@ public sealed class AtomicCommit
             return Publish(batch);
         }
 
-        return expectedVersion is not { } version ? this : Add("streamConditions", (json, _) =>
-        {
-            json.WriteText("topic", topic);
-            json.WriteText("key", key);
-            json.WriteNumber("version", version);
-        });
+        return expectedVersion is { } version ? Add(_ => new StreamConditionBody(topic, key, version)) : this;
     }
 
     /// <summary>
@@ -158,16 +151,10 @@ public sealed class AtomicCommit
         ArgumentNullException.ThrowIfNull(definition);
         id ??= $"{Guid.NewGuid():N}";
         var captured = input is null or string ? null : new CapturedValue(input);
-        return Add("start", (json, values) =>
-        {
-            json.WriteText("definition", definition);
-            json.WriteText("id", id);
-            WriteTrace(json, trace);
-            if (input is not null)
-            {
-                json.WriteJson("input", captured?.WriteWith(values) ?? values.WriteInput(input));
-            }
-        });
+        return Add(values => new CommitSagaBody(definition, id, InputBy(values), ParentOf(trace), trace.TraceState));
+
+        JsonElement? InputBy(ValueSerializer values) =>
+            input is null ? null : Json.Parse("input", captured?.WriteWith(values) ?? values.WriteInput(input));
     }
 
     /// <summary>Starts an instance of a workflow. An ID that is taken is a conflict, unless the whole commit is a repeat.</summary>
@@ -185,17 +172,10 @@ public sealed class AtomicCommit
         ArgumentNullException.ThrowIfNull(name);
         id ??= $"{Guid.NewGuid():N}";
         var captured = input is null ? null : new CapturedValue(input);
-        return Add("startWorkflows", (json, values) =>
-        {
-            json.WriteText("name", name);
-            json.WriteText("id", id);
-            WriteTrace(json, trace);
-            json.WriteOptional("version", version);
-            if (captured is not null)
-            {
-                json.WriteJson("input", captured.WriteWith(values.ForWorkflows));
-            }
-        });
+        return Add(values => new CommitWorkflowBody(name, id, InputBy(values), version, ParentOf(trace), trace.TraceState));
+
+        JsonElement? InputBy(ValueSerializer values) =>
+            captured is null ? null : Json.Parse("input", captured.WriteWith(values.ForWorkflows));
     }
 
     /// <summary>Throws if the commit would leave a stream that its aggregate cannot load. Call it before the commit is sent.</summary>
@@ -217,57 +197,38 @@ public sealed class AtomicCommit
     /// <summary>Equal for two commits that expect the same of keys, streams and topics; null if it expects nothing.</summary>
     internal Bytes? DescribeConditions(ValueSerializer values)
     {
-        var conditions = _items.FindAll(item => item.List is "conditions" or "streamConditions");
+        var keys = Items<ConditionBody>(values);
+        var streams = Items<StreamConditionBody>(values);
         var expected = _batches
             .SelectMany(batch => (batch.ExpectedVersions?.Values ?? []).Append(batch.ExpectedLastOffset ?? -1))
             .Where(number => number >= 0).ToList();
-        if (conditions.Count == 0 && expected.Count == 0)
-        {
-            return null;
-        }
-
-        return new Bytes(Json.Write(json =>
-        {
-            conditions.ForEach(condition => condition.Write(json, values));
-            json.WriteString("expected", string.Join(' ', expected));
-        }));
+        return keys is null && streams is null && expected.Count == 0 ? (Bytes?)null : new Bytes(Json.Of(new { keys, streams, expected }));
     }
 
     internal ReadOnlyMemory<byte> ToBody(ValueSerializer values)
     {
         RequireNotOfHandler();
-        return ToBody(values, writeFirst: null);
+        return ToBody(values, acknowledge: null);
     }
 
-    internal ReadOnlyMemory<byte> ToBody(ValueSerializer values, Action<Utf8JsonWriter>? writeFirst) => Json.Write(json =>
-    {
-        writeFirst?.Invoke(json);
-        foreach (var list in _items.GroupBy(item => item.List, item => item.Write))
-        {
-            json.WriteStartArray(list.Key);
-            foreach (var write in list)
-            {
-                json.WriteStartObject();
-                write(json, values);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
-        }
-    });
+    internal ReadOnlyMemory<byte> ToBody(ValueSerializer values, AcknowledgeBody? acknowledge) => Json.Of(new CommitBody(
+        Items<ConditionBody>(values), Items<KeyPutBody>(values), Items<KeyDeleteBody>(values), Items<BatchBody>(values),
+        Items<CommitSagaBody>(values), Items<CommitWorkflowBody>(values), Items<StreamConditionBody>(values), acknowledge));
 
     /// <summary>Escapes can make a string six times as long, so only plain text is sent as one.</summary>
-    private static void WriteBytes(Utf8JsonWriter json, string name, Bytes bytes)
-    {
-        if (bytes.Span.ContainsAnyExceptInRange((byte)' ', (byte)'~') || bytes.Span.ContainsAny((byte)'"', (byte)'\\'))
-        {
-            json.WriteBase64String($"{name}Base64", bytes.Span);
-        }
-        else
-        {
-            json.WriteString(name, bytes.Span);
-        }
-    }
+    private static bool IsPlain(Bytes bytes) =>
+        !bytes.Span.ContainsAnyExceptInRange((byte)' ', (byte)'~') && !bytes.Span.ContainsAny((byte)'"', (byte)'\\');
+
+    private static string? TextOf(Bytes bytes) => IsPlain(bytes) ? bytes.ToString() : null;
+
+    private static string? Base64Of(Bytes bytes) => IsPlain(bytes) ? null : Convert.ToBase64String(bytes.Span);
+
+    private static string? ParentOf(ActivityContext trace) =>
+        trace == default ? null : $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}";
+
+    /// <summary>The items of one kind, in the order in which they were added; null if there are none.</summary>
+    private T[]? Items<T>(ValueSerializer values) =>
+        _items.OfType<Func<ValueSerializer, T>>().Select(make => make(values)).ToArray() is [_, ..] some ? some : null;
 
     private List<NewEvent> EventsOfStream(string topic, string key) =>
     [
@@ -275,36 +236,24 @@ public sealed class AtomicCommit
             .SelectMany(batch => batch.Events).Where(each => each.Key == key),
     ];
 
-    private static void WriteTrace(Utf8JsonWriter json, ActivityContext trace)
-    {
-        if (trace != default)
-        {
-            json.WriteString(ActivityHeaders.Parent, $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}");
-            json.WriteOptional(ActivityHeaders.State, trace.TraceState);
-        }
-    }
+    private AtomicCommit If(Bytes key, ConditionBody condition) =>
+        Add(_ => condition with { Key = TextOf(key), KeyBase64 = Base64Of(key) });
 
-    private AtomicCommit If(Bytes key, Action<Utf8JsonWriter> writeCondition) => Add("conditions", (json, _) =>
+    private AtomicCommit AddPut(Bytes key, Func<ValueSerializer, Bytes> valueOf, IKeyLease? lease) => Add(values =>
     {
-        WriteBytes(json, "key", key);
-        writeCondition(json);
+        var value = valueOf(values);
+        return new KeyPutBody(TextOf(key), Base64Of(key), TextOf(value), Base64Of(value), lease?.Id);
     });
 
-    private AtomicCommit AddPut(Bytes key, Func<ValueSerializer, Bytes> valueOf, IKeyLease? lease) => Add("put", (json, values) =>
-    {
-        WriteBytes(json, "key", key);
-        WriteBytes(json, "value", valueOf(values));
-        json.WriteNumber("lease", lease?.Id ?? 0);
-    });
-
-    private AtomicCommit Add(string list, Action<Utf8JsonWriter, ValueSerializer> write)
+    private AtomicCommit Add<T>(Func<ValueSerializer, T> make)
+        where T : class
     {
         if (_isClosed)
         {
             throw new InvalidOperationException("the handler has returned, and its commit is closed: await all work that adds to it");
         }
 
-        _items.Add((list, write));
+        _items.Add(make);
         return this;
     }
 }

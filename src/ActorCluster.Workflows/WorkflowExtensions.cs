@@ -28,7 +28,7 @@ public static class WorkflowExtensions
         try
         {
             var result = await context.CallActivityAsync<JsonElement>(CommitActivity, new CommitInput(commit));
-            return result.Deserialize<CommitResult>(TopicsClient.BodyOptions)! with { SagaIds = [] };
+            return result.Read<CommitResult>() with { SagaIds = [] };
         }
         catch (TaskFailedException failure)
         {

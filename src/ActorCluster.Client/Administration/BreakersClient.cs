@@ -59,18 +59,10 @@ internal sealed class BreakersClient(ClusterCalls calls) : IBreakersClient
 
     private static IEnumerable<BreakerReport> Read(JsonElement node) =>
         from breaker in node.GetProperty("breakers").EnumerateArray()
-        let state = Enum.Parse<BreakerPosition>(breaker.GetProperty("state").GetString()!, ignoreCase: true)
-        let retryAt = breaker.GetProperty("retryAtUnixMs")
-        select new BreakerReport(node.GetProperty("node").GetString()!, breaker.GetProperty("name").GetString()!, state)
+        select breaker.Read<BreakerReport>() with
         {
-            Reason = breaker.GetProperty("reason").GetString(),
-            RetryAt = retryAt.ValueKind == JsonValueKind.Null ? null : DateTimeOffset.FromUnixTimeMilliseconds(retryAt.GetInt64()),
-            Openings = breaker.GetProperty("openings").GetInt64(),
-            Active = breaker.GetProperty("active").GetInt64(),
-            Succeeded = breaker.GetProperty("succeeded").GetInt64(),
-            Failed = breaker.GetProperty("failed").GetInt64(),
-            Slow = breaker.GetProperty("slow").GetInt64(),
-            Refused = breaker.GetProperty("refused").GetInt64(),
+            Node = node.Text("node")!,
+            RetryAt = breaker.Optional("retryAtUnixMs") is { } at ? DateTimeOffset.FromUnixTimeMilliseconds(at.GetInt64()) : null,
         };
 
     private async Task<IReadOnlyList<BreakerReport>> ChangeAsync(string name, string verb, CancellationToken cancellation)

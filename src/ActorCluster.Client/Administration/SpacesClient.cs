@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Administration;
@@ -9,22 +10,18 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
     public async Task<SpaceSummary> CreateAsync(
         string name, int replicas = 3, long quotaBytes = 0, CancellationToken cancellationToken = default)
     {
-        var body = Json.Write(json =>
-        {
-            json.WriteNumber("replicas", replicas);
-            json.WriteNumber("quotaBytes", quotaBytes);
-        });
-        return SummaryOf(await PutAsync(PathOf(name), body, cancellationToken).ConfigureAwait(false));
+        var created = await PutAsync(PathOf(name), new NewSpaceBody(replicas, quotaBytes), cancellationToken).ConfigureAwait(false);
+        return SummaryOf(created.Read<SpaceReply>());
     }
 
-    public async Task<IReadOnlyList<SpaceSummary>> ListAsync(CancellationToken cancellationToken = default)
-    {
-        var all = await calls.GetAsync("/v1/spaces", cancellationToken).ConfigureAwait(false);
-        return [.. all.GetProperty("spaces").EnumerateArray().Select(SummaryOf)];
-    }
+    public async Task<IReadOnlyList<SpaceSummary>> ListAsync(CancellationToken cancellationToken = default) =>
+        [.. (await ListInDetailAsync(cancellationToken).ConfigureAwait(false)).Select(SummaryOf)];
+
+    public async Task<IReadOnlyList<SpaceReply>> ListInDetailAsync(CancellationToken cancellation) =>
+        (await calls.GetAsync("/v1/spaces", cancellation).ConfigureAwait(false)).Read<SpaceList>().Spaces;
 
     public Task SetQuotaAsync(string name, long quotaBytes, CancellationToken cancellationToken = default) =>
-        PutAsync($"{PathOf(name)}/quota", Json.Write(json => json.WriteNumber("quotaBytes", quotaBytes)), cancellationToken);
+        PutAsync($"{PathOf(name)}/quota", new QuotaBody(quotaBytes), cancellationToken);
 
     public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
         calls.DeleteAsync(PathOf(name), cancellationToken);
@@ -35,42 +32,22 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
     public Task CancelDrainAsync(string member, CancellationToken cancellationToken = default) =>
         calls.SendAsync(new(HttpMethod.Delete, DrainOf(member)), Repetition.Idempotent, cancellationToken);
 
-    public Task SpreadTopicAsync(string topic, int partitions, IReadOnlyList<string> spaces, CancellationToken cancellationToken = default)
-    {
-        var body = Json.Write(json =>
-        {
-            json.WriteNumber("partitions", partitions);
-            json.WriteStartArray("spaces");
-            spaces.ToList().ForEach(json.WriteStringValue);
-            json.WriteEndArray();
-        });
-        return PutAsync($"/v1/topics/{ApiRequest.Escape("topic", topic)}/spread", body, cancellationToken);
-    }
+    public Task SpreadTopicAsync(
+        string topic, int partitions, IReadOnlyList<string> spaces, CancellationToken cancellationToken = default) =>
+        PutAsync($"/v1/topics/{ApiRequest.Escape("topic", topic)}/spread", new SpreadBody(partitions, spaces), cancellationToken);
 
     public Task AddForwardAsync(TopicForward rule, bool fromFirst = false, CancellationToken cancellationToken = default) =>
-        PutAsync(PathOf(rule), Json.Write(json => json.WriteBoolean("fromFirst", fromFirst)), cancellationToken);
+        PutAsync(PathOf(rule), new ForwardBody(fromFirst), cancellationToken);
 
     public async Task<IReadOnlyList<TopicForward>> ListForwardsAsync(CancellationToken cancellationToken = default) =>
-    [
-        .. from each in (await calls.GetAsync("/v1/forwards", cancellationToken).ConfigureAwait(false))
-               .GetProperty("forwards").EnumerateArray()
-           select new TopicForward(each.Text("sourceSpace")!, each.Text("sourceTopic")!, each.Text("topic")!)
-           {
-               Position = each.GetProperty("position").GetInt64(),
-           },
-    ];
+        (await calls.GetAsync("/v1/forwards", cancellationToken).ConfigureAwait(false)).Read<TopicForward[]>("forwards");
 
     public Task<bool> DeleteForwardAsync(TopicForward rule, CancellationToken cancellationToken = default) =>
         calls.DeleteAsync(PathOf(rule), cancellationToken);
 
-    private static SpaceSummary SummaryOf(JsonElement space) => new(
-        space.Text("name")!,
-        space.Word<SpaceState>("state"),
-        space.GetProperty("quotaBytes").GetInt64(),
-        space.TryGetProperty("bytes", out var bytes) && bytes.ValueKind == JsonValueKind.Number ? bytes.GetInt64() : null,
-        space.Text("leader"),
-        [.. space.GetProperty("replicas").EnumerateArray().Select(replica => replica.Text("node")!)],
-        [.. space.GetProperty("warnings").EnumerateArray().Select(warning => warning.GetString()!)]);
+    private static SpaceSummary SummaryOf(SpaceReply space) => new(
+        space.Name, Json.ParseWord<SpaceState>(space.State), space.QuotaBytes, space.Bytes, space.Leader,
+        [.. space.Replicas.Select(replica => replica.Node)], space.Warnings);
 
     private static string PathOf(string space) => $"/v1/spaces/{ApiRequest.Escape("space", space)}";
 
@@ -79,6 +56,6 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
     private static string PathOf(TopicForward rule) => $"/v1/topics/{ApiRequest.Escape("topic", rule.Topic)}/forwards/"
         + $"{ApiRequest.Escape("space", rule.SourceSpace)}/{ApiRequest.Escape("topic", rule.SourceTopic)}";
 
-    private Task<JsonElement> PutAsync(string path, ReadOnlyMemory<byte> body, CancellationToken cancellation) =>
-        calls.SendAsync(new(HttpMethod.Put, path, body), Repetition.Idempotent, cancellation);
+    private Task<JsonElement> PutAsync(string path, object body, CancellationToken cancellation) =>
+        calls.SendAsync(new(HttpMethod.Put, path, Json.Lenient(body)), Repetition.Idempotent, cancellation);
 }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -34,15 +34,17 @@ public static class ReceivedEventCommits
         // A node's own members are wrapped in types that cannot commit.
         var group = (GroupCalls)received.Batch.Calls;
         var calls = group.Cluster;
-        var body = commit.ToBody(calls.Values, json => WriteAcknowledgement(json, group.Member, received));
-        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", body);
+        var delivery = received.Batch.WireOf(received.Offset).Delivery;
+        var acknowledge = new AcknowledgeBody(
+            received.Topic, received.Group, group.Member, received.Batch.Generation, received.Offset, delivery);
+        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(calls.Values, acknowledge));
         await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
         var attempts = new Attempts(calls, Repetition.Idempotent) { Call = request.Path };
         try
         {
             var response = await calls.SendAsync(request, attempts, cancellation).ConfigureAwait(false);
             received.EndByCommit(isApplied: true);
-            return response.Deserialize<CommitResult>(TopicsClient.BodyOptions)!;
+            return response.Read<CommitResult>();
         }
         catch (ActorClusterException ended)
             when (ended.Code == ErrorCodes.Conflict && ended.Message.StartsWith(DeliveryEnded, StringComparison.Ordinal))
@@ -60,17 +62,5 @@ public static class ReceivedEventCommits
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, "a handler's commit needs release 0.7: upgrade the nodes");
         }
-    }
-
-    private static void WriteAcknowledgement(Utf8JsonWriter json, string member, ReceivedEvent received)
-    {
-        json.WriteStartObject("acknowledge");
-        json.WriteText("topic", received.Topic);
-        json.WriteText("group", received.Group);
-        json.WriteText("member", member);
-        json.WriteNumber("generation", received.Batch.Generation);
-        json.WriteNumber("offset", received.Offset);
-        json.WriteNumber("delivery", received.Batch.WireOf(received.Offset).Delivery);
-        json.WriteEndObject();
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -14,15 +13,7 @@ public sealed class ReadModelsClient : IReadModelsClient
     public async Task<QueryTable> QueryAsync(
         string sql, object? parameters = null, int? maxRows = null, ReadLevel? level = null, CancellationToken cancellationToken = default)
     {
-        var body = Json.Write(writer =>
-        {
-            writer.WriteString("sql", sql);
-            writer.WriteJson("parameters", SqlValues.Of(_calls.Values).Write(parameters));
-            if (maxRows is { } limit)
-            {
-                writer.WriteNumber("maxRows", limit);
-            }
-        });
+        var body = Json.Of(new { sql, parameters = Json.Parse("parameters", SqlValues.Of(_calls.Values).Write(parameters)), maxRows });
         var request = new ApiRequest(HttpMethod.Post, "/v1/query", body, level);
         return new(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false)) { Values = _calls.Values };
     }
@@ -57,6 +48,6 @@ public sealed class ReadModelsClient : IReadModelsClient
     {
         var request = new ApiRequest(repetition == Repetition.Read ? HttpMethod.Get : HttpMethod.Post, path);
         var reports = await _calls.SendAsync(request, repetition, cancellation).ConfigureAwait(false);
-        return reports.Deserialize<ReadModelReports>(JsonSerializerOptions.Web)!;
+        return reports.Read<ReadModelReports>();
     }
 }

@@ -15,7 +15,7 @@ public sealed class RegistersClient : IRegistersClient
     {
         var answer = await SendAsync(HttpMethod.Get, name, version: null, value: null, Repetition.Read, cancellationToken)
             .ConfigureAwait(false);
-        return new Register(ValueOf(answer), answer.GetProperty("version").GetInt64(), ProofOf(answer));
+        return new Register(ValueOf(answer), answer.Read<long>("version"), answer.Read<RegisterProof>("proof"));
     }
 
     /// <inheritdoc />
@@ -43,7 +43,7 @@ public sealed class RegistersClient : IRegistersClient
     {
         var answer = await SendAsync(method, name, version, value, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false);
         return new RegisterWrite(
-            IsDone: !answer.TryGetProperty("error", out _), answer.GetProperty("version").GetInt64(), ValueOf(answer), ProofOf(answer));
+            IsDone: answer.Text("error") is null, answer.Read<long>("version"), ValueOf(answer), answer.Read<RegisterProof>("proof"));
     }
 
     private Task<JsonElement> SendAsync(
@@ -58,20 +58,8 @@ public sealed class RegistersClient : IRegistersClient
         return _calls.SendAsync(request, repetition, cancellationToken);
     }
 
-    private static Bytes? ValueOf(JsonElement answer)
-    {
-        if (answer.TryGetProperty("base64", out var base64) && base64.ValueKind == JsonValueKind.String)
-        {
-            return base64.GetBytesFromBase64();
-        }
-
-        return answer.TryGetProperty("value", out var text) && text.ValueKind == JsonValueKind.String ? (Bytes?)text.GetString()! : null;
-    }
-
-    private static RegisterProof ProofOf(JsonElement answer)
-    {
-        var proof = answer.GetProperty("proof");
-        return new RegisterProof(
-            proof.GetProperty("ballot").GetString()!, proof.GetProperty("accepted").GetInt32(), proof.GetProperty("voters").GetInt32());
-    }
+    private static Bytes? ValueOf(JsonElement answer) =>
+        answer.Optional("base64") is { } base64 ? new Bytes(base64.GetBytesFromBase64())
+        : answer.Text("value") is { } text ? (Bytes)text
+        : (Bytes?)null;
 }

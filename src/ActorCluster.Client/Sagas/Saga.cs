@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 
 namespace ActorCluster.Client;
 
@@ -24,33 +25,24 @@ public enum SagaStatus
 /// <summary>A saga.</summary>
 public sealed class Saga
 {
-    internal Saga(JsonElement json)
+    internal Saga(SagaMessages.Saga wire)
     {
-        Id = json.GetProperty("id").GetString()!;
-        Definition = json.GetProperty("definition").GetString()!;
-        Status = StatusOf(json);
-        Input = Json.Raw(json.GetProperty("input"));
-        Outputs = json.GetProperty("outputs").EnumerateObject().ToDictionary(output => output.Name, output => Json.Raw(output.Value));
-        Error = json.GetProperty("error").GetString();
-        StuckReason = json.TryGetProperty("stuck", out var reason) ? reason.GetString() : null;
-        StartedAt = DateTimeOffset.FromUnixTimeMilliseconds(json.GetProperty("startedUnixMs").GetInt64());
-        History = [.. json.GetProperty("history").EnumerateArray().Select(each => new SagaAttempt(
-            DateTimeOffset.FromUnixTimeMilliseconds(each.GetProperty("atUnixMs").GetInt64()),
-            each.GetProperty("step").GetString()!,
-            each.GetProperty("attempt").GetInt32(),
-            each.GetProperty("compensating").GetBoolean(),
-            each.GetProperty("outcome").GetString()!,
-            each.GetProperty("error").GetString()))];
-        Version = json.TryGetProperty("version", out var version) ? version.GetInt32() : 1;
-        Parent = json.TryGetProperty("parent", out var parent) ? parent.GetString() : null;
-        Children = json.TryGetProperty("children", out var ids) ? [.. ids.EnumerateArray().Select(id => id.GetString()!)] : [];
-        Next = !json.TryGetProperty("next", out var next) ? [] : [.. next.EnumerateArray().Select(each => new SagaNext(
-            each.GetProperty("step").GetString()!,
-            each.GetProperty("attempt").GetInt32(),
-            each.GetProperty("compensating").GetBoolean(),
-            each.GetProperty("dueUnixMs").GetInt64() is > 0 and var due ? DateTimeOffset.FromUnixTimeMilliseconds(due) : null,
-            each.GetProperty("waiting").GetString(),
-            each.GetProperty("subject").GetString()))];
+        Id = wire.Id;
+        Definition = wire.Definition;
+        Status = Json.ParseWord<SagaStatus>(wire.Status);
+        Input = Json.Raw(wire.Input);
+        Outputs = wire.Outputs.ToDictionary(output => output.Key, output => Json.Raw(output.Value));
+        Error = wire.Error;
+        StuckReason = wire.Stuck;
+        StartedAt = DateTimeOffset.FromUnixTimeMilliseconds(wire.StartedUnixMs);
+        History = [.. wire.History.Select(each => new SagaAttempt(
+            DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs), each.Step, each.Attempt, each.Compensating, each.Outcome, each.Error))];
+        Version = wire.Version ?? 1;
+        Parent = wire.Parent;
+        Children = wire.Children ?? [];
+        Next = [.. (wire.Next ?? []).Select(each => new SagaNext(
+            each.Step, each.Attempt, each.Compensating,
+            each.DueUnixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(each.DueUnixMs) : null, each.Waiting, each.Subject))];
     }
 
     /// <summary>Its ID.</summary>

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -23,34 +24,10 @@ public sealed class SagasClient : ISagasClient
     public async Task<string> StartWithAsync(
         string definition, object? input, SagaOptions options, CancellationToken cancellationToken = default)
     {
+        ArgumentNullException.ThrowIfNull(definition);
         var id = options.Id ?? Guid.CreateVersion7().ToString("N");
-        var body = Json.Write(writer =>
-        {
-            writer.WriteText("id", id);
-            if (options.StartAt is { } time)
-            {
-                writer.WriteString("startAt", time);
-            }
-
-            if (options.Version is { } version)
-            {
-                writer.WriteNumber("version", version);
-            }
-
-            if (definition.AsSpan().TrimStart().StartsWith('{'))
-            {
-                writer.WriteJson("definition", definition);
-            }
-            else
-            {
-                writer.WriteText("definition", definition);
-            }
-
-            if (input is not null)
-            {
-                writer.WriteJson("input", _calls.Values.WriteInput(input));
-            }
-        });
+        var nameOrJson = definition.AsSpan().TrimStart().StartsWith('{') ? (object)Json.Parse("definition", definition) : definition;
+        var body = Json.Of(new { id, options.StartAt, options.Version, definition = nameOrJson, input = InputOf(input) });
         var request = new ApiRequest(HttpMethod.Post, Route, body);
         await _calls.SendAsync(request, Repetition.Idempotent, cancellationToken).ConfigureAwait(false);
         return id;
@@ -81,13 +58,9 @@ public sealed class SagasClient : ISagasClient
     /// <inheritdoc />
     public async Task<string> StartAgainAsync(string earlier, string? id = null, CancellationToken cancellationToken = default)
     {
+        ArgumentNullException.ThrowIfNull(earlier);
         id ??= Guid.CreateVersion7().ToString("N");
-        var body = Json.Write(writer =>
-        {
-            writer.WriteText("id", id);
-            writer.WriteText("like", earlier);
-        });
-        var request = new ApiRequest(HttpMethod.Post, Route, body);
+        var request = new ApiRequest(HttpMethod.Post, Route, Json.Of(new { id, like = earlier }));
         await _calls.SendAsync(request, Repetition.Idempotent, cancellationToken).ConfigureAwait(false);
         return id;
     }
@@ -112,16 +85,8 @@ public sealed class SagasClient : ISagasClient
 
     /// <inheritdoc />
     public Task<SagaStatus> MendAsync(
-        string id, string? step = null, string? url = null, object? input = null, CancellationToken cancellationToken = default)
-    {
-        var body = Json.Write(writer =>
-        {
-            writer.WriteString("step", step);
-            writer.WriteString("url", url);
-            writer.WriteJson("input", _calls.Values.WriteInput(input));
-        });
-        return MoveAsync(id, "mend", (Bytes)body.ToArray(), cancellationToken);
-    }
+        string id, string? step = null, string? url = null, object? input = null, CancellationToken cancellationToken = default) =>
+        MoveAsync(id, "mend", new Bytes(Json.Of(new { step, url, input = InputOf(input) })), cancellationToken);
 
     /// <inheritdoc />
     public async Task<bool> DeleteAsync(string id, CancellationToken cancellationToken = default) =>
@@ -176,7 +141,9 @@ public sealed class SagasClient : ISagasClient
 
     private Bytes? BodyOf(object? value) => value is null ? (Bytes?)null : _calls.Values.WriteInput(value);
 
-    private Saga SagaOf(JsonElement json) => new(json) { Values = _calls.Values };
+    private JsonElement? InputOf(object? value) => BodyOf(value) is { } json ? Json.Parse("input", json) : null;
+
+    private Saga SagaOf(JsonElement json) => new(json.Read<SagaMessages.Saga>()) { Values = _calls.Values };
 
     internal static string PathOf(string id) => $"{Route}/{ApiRequest.Escape("saga", id)}";
 }

@@ -1,4 +1,6 @@
+using System.Globalization;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 
 namespace ActorCluster.Client;
 
@@ -12,26 +14,6 @@ public sealed class Schedule
     {
         (Name, Definition, Status, Owner, Problem) = (name, definition, status, owner, problem);
         (Runs, Next, Recent) = (runs, next ?? [], recent ?? []);
-    }
-
-    internal Schedule(JsonElement json)
-    {
-        var definition = json.GetProperty("definition");
-        Name = json.Text("name")!;
-        Status = json.Word<ScheduleStatus>("status");
-        Definition = new(ScheduleTarget.Read(definition))
-        {
-            Cron = definition.Text("cron"),
-            TimeZone = definition.Text("timeZone"),
-            Every = definition.Optional("everyMs") is { } every ? TimeSpan.FromMilliseconds(every.GetDouble()) : null,
-            StartAt = definition.Optional("startAt")?.GetDateTimeOffset(),
-            EndAt = definition.Optional("endAt")?.GetDateTimeOffset(),
-            Overlap = definition.Word<ScheduleOverlap>("overlap"),
-            Missed = definition.Word<MissedRuns>("missed"),
-        };
-        (Owner, Problem, Runs) = (json.Text("owner"), json.Text("problem"), json.GetProperty("runs").GetInt64());
-        Next = [.. json.GetProperty("next").EnumerateArray().Select(time => time.GetDateTimeOffset())];
-        Recent = [.. json.GetProperty("recent").EnumerateArray().Select(run => new ScheduleRun(run))];
     }
 
     /// <summary>Its name.</summary>
@@ -57,6 +39,23 @@ public sealed class Schedule
 
     /// <summary>What became of its latest occurrences, the newest first; at most 20.</summary>
     public IReadOnlyList<ScheduleRun> Recent { get; }
+
+    internal static Schedule Of(JsonElement json)
+    {
+        var (name, status, body, owner, problem, runs, next, _) = json.Read<ScheduleReply>();
+        var definition = new ScheduleDefinition(ScheduleTarget.Of(body))
+        {
+            Cron = body.Cron,
+            TimeZone = body.TimeZone,
+            Every = body.EveryMs is { } every ? TimeSpan.FromMilliseconds(every) : null,
+            StartAt = body.StartAt is { } start ? DateTimeOffset.Parse(start, CultureInfo.InvariantCulture) : null,
+            EndAt = body.EndAt is { } end ? DateTimeOffset.Parse(end, CultureInfo.InvariantCulture) : null,
+            Overlap = Json.ParseWord<ScheduleOverlap>(body.Overlap),
+            Missed = Json.ParseWord<MissedRuns>(body.Missed),
+        };
+        var recent = json.Read<ScheduleRun[]>("recent");
+        return new(name, definition, Json.ParseWord<ScheduleStatus>(status), owner, problem, runs, next, recent);
+    }
 }
 
 /// <summary>What became of one occurrence, or of several missed or skipped ones.</summary>
@@ -65,12 +64,6 @@ public sealed class ScheduleRun
     /// <summary>Creates a run for a unit test or a fake. Each parameter gives the property of the same name.</summary>
     public ScheduleRun(DateTimeOffset scheduledAt, ScheduleOutcome outcome, long count = 1, string? runId = null, string? reason = null) =>
         (ScheduledAt, Outcome, Count, RunId, Reason) = (scheduledAt, outcome, count, runId, reason);
-
-    internal ScheduleRun(JsonElement json)
-    {
-        (ScheduledAt, Outcome) = (json.GetProperty("scheduledAt").GetDateTimeOffset(), json.Word<ScheduleOutcome>("outcome"));
-        (Count, RunId, Reason) = (json.GetProperty("count").GetInt64(), json.Text("runId"), json.Text("reason"));
-    }
 
     /// <summary>The time of the occurrence; of the last one if there are several.</summary>
     public DateTimeOffset ScheduledAt { get; }

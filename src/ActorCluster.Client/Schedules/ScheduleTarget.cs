@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 
 namespace ActorCluster.Client;
 
@@ -48,38 +49,26 @@ public sealed class ScheduleTarget
     public static ScheduleTarget Event(string topic, string? type = null, object? data = null, string? key = null) =>
         new(ScheduleTargetKind.Event, topic, data) { EventType = type, EventKey = key };
 
-    internal static ScheduleTarget Read(JsonElement definition) =>
-        definition.Optional("workflow") is { } flow ? Workflow(flow.Text("name")!, RawOf(flow, "input"), flow.Text("version"))
-        : definition.Optional("saga") is { } saga ? Saga(saga.Text("definition")!, RawOf(saga, "input"))
-        : ReadEvent(definition.GetProperty("publish"));
+    internal static ScheduleTarget Of(ScheduleBody body) =>
+        body.Workflow is { } flow ? Workflow(flow.Name, RawOf(flow.Input), flow.Version)
+        : body.Saga is { } saga ? Saga(saga.Definition, RawOf(saga.Input))
+        : Event(body.Publish!.Topic, body.Publish.Type, RawOf(body.Publish.Data), body.Publish.Key);
 
-    internal void Write(Utf8JsonWriter json, ValueSerializer values)
+    /// <summary>A schedule's body with this target.</summary>
+    internal ScheduleBody AddTo(ScheduleBody body, ValueSerializer values)
     {
-        var (field, name, input) = Kind switch
+        JsonElement? input = _input is null ? null : Json.Parse(Kind == ScheduleTargetKind.Event ? "data" : "input", InputBy(values));
+        return Kind switch
         {
-            ScheduleTargetKind.Workflow => ("workflow", "name", "input"),
-            ScheduleTargetKind.Saga => ("saga", "definition", "input"),
-            _ => ("publish", "topic", "data"),
+            ScheduleTargetKind.Workflow => body with { Workflow = new(Name, input, Version) },
+            ScheduleTargetKind.Saga => body with { Saga = new(Name, input) },
+            _ => body with { Publish = new(Name, EventType, EventKey, input) },
         };
-        json.WriteStartObject(field);
-        json.WriteText(name, Name);
-        json.WriteOptional("version", Version);
-        json.WriteOptional("type", EventType);
-        json.WriteOptional("key", EventKey);
-        if (_input is not null)
-        {
-            json.WriteJson(input, InputBy(values));
-        }
-
-        json.WriteEndObject();
     }
 
     private Bytes InputBy(ValueSerializer values) => _input!(Kind == ScheduleTargetKind.Workflow ? values.ForWorkflows : values);
 
-    private static ScheduleTarget ReadEvent(JsonElement json) =>
-        Event(json.Text("topic")!, json.Text("type"), RawOf(json, "data"), json.Text("key"));
-
-    private static object? RawOf(JsonElement json, string name) => json.Optional(name) is { } value ? (object)Json.Raw(value) : null;
+    private static object? RawOf(JsonElement? json) => json is { } value ? (object)Json.Raw(value) : null;
 }
 
 /// <summary>What a schedule starts or publishes.</summary>

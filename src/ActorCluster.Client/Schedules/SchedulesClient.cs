@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -12,13 +12,16 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
     public Task<Schedule> PutAsync(string name, ScheduleDefinition definition, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(definition);
-        return ChangeAsync(new(HttpMethod.Put, PathOf(name), Json.Write(json => Write(json, definition))), cancellationToken);
+        var timing = new ScheduleBody(
+            definition.Cron, definition.TimeZone, (long?)definition.Every?.TotalMilliseconds, definition.StartAt?.ToString("O"),
+            definition.EndAt?.ToString("O"), Overlap: Json.WordOf(definition.Overlap), Missed: Json.WordOf(definition.Missed));
+        return ChangeAsync(new(HttpMethod.Put, PathOf(name), Json.Of(definition.Target.AddTo(timing, calls.Values))), cancellationToken);
     }
 
     public async Task<Schedule?> GetAsync(string name, int next = 5, CancellationToken cancellationToken = default)
     {
         var path = FormattableString.Invariant($"{PathOf(name)}?next={next}");
-        return await calls.FindAsync(path, cancellationToken).ConfigureAwait(false) is { } found ? new(found) : null;
+        return await calls.FindAsync(path, cancellationToken).ConfigureAwait(false) is { } found ? Schedule.Of(found) : null;
     }
 
     public async IAsyncEnumerable<Schedule> ListAsync(
@@ -27,7 +30,7 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
         var path = $"{Route}?prefix={Uri.EscapeDataString(prefix)}";
         await foreach (var each in calls.ListAsync(path, "schedules", cancellationToken).ConfigureAwait(false))
         {
-            yield return new(each);
+            yield return Schedule.Of(each);
         }
     }
 
@@ -49,21 +52,5 @@ internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient
     public static string PathOf(string name) => $"{Route}/{ApiRequest.Escape("schedule", name)}";
 
     private async Task<Schedule> ChangeAsync(ApiRequest request, CancellationToken cancellation) =>
-        new(await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false));
-
-    private void Write(Utf8JsonWriter json, ScheduleDefinition definition)
-    {
-        json.WriteOptional("cron", definition.Cron);
-        json.WriteOptional("timeZone", definition.TimeZone);
-        if (definition.Every is { } every)
-        {
-            json.WriteNumber("everyMs", (long)every.TotalMilliseconds);
-        }
-
-        json.WriteOptional("startAt", definition.StartAt?.ToString("O"));
-        json.WriteOptional("endAt", definition.EndAt?.ToString("O"));
-        json.WriteString("overlap", definition.Overlap.ToString().ToLowerInvariant());
-        json.WriteString("missed", definition.Missed.ToString().ToLowerInvariant());
-        definition.Target.Write(json, calls.Values);
-    }
+        Schedule.Of(await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false));
 }

@@ -1,5 +1,3 @@
-using System.Text.Json;
-
 namespace ActorCluster.Client;
 
 /// <summary>How many nodes take part in a read or a write of shared data.</summary>
@@ -24,7 +22,10 @@ public readonly record struct SharedDemand(SharedLevel Level, TimeSpan? Within =
     public static implicit operator SharedDemand(SharedLevel level) => new(level);
 
     internal string Query => FormattableString.Invariant(
-        $"?level={SharedAnswer.WordOf(Level)}{(Within is { } within ? $"&within={(long)Math.Ceiling(within.TotalMilliseconds)}ms" : "")}");
+        $"?level={LevelWord}{(Within is { } within ? $"&within={(long)Math.Ceiling(within.TotalMilliseconds)}ms" : "")}");
+
+    private string LevelWord =>
+        Enum.IsDefined(Level) ? Json.WordOf(Level) : throw new ArgumentOutOfRangeException(nameof(Level), Level, "there is no such level");
 }
 
 /// <summary>The answer to a read or a write of shared data.</summary>
@@ -62,28 +63,3 @@ public enum SharedKind
 /// <param name="Kind">What it is.</param>
 /// <param name="Name">Its name.</param>
 public readonly record struct SharedName(SharedKind Kind, string Name);
-
-/// <summary>Reads what a node answers.</summary>
-internal static class SharedAnswer
-{
-    public static string WordOf(SharedLevel level) => level switch
-    {
-        SharedLevel.One => "one",
-        SharedLevel.Majority => "majority",
-        SharedLevel.All => "all",
-        _ => throw new ArgumentOutOfRangeException(nameof(level), level, "there is no such level"),
-    };
-
-    public static SharedAnswer<T> Read<T>(JsonElement answer, Func<JsonElement, T> valueOf)
-    {
-        var proof = answer.GetProperty("proof");
-        return new SharedAnswer<T>(
-            valueOf(answer.GetProperty("value")),
-            LevelOf(proof.GetProperty("level")),
-            LevelOf(proof.GetProperty("reached")),
-            [.. proof.GetProperty("nodes").EnumerateArray().Select(node => node.GetString()!)],
-            proof.GetProperty("members").GetInt32());
-    }
-
-    private static SharedLevel LevelOf(JsonElement word) => Enum.Parse<SharedLevel>(word.GetString()!, ignoreCase: true);
-}

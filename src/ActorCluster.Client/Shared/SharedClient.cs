@@ -25,12 +25,8 @@ public sealed class SharedClient : ISharedClient
     public SharedMap Map(string name) => new(this, PathOf(SharedKind.Map, name));
 
     /// <inheritdoc />
-    public async Task<IReadOnlyList<SharedName>> NamesAsync(CancellationToken cancellationToken = default)
-    {
-        var answer = await _calls.GetAsync(Route, cancellationToken).ConfigureAwait(false);
-        return [.. answer.GetProperty("names").EnumerateArray().Select(each => new SharedName(
-            Enum.Parse<SharedKind>(each.GetProperty("kind").GetString()!, ignoreCase: true), each.GetProperty("name").GetString()!))];
-    }
+    public async Task<IReadOnlyList<SharedName>> NamesAsync(CancellationToken cancellationToken = default) =>
+        (await _calls.GetAsync(Route, cancellationToken).ConfigureAwait(false)).Read<SharedName[]>("names");
 
     ISharedCounter ISharedClient.Counter(string name) => Counter(name);
 
@@ -40,9 +36,8 @@ public sealed class SharedClient : ISharedClient
 
     ISharedMap ISharedClient.Map(string name) => Map(name);
 
-    internal async Task<SharedAnswer<T>> ReadAsync<T>(
-        string path, SharedDemand demand, Func<JsonElement, T> valueOf, CancellationToken cancellationToken) =>
-        SharedAnswer.Read(await _calls.GetAsync($"{path}{demand.Query}", cancellationToken).ConfigureAwait(false), valueOf);
+    internal async Task<SharedAnswer<T>> ReadAsync<T>(string path, SharedDemand demand, CancellationToken cancellationToken) =>
+        AnswerOf<T>(await _calls.GetAsync($"{path}{demand.Query}", cancellationToken).ConfigureAwait(false));
 
     /// <summary>Writes.</summary>
     /// <param name="path">What.</param>
@@ -52,19 +47,16 @@ public sealed class SharedClient : ISharedClient
     /// another client meanwhile, would be back.
     /// </param>
     /// <param name="demand">At how many nodes.</param>
-    /// <param name="valueOf">Reads the value.</param>
     /// <param name="cancellationToken">Gives up.</param>
     internal async Task<SharedAnswer<T>> WriteAsync<T>(
-        string path,
-        ReadOnlyMemory<byte>? body,
-        Repetition repetition,
-        SharedDemand demand,
-        Func<JsonElement, T> valueOf,
-        CancellationToken cancellationToken)
+        string path, ReadOnlyMemory<byte>? body, Repetition repetition, SharedDemand demand, CancellationToken cancellationToken)
     {
         var request = new ApiRequest(HttpMethod.Post, $"{path}{demand.Query}", body);
-        return SharedAnswer.Read(await _calls.SendAsync(request, repetition, cancellationToken).ConfigureAwait(false), valueOf);
+        return AnswerOf<T>(await _calls.SendAsync(request, repetition, cancellationToken).ConfigureAwait(false));
     }
+
+    private static SharedAnswer<T> AnswerOf<T>(JsonElement response) =>
+        response.Read<SharedAnswer<T>>("proof") with { Value = response.Read<T>("value") };
 
     private static string PathOf(SharedKind kind, string name)
     {

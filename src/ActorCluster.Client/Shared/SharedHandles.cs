@@ -1,4 +1,3 @@
-using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -13,11 +12,8 @@ public sealed class SharedCounter : ISharedCounter
 
     /// <inheritdoc />
     public Task<SharedAnswer<long>> IncrementAsync(
-        long by = 1, SharedDemand demand = default, CancellationToken cancellationToken = default)
-    {
-        var body = Json.Write(writer => writer.WriteNumber("add", by));
-        return _shared.WriteAsync(_path, body, Repetition.OnlyIfNotDone, demand, ValueOf, cancellationToken);
-    }
+        long by = 1, SharedDemand demand = default, CancellationToken cancellationToken = default) =>
+        _shared.WriteAsync<long>(_path, Json.Of(new { add = by }), Repetition.OnlyIfNotDone, demand, cancellationToken);
 
     /// <inheritdoc />
     public Task<SharedAnswer<long>> DecrementAsync(
@@ -26,9 +22,7 @@ public sealed class SharedCounter : ISharedCounter
 
     /// <inheritdoc />
     public Task<SharedAnswer<long>> GetAsync(SharedDemand demand = default, CancellationToken cancellationToken = default) =>
-        _shared.ReadAsync(_path, demand, ValueOf, cancellationToken);
-
-    private static long ValueOf(JsonElement value) => value.GetInt64();
+        _shared.ReadAsync<long>(_path, demand, cancellationToken);
 }
 
 /// <inheritdoc cref="ISharedFlag" />
@@ -41,13 +35,11 @@ public sealed class SharedFlag : ISharedFlag
 
     /// <inheritdoc />
     public Task<SharedAnswer<bool>> EnableAsync(SharedDemand demand = default, CancellationToken cancellationToken = default) =>
-        _shared.WriteAsync(_path, body: null, Repetition.Idempotent, demand, ValueOf, cancellationToken);
+        _shared.WriteAsync<bool>(_path, body: null, Repetition.Idempotent, demand, cancellationToken);
 
     /// <inheritdoc />
     public Task<SharedAnswer<bool>> GetAsync(SharedDemand demand = default, CancellationToken cancellationToken = default) =>
-        _shared.ReadAsync(_path, demand, ValueOf, cancellationToken);
-
-    private static bool ValueOf(JsonElement value) => value.GetBoolean();
+        _shared.ReadAsync<bool>(_path, demand, cancellationToken);
 }
 
 /// <inheritdoc cref="ISharedSet" />
@@ -73,22 +65,13 @@ public sealed class SharedSet : ISharedSet
         IReadOnlyList<string> add,
         IReadOnlyList<string> remove,
         SharedDemand demand = default,
-        CancellationToken cancellationToken = default)
-    {
-        var body = Json.Write(writer =>
-        {
-            writer.WriteTexts("add", add);
-            writer.WriteTexts("remove", remove);
-        });
-        return _shared.WriteAsync(_path, body, Repetition.OnlyIfNotDone, demand, ValueOf, cancellationToken);
-    }
+        CancellationToken cancellationToken = default) =>
+        _shared.WriteAsync<IReadOnlyList<string>>(_path, Json.Of(new { add, remove }), Repetition.OnlyIfNotDone, demand, cancellationToken);
 
     /// <inheritdoc />
     public Task<SharedAnswer<IReadOnlyList<string>>> GetAsync(
         SharedDemand demand = default, CancellationToken cancellationToken = default) =>
-        _shared.ReadAsync(_path, demand, ValueOf, cancellationToken);
-
-    private static IReadOnlyList<string> ValueOf(JsonElement value) => [.. value.EnumerateArray().Select(member => member.GetString()!)];
+        _shared.ReadAsync<IReadOnlyList<string>>(_path, demand, cancellationToken);
 }
 
 /// <inheritdoc cref="ISharedMap" />
@@ -114,27 +97,12 @@ public sealed class SharedMap : ISharedMap
         IReadOnlyDictionary<string, string> set,
         IReadOnlyList<string> remove,
         SharedDemand demand = default,
-        CancellationToken cancellationToken = default)
-    {
-        var body = Json.Write(writer =>
-        {
-            writer.WriteStartObject("set");
-            foreach (var (key, value) in set)
-            {
-                writer.WriteString(((Bytes)key).Span, ((Bytes)value).Span);
-            }
-
-            writer.WriteEndObject();
-            writer.WriteTexts("remove", remove);
-        });
-        return _shared.WriteAsync(_path, body, Repetition.OnlyIfNotDone, demand, ValueOf, cancellationToken);
-    }
+        CancellationToken cancellationToken = default) =>
+        _shared.WriteAsync<IReadOnlyDictionary<string, string>>(
+            _path, Json.Of(new { set, remove }), Repetition.OnlyIfNotDone, demand, cancellationToken);
 
     /// <inheritdoc />
     public Task<SharedAnswer<IReadOnlyDictionary<string, string>>> GetAsync(
         SharedDemand demand = default, CancellationToken cancellationToken = default) =>
-        _shared.ReadAsync(_path, demand, ValueOf, cancellationToken);
-
-    private static IReadOnlyDictionary<string, string> ValueOf(JsonElement value) =>
-        value.EnumerateObject().ToDictionary(entry => entry.Name, entry => entry.Value.GetString()!, StringComparer.Ordinal);
+        _shared.ReadAsync<IReadOnlyDictionary<string, string>>(_path, demand, cancellationToken);
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -8,16 +9,9 @@ internal sealed class WorkflowSubscriptionsClient(ClusterCalls calls) : IWorkflo
     public async Task PutAsync(WorkflowSubscription subscription, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(subscription);
-        var body = Json.Write(json =>
-        {
-            json.WriteText("workflow", subscription.Workflow);
-            json.WriteString("action", subscription.Action.ToString().ToLowerInvariant());
-            json.WriteOptional("eventType", subscription.EventType);
-            json.WriteOptional("version", subscription.Version);
-            json.WriteOptional("eventName", subscription.EventName);
-            json.WriteBoolean("idFromKey", subscription.IdFromKey);
-            json.WriteBoolean("fromFirst", subscription.FromFirst);
-        });
+        var body = Json.Of(new SubscriptionBody(
+            subscription.Workflow, Json.WordOf(subscription.Action), subscription.EventType, subscription.Version, subscription.IdFromKey,
+            subscription.EventName, subscription.FromFirst));
         var request = new ApiRequest(HttpMethod.Put, PathOf(subscription.Topic, subscription.Group), body);
         await calls.SendAsync(request, Repetition.Idempotent, cancellationToken).ConfigureAwait(false);
     }
@@ -25,17 +19,7 @@ internal sealed class WorkflowSubscriptionsClient(ClusterCalls calls) : IWorkflo
     public async Task<IReadOnlyList<WorkflowSubscription>> ListAsync(CancellationToken cancellationToken = default)
     {
         var response = await calls.GetAsync("/v1/workflow-subscriptions", cancellationToken).ConfigureAwait(false);
-        return
-        [
-            .. response.GetProperty("subscriptions").EnumerateArray().Select(each =>
-                new WorkflowSubscription(each.Text("topic")!, each.Text("group")!, each.Text("workflow")!, each.Word<EventAction>("action"))
-                {
-                    EventType = each.Text("eventType"),
-                    Version = each.Text("version"),
-                    IdFromKey = each.GetProperty("idFromKey").GetBoolean(),
-                    EventName = each.Text("eventName"),
-                }),
-        ];
+        return response.Read<WorkflowSubscription[]>("subscriptions");
     }
 
     public Task<bool> DeleteAsync(string topic, string group, CancellationToken cancellationToken = default) =>

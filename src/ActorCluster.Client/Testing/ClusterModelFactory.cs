@@ -1,5 +1,5 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using ActorCluster.Client.Messages;
 
 namespace ActorCluster.Client.Testing;
 
@@ -13,17 +13,13 @@ public static class ClusterModelFactory
     private const long HoldMs = 30_000;
 
     /// <summary>A published event as a subscriber gets it.</summary>
-    public static Event Event(NewEvent published, long offset = 1, DateTimeOffset at = default, JsonSerializerOptions? json = null)
-    {
-        var stored = Client.Event.Of(JsonOf(published, offset, at, delivery: 1, json));
-        stored.Values = ValueSerializer.For(json);
-        return stored;
-    }
+    public static Event Event(NewEvent published, long offset = 1, DateTimeOffset at = default, JsonSerializerOptions? json = null) =>
+        new(WireOf(published, offset, at, delivery: 1, json)) { Values = ValueSerializer.For(json) };
 
     /// <summary>An event as a reader of its stream gets it.</summary>
     public static StreamEvent StreamEvent(
         NewEvent published, long version = 1, long offset = 1, DateTimeOffset at = default, JsonSerializerOptions? json = null) =>
-        new(EventWire.EventOf(JsonOf(published, offset, at, delivery: 1, json)), version) { Values = ValueSerializer.For(json) };
+        new(WireOf(published, offset, at, delivery: 1, json), version) { Values = ValueSerializer.For(json) };
 
     /// <summary>An event as <c>ReceiveAsync</c> gives it. The calls that settle or extend it go to <paramref name="settled"/>.</summary>
     public static ReceivedEvent ReceivedEvent(
@@ -31,7 +27,7 @@ public static class ClusterModelFactory
         JsonSerializerOptions? json = null)
     {
         var answer = new Wire.Topics.ReceiveResponse { Generation = 1, RedeliverAfterMs = HoldMs };
-        answer.Events.Add(EventWire.EventOf(JsonOf(published, offset, at, delivery, json)));
+        answer.Events.Add(WireOf(published, offset, at, delivery, json));
         var receiver = new GroupReceiver(CallsTo(settled, json), TimeProvider.System, () => 1);
         return new GroupReceiver.Batch(receiver, answer).Events().Single();
     }
@@ -42,7 +38,7 @@ public static class ClusterModelFactory
         JsonSerializerOptions? json = null)
     {
         var member = new GroupMember(CallsTo(settled, json), TimeSpan.FromMilliseconds(HoldMs), TimeProvider.System);
-        return new ConsumedEvent(EventWire.EventOf(JsonOf(published, offset, at, delivery: 1, json)), member);
+        return new ConsumedEvent(WireOf(published, offset, at, delivery: 1, json), member);
     }
 
     /// <summary>A saga. Each parameter gives the property of the same name.</summary>
@@ -53,25 +49,14 @@ public static class ClusterModelFactory
         string? parent = null, IEnumerable<string>? children = null, JsonSerializerOptions? json = null)
     {
         var values = ValueSerializer.For(json);
-        var saga = new
-        {
-            id,
-            definition,
-            status = status.ToString(),
-            input = input is null ? new JsonObject() : NodeOf(input),
-            outputs = outputs?.ToDictionary(output => output.Key, output => NodeOf(output.Value)) ?? [],
-            error,
-            stuck = stuckReason,
-            startedUnixMs = startedAt.ToUnixTimeMilliseconds(),
-            history = (history ?? []).Select(JsonOf),
-            next = (next ?? []).Select(JsonOf),
-            version,
-            parent,
-            children = children ?? [],
-        };
-        return new Saga(JsonSerializer.SerializeToElement(saga, JsonSerializerOptions.Web)) { Values = values };
+        var saga = new SagaMessages.Saga(
+            id, definition, status.ToString(), JsonOf(input ?? "{}"),
+            outputs?.ToDictionary(output => output.Key, output => JsonOf(output.Value)) ?? [], error,
+            Steps: [], Step: "", Attempt: 0, DueUnixMs: 0, startedAt.ToUnixTimeMilliseconds(), ChangedUnixMs: 0,
+            [.. (history ?? []).Select(WireOf)], version, parent, stuckReason, next?.Select(WireOf).ToArray(), children?.ToArray());
+        return new Saga(saga) { Values = values };
 
-        JsonNode? NodeOf(object? value) => JsonNode.Parse(values.WriteInput(value).Span);
+        JsonElement JsonOf(object? value) => JsonElement.Parse(values.WriteInput(value).Span);
     }
 
     /// <summary>The result of a query, for example <c>QueryTable(["item", "total"], [["lamp", 42]])</c>.</summary>
@@ -99,45 +84,26 @@ public static class ClusterModelFactory
     private static GroupCalls CallsTo(Action<EventSettlement>? settled, JsonSerializerOptions? json) =>
         new(new(new SettlementRecorder(settled), TimeSpan.Zero) { Values = ValueSerializer.For(json) }, "topic", "group", Member);
 
-    private static JsonElement JsonOf(NewEvent published, long offset, DateTimeOffset at, int delivery, JsonSerializerOptions? json) =>
-        JsonElement.Parse(Json.Write(writer =>
+    private static Wire.Topics.Event WireOf(NewEvent published, long offset, DateTimeOffset at, int delivery, JsonSerializerOptions? json)
+    {
+        var sent = EventWire.WireOf(published.With(ValueSerializer.For(json)), copies: true);
+        return new()
         {
-            writer.WriteNumber("offset", offset);
-            writer.WriteNumber("delivery", delivery);
-            writer.WriteString("at", at);
-            writer.WriteString("type", published.Type);
-            writer.WriteString("key", published.Key);
-            writer.WriteString("messageId", published.MessageId);
-            if (published.IsBinary)
-            {
-                writer.WriteBase64String("data", published.Data.Span);
-                writer.WriteString("encoding", "base64");
-            }
-            else
-            {
-                writer.WriteJson("data", published.With(ValueSerializer.For(json)).Data);
-            }
+            Offset = offset,
+            AtUnixMs = at.ToUnixTimeMilliseconds(),
+            Delivery = delivery,
+            Type = sent.Type,
+            Key = sent.Key,
+            Data = sent.Data,
+            IsBinary = sent.IsBinary,
+            MessageId = sent.MessageId,
+            Headers = { sent.Headers },
+        };
+    }
 
-            writer.WriteJson("headers", JsonSerializer.SerializeToUtf8Bytes(published.Headers ?? new Dictionary<string, string>()));
-        }).Span);
+    private static SagaMessages.SagaAttempt WireOf(SagaAttempt attempt) =>
+        new(attempt.At.ToUnixTimeMilliseconds(), attempt.Step, attempt.Attempt, attempt.IsCompensation, attempt.Outcome, attempt.Error);
 
-    private static object JsonOf(SagaAttempt attempt) => new
-    {
-        atUnixMs = attempt.At.ToUnixTimeMilliseconds(),
-        attempt.Step,
-        attempt.Attempt,
-        compensating = attempt.IsCompensation,
-        attempt.Outcome,
-        attempt.Error,
-    };
-
-    private static object JsonOf(SagaNext next) => new
-    {
-        next.Step,
-        next.Attempt,
-        compensating = next.IsCompensation,
-        dueUnixMs = next.Due?.ToUnixTimeMilliseconds() ?? 0,
-        next.Waiting,
-        next.Subject,
-    };
+    private static SagaMessages.SagaOpenStep WireOf(SagaNext next) =>
+        new(next.Step, next.Attempt, next.IsCompensation, next.Due?.ToUnixTimeMilliseconds() ?? 0, next.Waiting, next.Subject);
 }

@@ -141,6 +141,4 @@ public class Event
     /// <exception cref="JsonException">The data are no such object.</exception>
     /// <exception cref="NotSupportedException">The type has no way to take one of the members.</exception>
     public T? DataAs<T>() => Values.Read<T>(Data);
-
-    internal static Event Of(JsonElement json) => new(EventWire.EventOf(json));
 }

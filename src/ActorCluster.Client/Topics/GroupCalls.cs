@@ -176,6 +176,5 @@ internal sealed class GroupCalls(ClusterCalls calls, string topic, string group,
         JsonNamingPolicy.KebabCaseLower.ConvertName(settle.Verb.ToString()),
         new { member, settle.Generation, settle.Offsets, settle.Reason, settle.DelayMs, settle.Deliveries });
 
-    private ApiRequest Post(string verb, object body) =>
-        new(HttpMethod.Post, $"{_path}/{verb}", JsonSerializer.SerializeToUtf8Bytes(body, TopicsClient.BodyOptions));
+    private ApiRequest Post(string verb, object body) => new(HttpMethod.Post, $"{_path}/{verb}", Json.Lenient(body));
 }

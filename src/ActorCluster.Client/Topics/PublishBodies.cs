@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
@@ -13,30 +14,38 @@ internal static class PublishBodies
             ? Repetition.Idempotent
             : Repetition.OnlyIfNotDone;
 
-    public static ReadOnlyMemory<byte> Of(P.PublishRequest request) => Json.Write(writer => Write(writer, request));
+    public static ReadOnlyMemory<byte> Of(P.PublishRequest request) => Json.Of(ListOf(BatchOf(request)));
 
     /// <summary>Without the list around a single event, which would count as two levels of its data's depth.</summary>
-    public static ReadOnlyMemory<byte> Shallow(P.PublishRequest request) => request.Events.Count != 1
-        ? Of(request)
-        : Json.Write(writer =>
-        {
-            WriteOptions(writer, request);
-            WriteFields(writer, request.Events[0]);
-        });
-
-    public static ReadOnlyMemory<byte> Of(IEnumerable<EventBatch> batches) => Json.Write(writer =>
+    public static ReadOnlyMemory<byte> Shallow(P.PublishRequest request)
     {
-        writer.WriteStartArray("batches");
-        foreach (var batch in batches)
+        var list = ListOf(BatchOf(request));
+        return Json.Of(list.Events is not [var only] ? (object)list : new
         {
-            writer.WriteStartObject();
-            writer.WriteText("topic", batch.Topic);
-            Write(writer, EventWire.RequestOf(batch));
-            writer.WriteEndObject();
-        }
+            list.ExpectedLastOffset,
+            list.ExpectedVersions,
+            list.DeliverAt,
+            list.DelayMs,
+            only.Type,
+            only.Key,
+            only.MessageId,
+            only.Headers,
+            only.ExpiresAfterMs,
+            only.Data,
+            only.Encoding,
+        });
+    }
 
-        writer.WriteEndArray();
-    });
+    public static ReadOnlyMemory<byte> Of(IEnumerable<EventBatch> batches) =>
+        Json.Of(new BatchesBody([.. batches.Select(EventWire.RequestOf).Select(BatchOf)]));
+
+    public static BatchBody BatchOf(P.PublishRequest request) => new(
+        request.Topic,
+        [.. request.Events.Select(BodyOf)],
+        request.HasExpectedLastOffset ? request.ExpectedLastOffset : null,
+        request.ExpectedVersions.Count > 0 ? request.ExpectedVersions.ToDictionary(each => each.Key, each => each.Version) : null,
+        request.DeliverAtUnixMs != 0 ? DateTimeOffset.FromUnixTimeMilliseconds(request.DeliverAtUnixMs) : null,
+        request.DelayMs != 0 ? request.DelayMs : null);
 
     /// <summary>A command in protobuf's JSON form: a put if the key has a version (null: any), and publishes in that branch.</summary>
     public static object Transaction(Bytes key, Bytes value, long? version, IEnumerable<EventBatch> batches)
@@ -76,85 +85,16 @@ internal static class PublishBodies
     private static IEnumerable<KeyValuePair<string, string>>? HeadersOf(NewEvent each) =>
         each.Headers?.Where(header => header.Value is not null);
 
-    public static void Write(Utf8JsonWriter writer, P.PublishRequest request)
-    {
-        WriteOptions(writer, request);
-        writer.WriteStartArray("events");
-        foreach (var each in request.Events)
-        {
-            writer.WriteStartObject();
-            WriteFields(writer, each);
-            writer.WriteEndObject();
-        }
+    private static PublishBody ListOf(BatchBody batch) =>
+        new(batch.Events, batch.ExpectedLastOffset, batch.ExpectedVersions, batch.DeliverAt, batch.DelayMs);
 
-        writer.WriteEndArray();
-    }
-
-    /// <summary>Leaves out what is not set, because a node of an earlier release refuses fields that it does not know.</summary>
-    private static void WriteOptions(Utf8JsonWriter writer, P.PublishRequest request)
-    {
-        if (request.HasExpectedLastOffset)
-        {
-            writer.WriteNumber("expectedLastOffset", request.ExpectedLastOffset);
-        }
-
-        if (request.ExpectedVersions.Count > 0)
-        {
-            writer.WriteStartObject("expectedVersions");
-            foreach (var expected in request.ExpectedVersions)
-            {
-                writer.WriteNumber(expected.Key, expected.Version);
-            }
-
-            writer.WriteEndObject();
-        }
-
-        if (request.DeliverAtUnixMs != 0)
-        {
-            writer.WriteString("deliverAt", DateTimeOffset.FromUnixTimeMilliseconds(request.DeliverAtUnixMs));
-        }
-
-        WriteUnlessZero(writer, "delayMs", request.DelayMs);
-    }
-
-    private static void WriteFields(Utf8JsonWriter writer, P.NewEvent each)
-    {
-        writer.WriteString("type", each.Type);
-        writer.WriteString("key", each.Key);
-        if (each.MessageId.Length > 0)
-        {
-            writer.WriteString("messageId", each.MessageId);
-        }
-
-        if (each.Headers.Count > 0)
-        {
-            writer.WriteStartObject("headers");
-            foreach (var header in each.Headers)
-            {
-                writer.WriteString(header.Name, header.Value);
-            }
-
-            writer.WriteEndObject();
-        }
-
-        WriteUnlessZero(writer, "expiresAfterMs", each.ExpiresAfterMs);
-        writer.WritePropertyName("data");
-        if (each.IsBinary)
-        {
-            writer.WriteBase64StringValue(each.Data.Span);
-            writer.WriteString("encoding", "base64");
-        }
-        else
-        {
-            writer.WriteRawValue(each.Data.Span, skipInputValidation: true);
-        }
-    }
-
-    private static void WriteUnlessZero(Utf8JsonWriter writer, string name, long number)
-    {
-        if (number != 0)
-        {
-            writer.WriteNumber(name, number);
-        }
-    }
+    /// <summary>Binary data is written in base64, and JSON as it is.</summary>
+    private static NewEventBody BodyOf(P.NewEvent each) => new(
+        each.IsBinary ? (object)each.Data.Memory : new Bytes(each.Data.Memory),
+        each.Type,
+        each.Key,
+        each.MessageId.Length > 0 ? each.MessageId : null,
+        each.Headers.Count > 0 ? each.Headers.ToDictionary(header => header.Name, header => header.Value) : null,
+        each.IsBinary ? "base64" : null,
+        each.ExpiresAfterMs != 0 ? each.ExpiresAfterMs : null);
 }

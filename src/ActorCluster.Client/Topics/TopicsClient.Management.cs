@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
-using System.Text.Json.Serialization;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
@@ -11,10 +10,6 @@ namespace ActorCluster.Client;
 public sealed partial class TopicsClient
 {
     internal ClusterCalls Calls => _calls;
-
-    /// <summary>What is null is left out, and gets the cluster's default.</summary>
-    internal static JsonSerializerOptions BodyOptions { get; } =
-        new(JsonSerializerDefaults.Web) { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
 
     /// <summary>Receives the path of a request that changed settings, and each warning of the node about it.</summary>
     internal Action<string, string>? Warn { get; set; }
@@ -31,7 +26,7 @@ public sealed partial class TopicsClient
 
         var request = new ApiRequest(HttpMethod.Post, "/v1/events", PublishBodies.Of(batches));
         var answer = await _calls.SendAsync(request, PublishBodies.RepetitionOf(batches), cancellationToken).ConfigureAwait(false);
-        return answer.GetProperty("batches").Deserialize<PublishedBatch[]>(BodyOptions)!;
+        return answer.Read<PublishedBatch[]>("batches");
     }
 
     /// <inheritdoc />
@@ -149,12 +144,9 @@ public sealed partial class TopicsClient
     private async Task SetAsync(HttpMethod method, string path, object settings, CancellationToken cancellationToken)
     {
         var response = await SendAsync(method, path, settings, Repetition.Idempotent, cancellationToken).ConfigureAwait(false);
-        if (response.TryGetProperty("warnings", out var warnings))
+        foreach (var warning in response.Optional("warnings")?.Read<string[]>() ?? [])
         {
-            foreach (var warning in warnings.EnumerateArray())
-            {
-                Warn?.Invoke(path, $"{warning}");
-            }
+            Warn?.Invoke(path, warning);
         }
     }
 
@@ -184,8 +176,8 @@ public sealed partial class TopicsClient
 
     private Task<JsonElement> SendAsync(
         HttpMethod method, string path, object body, Repetition repetition, CancellationToken cancellation) =>
-        _calls.SendAsync(new ApiRequest(method, path, JsonSerializer.SerializeToUtf8Bytes(body, BodyOptions)), repetition, cancellation);
+        _calls.SendAsync(new ApiRequest(method, path, Json.Lenient(body)), repetition, cancellation);
 
     private async Task<T> ReadAsync<T>(string path, string field, CancellationToken cancellation) =>
-        (await _calls.GetAsync(path, cancellation).ConfigureAwait(false)).GetProperty(field).Deserialize<T>(BodyOptions)!;
+        (await _calls.GetAsync(path, cancellation).ConfigureAwait(false)).Read<T>(field);
 }

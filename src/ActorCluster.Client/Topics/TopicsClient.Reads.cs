@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Text.Json;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -11,13 +10,13 @@ public sealed partial class TopicsClient
 
     /// <inheritdoc />
     public async Task<TopicSummary?> GetAsync(string topic, CancellationToken cancellationToken = default) =>
-        (await _calls.FindAsync(PathOf(topic), cancellationToken).ConfigureAwait(false))?.Deserialize<TopicSummary>(BodyOptions);
+        (await _calls.FindAsync(PathOf(topic), cancellationToken).ConfigureAwait(false))?.Read<TopicSummary>();
 
     /// <inheritdoc />
     public async Task<GroupSummary?> GetGroupAsync(string topic, string group, CancellationToken cancellationToken = default)
     {
         var found = await _calls.GetAsync(PathOf(topic, group), cancellationToken).ConfigureAwait(false);
-        return found.GetProperty("exists").GetBoolean() ? found.Deserialize<GroupSummary>(BodyOptions) : null;
+        return found.GetProperty("exists").GetBoolean() ? found.Read<GroupSummary>() : null;
     }
 
     /// <inheritdoc />
@@ -40,11 +39,11 @@ public sealed partial class TopicsClient
                 continue;
             }
 
-            var events = page.GetProperty("events").EnumerateArray().Select(json => Event.Of(json));
+            var events = page.GetProperty("events").EnumerateArray()
+                .Select(json => new Event(EventWire.EventOf(json)) { Values = _calls.Values });
             foreach (var each in events.TakeWhile(each => each.Offset <= end))
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                each.Values = _calls.Values;
                 yield return each;
             }
 

@@ -1,19 +1,30 @@
-using System.Buffers;
 using System.Runtime.InteropServices;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 
 namespace ActorCluster.Client;
 
-/// <summary>Writes the bodies of requests. An application's values pass through <see cref="ValueSerializer"/> first.</summary>
+/// <summary>Writes requests and reads responses. An application's values pass through <see cref="ValueSerializer"/> first.</summary>
 internal static class Json
 {
-    private const int MaxDepth = 1000;
+    /// <summary>Data of an event can be 1000 levels deep, and stand in a few levels of the answer's own.</summary>
+    public const int MaxDepth = 1010;
 
-    private static readonly JsonWriterOptions Writing = new()
+    /// <summary>A null is left out. It gets the cluster's default, and an earlier release refuses fields that it does not know.</summary>
+    private static readonly JsonSerializerOptions Plain = new(JsonSerializerDefaults.Web)
     {
+        DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
         MaxDepth = MaxDepth,
+        TypeInfoResolver = new DefaultJsonTypeInfoResolver(),
+        Converters = { new JsonStringEnumConverter() },
+    };
+
+    private static readonly JsonSerializerOptions Exact = new(Plain)
+    {
+        Converters = { new StrictText(), new Verbatim<Bytes>(json => json), new Verbatim<JsonElement>(Raw) },
     };
 
     /// <summary>The JSON of a part, byte for byte.</summary>
@@ -22,49 +33,61 @@ internal static class Json
     /// <summary>JSON without the byte order mark that a saved file can begin with.</summary>
     public static ReadOnlySpan<byte> WithoutMark(Bytes json) => json.Span is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : json.Span;
 
-    /// <summary>Writes a body.</summary>
-    public static ReadOnlyMemory<byte> Write(Action<Utf8JsonWriter> write)
+    /// <summary>Writes a body. Its <see cref="JsonElement"/> and <see cref="Bytes"/> members are JSON, and are copied unchecked.</summary>
+    /// <exception cref="ArgumentException">A string has half of a surrogate pair.</exception>
+    public static ReadOnlyMemory<byte> Of(object body) => JsonSerializer.SerializeToUtf8Bytes(body, Exact);
+
+    /// <summary>Writes a body, and replaces half of a surrogate pair, such as a shortened error message can have.</summary>
+    public static ReadOnlyMemory<byte> Lenient(object body) => JsonSerializer.SerializeToUtf8Bytes(body, Plain);
+
+    /// <summary>An application's JSON as the member of a body.</summary>
+    /// <exception cref="ActorClusterException">It is not JSON.</exception>
+    public static JsonElement Parse(string name, Bytes json)
     {
-        var body = new ArrayBufferWriter<byte>(initialCapacity: 512);
-        using (var writer = new Utf8JsonWriter(body, Writing))
-        {
-            writer.WriteStartObject();
-            write(writer);
-            writer.WriteEndObject();
-        }
-
-        return body.WrittenMemory;
-    }
-
-    /// <summary>Writes a property that is a text.</summary>
-    /// <exception cref="ArgumentException">The text has half of a surrogate pair.</exception>
-    public static void WriteText(this Utf8JsonWriter writer, string name, string text) => writer.WriteString(name, ((Bytes)text).Span);
-
-    /// <summary>Writes a property that is a list of texts.</summary>
-    /// <exception cref="ArgumentException">A text has half of a surrogate pair.</exception>
-    public static void WriteTexts(this Utf8JsonWriter writer, string name, IReadOnlyList<string> texts)
-    {
-        writer.WriteStartArray(name);
-        foreach (var text in texts)
-        {
-            writer.WriteStringValue(((Bytes)text).Span);
-        }
-
-        writer.WriteEndArray();
-    }
-
-    /// <summary>Writes a property that is JSON.</summary>
-    /// <exception cref="ActorClusterException">It is none.</exception>
-    public static void WriteJson(this Utf8JsonWriter writer, string name, Bytes json)
-    {
-        writer.WritePropertyName(name);
         try
         {
-            writer.WriteRawValue(WithoutMark(json));
+            return JsonElement.Parse(WithoutMark(json));
         }
-        catch (Exception e) when (e is JsonException or ArgumentException)
+        catch (JsonException e)
         {
             throw new ActorClusterException(ErrorCodes.Invalid, $"the {name} is not JSON: {e.Message}");
         }
+    }
+
+    public static string WordOf(Enum value) => value.ToString().ToLowerInvariant();
+
+    public static T ParseWord<T>(string? word)
+        where T : struct, Enum => Enum.Parse<T>(word!, ignoreCase: true);
+
+    public static T Read<T>(this JsonElement json) => json.Deserialize<T>(Plain)!;
+
+    public static T Read<T>(this JsonElement json, string name) => json.GetProperty(name).Read<T>();
+
+    /// <summary>Returns null if the field is absent or null.</summary>
+    public static JsonElement? Optional(this JsonElement json, string name) =>
+        json.TryGetProperty(name, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
+
+    public static string? Text(this JsonElement json, string name) => json.Optional(name)?.GetString();
+
+    private sealed class Verbatim<T>(Func<T, Bytes> jsonOf) : JsonConverter<T>
+    {
+        public override T Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => throw new NotSupportedException();
+
+        public override void Write(Utf8JsonWriter writer, T value, JsonSerializerOptions options) =>
+            writer.WriteRawValue(jsonOf(value).Span, skipInputValidation: true);
+    }
+
+    private sealed class StrictText : JsonConverter<string>
+    {
+        /// <summary>A null in a list or a map is refused too.</summary>
+        public override bool HandleNull => true;
+
+        public override string? Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => reader.GetString();
+
+        public override void Write(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            writer.WriteStringValue(((Bytes)value).Span);
+
+        public override void WriteAsPropertyName(Utf8JsonWriter writer, string value, JsonSerializerOptions options) =>
+            writer.WritePropertyName(((Bytes)value).Span);
     }
 }

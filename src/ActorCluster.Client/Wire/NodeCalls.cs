@@ -11,8 +11,7 @@ namespace ActorCluster.Client.Wire;
 /// <param name="answersWithin">A call whose answer has not begun after this long has failed; null: while the endpoint lives.</param>
 internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSpan? answersWithin)
 {
-    // Data of an event can be 1000 levels deep, and stand in a few levels of the answer's own.
-    public static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = 1010 };
+    public static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = Json.MaxDepth };
 
     private readonly Uri _address = Endpoints.ToUri(endpoint);
     private readonly Patience _patience = new(answersWithin);

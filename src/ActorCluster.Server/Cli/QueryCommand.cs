@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.ReadModels;
 using ActorCluster.Server.Client;
@@ -67,24 +68,19 @@ internal static class QueryCommand
     {
         if (answer.GetProperty("truncated").GetBoolean())
         {
-            var count = answer.GetProperty("rows").GetArrayLength();
+            var shown = answer.GetProperty("rows").GetArrayLength();
             Stdio.Error.WriteLine(
-                $"only the first {count} rows are shown; there are more: narrow the query, or page with limit and offset");
+                $"only the first {shown} rows are shown; there are more: narrow the query, or page with limit and offset");
         }
 
-        if (answer.TryGetProperty("stale", out var stale) && stale.GetArrayLength() > 0)
+        if (answer.Optional("stale")?.Read<string[]>() is [_, ..] stale)
         {
-            Stdio.Error.WriteLine(
-                $"the answer lacks the latest changes of {PlainText.OneLine(string.Join(", ", stale.EnumerateArray()))}");
+            Stdio.Error.WriteLine($"the answer lacks the latest changes of {PlainText.OneLine(string.Join(", ", stale))}");
         }
 
-        if (answer.TryGetProperty("skipped", out var skipped))
+        foreach (var (model, count) in answer.Optional("skipped")?.Read<Dictionary<string, long>>() ?? [])
         {
-            foreach (var model in skipped.EnumerateObject())
-            {
-                Stdio.Error.WriteLine(
-                    $"read model {PlainText.OneLine(model.Name)} has skipped {model.Value} of its events: 'readmodel show' says why");
-            }
+            Stdio.Error.WriteLine($"read model {PlainText.OneLine(model)} has skipped {count} of its events: 'readmodel show' says why");
         }
     }
 

@@ -19,7 +19,7 @@ public sealed class DirectionTests
     private static readonly string[][] Client =
     [
         ["Polyfills"],
-        ["Values", "Tls"],
+        ["Values", "Tls", "Messages"],
         ["Wire"],
         ["Keys", "Topics", "Sagas", "Schedules", "Subscriptions", "ReadModels", "Registers", "Shared", "Administration"],
         [SourceFolders.Top],

@@ -25,4 +25,25 @@ public sealed class JsonTests(EventNode node) : IClassFixture<EventNode>
 
         Assert.Equal("""{"text":"🍵"}""", new Bytes(((Core.Sagas.SagaQueryResult)answer.Result!).Saga.Input).ToString());
     }
+
+    [Fact]
+    public void A_commit_has_only_the_fields_that_are_used_and_copies_JSON_byte_for_byte()
+    {
+        var commit = new AtomicCommit().IfMissing("a").Put("a", new byte[] { 0xFF }).StartSaga("d", (Bytes)"""{ "a": "\ud83d" }""", "s");
+
+        Assert.Equal(
+            """{"conditions":[{"key":"a","exists":false}],"put":[{"key":"a","valueBase64":"/w=="}],"start":"""
+                + """[{"definition":"d","id":"s","input":{ "a": "\ud83d" }}]}""",
+            new Bytes(commit.ToBody(ValueSerializer.Default)).ToString());
+    }
+
+    [Fact]
+    public async Task A_string_that_would_arrive_changed_is_refused()
+    {
+        var shared = node.Client.Shared;
+        await Assert.ThrowsAnyAsync<ArgumentException>(() => shared.Set("s").AddAsync("\ud83d"));
+        await Assert.ThrowsAnyAsync<ArgumentException>(() => shared.Set("s").AddAsync(null!));
+        await Assert.ThrowsAnyAsync<ArgumentException>(() => shared.Map("m").SetAsync("\ud83d", "value"));
+        await Assert.ThrowsAnyAsync<ArgumentException>(() => shared.Map("m").SetAsync("key", "\ud83d"));
+    }
 }

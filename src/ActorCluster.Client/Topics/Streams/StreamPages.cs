@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -7,9 +8,7 @@ namespace ActorCluster.Client;
 /// <param name="Events">The events of the page.</param>
 /// <param name="Next">The version at which the next page begins; null if this is the last.</param>
 /// <param name="Snapshot">The snapshot before the page, if one was asked for and exists.</param>
-internal sealed record StreamResponse(long Version, StreamEvent[] Events, long? Next, PageSnapshot? Snapshot);
-
-internal sealed record PageSnapshot(long Version, byte[] Data);
+internal sealed record StreamResponse(long Version, StreamEvent[] Events, long? Next, SnapshotReply? Snapshot);
 
 /// <summary>Reads a stream over HTTP.</summary>
 internal sealed class StreamPages(ClusterCalls calls)
@@ -43,12 +42,7 @@ internal sealed class StreamPages(ClusterCalls calls)
         var json = await calls.GetAsync(path, cancellation, level).ConfigureAwait(false);
         var events = json.GetProperty("events").EnumerateArray()
             .Select(each => new StreamEvent(EventWire.EventOf(each), each.GetProperty("version").GetInt64()) { Values = calls.Values });
-        return new(
-            json.GetProperty("version").GetInt64(),
-            [.. events],
-            json.TryGetProperty("nextVersion", out var next) ? next.GetInt64() : null,
-            json.TryGetProperty("snapshot", out var snapshot)
-                ? new(snapshot.GetProperty("version").GetInt64(), snapshot.GetProperty("data").GetBytesFromBase64())
-                : null);
+        var snapshot = json.Optional("snapshot")?.Read<SnapshotReply>();
+        return new(json.Read<long>("version"), [.. events], json.Optional("nextVersion")?.GetInt64(), snapshot);
     }
 }

@@ -1,5 +1,6 @@
 using System.Reflection;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -22,7 +23,7 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
         ApplicationCode.HashOf([AggregateType<T>.Instance.CodeFingerprint, calls.Values.Fingerprint, TimeZoneInfo.Local.Id]);
 
     /// <returns>Null if the snapshot cannot be read.</returns>
-    public Fold<T>? Restore(PageSnapshot snapshot, bool hasTwin)
+    public Fold<T>? Restore(SnapshotReply snapshot, bool hasTwin)
     {
         try
         {
@@ -53,9 +54,8 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
 
         try
         {
-            var body = new { name = s_name, tag = Tag, fold.Last!.Version, fold.Last.Offset, data = DataOf(fold, json) };
-            var path = StreamPages.PathOf(topic, key, "/snapshot");
-            var request = new ApiRequest(HttpMethod.Put, path, JsonSerializer.SerializeToUtf8Bytes(body, TopicsClient.BodyOptions));
+            var body = new SnapshotBody(s_name, fold.Last!.Version, fold.Last.Offset, DataOf(fold, json), Tag);
+            var request = new ApiRequest(HttpMethod.Put, StreamPages.PathOf(topic, key, "/snapshot"), Json.Lenient(body));
             await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
         }
         catch (ActorClusterException failure)

@@ -43,8 +43,6 @@ internal sealed record KafkaMember(
 /// <summary>A group of Kafka's classic protocol. It is replicated, so any node can coordinate it, and a failover loses nothing.</summary>
 internal sealed record KafkaGroup(string Name)
 {
-    public const string ConsumerType = "consumer";
-
     public GroupState State { get; init; }
 
     public int Generation { get; init; }

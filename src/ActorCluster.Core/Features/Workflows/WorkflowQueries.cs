@@ -1,4 +1,3 @@
-using System.Text;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Reading;
@@ -157,45 +156,3 @@ internal sealed record ParkedWorkQuery(string? Id, int Limit) : RuleQuery
 internal sealed record ParkedItem(string Id, WorkKind Kind, string Name, int TaskId, string Reason);
 
 internal sealed record ParkedWork(IReadOnlyList<ParkedItem> Items) : QueryResult;
-
-/// <summary>The instances whose status, custom status, execution or parked items have changed after a position.</summary>
-internal sealed record WorkflowFeedQuery(long After, int Limit) : RuleQuery
-{
-    public bool WithPayloads { get; init; }
-
-    /// <summary>The <see cref="WorkflowFeed.End"/> of the reader's page from position 0. Earlier purges are no gap.</summary>
-    public long BeganAt { get; init; }
-
-    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
-        (new DeferredResult(context.Store, rows => (Read(rows), null)), null);
-
-    private WorkflowFeed Read(IStoreReader rows)
-    {
-        var (totals, infos) = (new Totals(rows), new InfoReader(rows, WithPayloads));
-        var hasGap = After > 0 && Math.Max(After, BeganAt) < totals.LastDroppedChange;
-        List<WorkflowChange> changes = [];
-        foreach (var row in rows.Rows(WorkflowTables.Feed, WorkflowTables.KeyOf(After + 1).Span.ToArray(), []))
-        {
-            if (changes.Count > 0 && (changes.Count >= Limit || infos.IsPageFull))
-            {
-                return new(changes, changes[^1].Number, hasGap) { End = totals.LastNumber };
-            }
-
-            var id = Encoding.UTF8.GetString(row.Value.AsSpan(1));
-            changes.Add(new(new StoreKeyReader(row.Key).Number(), id, row.Value[0] == 0 ? infos.Find(id) : null));
-        }
-
-        return new(changes, totals.LastNumber, hasGap) { End = totals.LastNumber };
-    }
-}
-
-/// <summary>The workflow is null if the instance was purged.</summary>
-internal sealed record WorkflowChange(long Number, string Id, WorkflowInfo? Workflow);
-
-/// <param name="Changes">In the order of their numbers.</param>
-/// <param name="Position">Where the next query continues.</param>
-/// <param name="HasGap">Whether the reader has missed purges, and must start again from position 0.</param>
-internal sealed record WorkflowFeed(IReadOnlyList<WorkflowChange> Changes, long Position, bool HasGap) : QueryResult
-{
-    public long End { get; init; }
-}

@@ -1,10 +1,8 @@
-using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Administration;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Http;
-using ActorCluster.Http.Spaces;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -50,8 +48,7 @@ internal static class EverySpace
     {
         try
         {
-            var json = await client.ResponseOfAsync(cluster => cluster.Spaces.ListAsync(stop));
-            return json.Deserialize<SpaceList>(HttpReplies.Json)!.Spaces;
+            return await new SpacesClient(client).ListInDetailAsync(stop);
         }
         catch (ActorClusterException cause) when (cause.Code == ErrorCodes.PermissionDenied)
         {

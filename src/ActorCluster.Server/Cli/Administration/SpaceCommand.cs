@@ -2,8 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
-using ActorCluster.Http;
-using ActorCluster.Http.Spaces;
+using ActorCluster.Client.Messages;
 
 namespace ActorCluster.Server.Cli;
 
@@ -50,7 +49,7 @@ internal static class SpaceCommand
 
     private static void Print(JsonElement json)
     {
-        var (spaces, nodes) = json.Deserialize<SpaceList>(HttpReplies.Json)!;
+        var (spaces, nodes) = json.Read<SpaceList>();
         if (spaces.Count == 0)
         {
             Stdio.Out.WriteLine("there is only the default space");

@@ -12,7 +12,7 @@ internal static class JsonArguments
     {
         try
         {
-            return text is null ? null : JsonElement.Parse(text);
+            return text is null ? null : JsonElement.Parse(Encoding.UTF8.GetBytes(text));
         }
         catch (JsonException cause)
         {

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
@@ -29,25 +28,12 @@ internal static class SagaCommand
         : throw new FormatException($"a saga needs an ID, and '{parsed.GetValue(Id)}' is none");
 
     /// <summary>JSON as it was given, on one line: .NET can write no text with half an emoji, as JavaScript cuts them.</summary>
-    internal static Bytes? JsonOf(string? given, string what)
+    internal static Bytes? JsonOf(string? given, string what) => JsonArguments.Parse(given?.TrimStart('\uFEFF'), what) switch
     {
-        if (given is null)
-        {
-            return null;
-        }
-
-        var json = Encoding.UTF8.GetBytes(given.TrimStart('\uFEFF'));
-        try
-        {
-            return JsonElement.Parse(json).ValueKind == JsonValueKind.Null
-                ? throw new FormatException($"{what} is null")
-                : new Bytes(JsonText.OneLine(json)!.Value);
-        }
-        catch (JsonException e)
-        {
-            throw new FormatException($"{what} is not JSON: {JsonText.ProblemIn(json) ?? JsonText.ProblemOf(e)}");
-        }
-    }
+        null => (Bytes?)null,
+        { ValueKind: JsonValueKind.Null } => throw new FormatException($"{what} is null"),
+        { } json => new Bytes(JsonText.OneLine(Json.Raw(json).Memory)!.Value),
+    };
 
     private static Command Start()
     {
@@ -61,24 +47,23 @@ internal static class SagaCommand
         return command.Printing(async (client, parsed, cancellation) =>
         {
             var name = parsed.GetValue(definition)!;
+            var body = new
+            {
+                definition = File.Exists(name) ? (object?)JsonOf(TextBytes.Decode(File.ReadAllBytes(name)), name) : name,
+                input = JsonOf(parsed.GetValue(input), "the input"),
+                id = NewIdOf(parsed.GetValue(id)),
+                delay = parsed.GetValue(delay),
+                startAt = parsed.GetValue(at),
+                version = parsed.GetValue(version),
+            };
             try
             {
-                return await StartAsync(client, parsed, Write, cancellation);
+                return await StartAsync(client, parsed, body, cancellation);
             }
             catch (ActorClusterException e)
                 when (!File.Exists(name) && e.Message.StartsWith("there is no saga definition", StringComparison.Ordinal))
             {
                 throw new ActorClusterException(e.Code, $"there is no file '{PlainText.OneLine(name)}' here, and {e.Message}");
-            }
-
-            void Write(Utf8JsonWriter json)
-            {
-                var file = File.Exists(name) ? JsonOf(TextBytes.Decode(File.ReadAllBytes(name)), name) : null;
-                json.WriteJson("definition", file ?? (Bytes)JsonSerializer.Serialize(name));
-                WriteInputAndId(json, parsed.GetValue(input), parsed.GetValue(id));
-                json.WriteOptional("delay", parsed.GetValue(delay));
-                json.WriteOptional("startAt", parsed.GetValue(at));
-                json.WriteJson("version", JsonSerializer.Serialize(parsed.GetValue(version)));
             }
         });
     }
@@ -95,29 +80,16 @@ internal static class SagaCommand
         return command.Printing((client, parsed, cancellation) => StartAsync(
             client,
             parsed,
-            json =>
-            {
-                json.WriteText("like", parsed.NameOf(earlier));
-                WriteInputAndId(json, parsed.GetValue(input), parsed.GetValue(id));
-            },
+            new { like = parsed.NameOf(earlier), input = JsonOf(parsed.GetValue(input), "the input"), id = NewIdOf(parsed.GetValue(id)) },
             cancellation));
     }
 
-    private static void WriteInputAndId(Utf8JsonWriter json, string? input, string? id)
-    {
-        if (JsonOf(input, "the input") is { } given)
-        {
-            json.WriteJson("input", given);
-        }
-
-        json.WriteOptional("id", id is null ? null : ApiCalls.Checked("--id", id));
-    }
+    private static string? NewIdOf(string? id) => id is null ? null : ApiCalls.Checked("--id", id);
 
     /// <summary>Unlike the client's start, this lets the node draw the ID and read the times. So it cannot be repeated.</summary>
-    private static async Task<Printout> StartAsync(
-        ClusterCalls client, ParseResult parsed, Action<Utf8JsonWriter> write, CancellationToken cancellation)
+    private static async Task<Printout> StartAsync(ClusterCalls client, ParseResult parsed, object body, CancellationToken cancellation)
     {
-        var request = new ApiRequest(HttpMethod.Post, SagasClient.Route, Json.Write(write));
+        var request = new ApiRequest(HttpMethod.Post, SagasClient.Route, Json.Of(body));
         var saga = await client.SendAsync(request, Repetition.OnlyIfNotDone, cancellation);
         return parsed.GetValue(Wait) ? await AtEndAsync(client, saga, cancellation) : new Printout(saga, saga.Text("id")!);
     }

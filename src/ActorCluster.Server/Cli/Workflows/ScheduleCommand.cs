@@ -2,9 +2,9 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.Http.Schedules;
 using ActorCluster.Server.Client;
 using static ActorCluster.Server.Cli.EventOptions;
 
@@ -79,7 +79,7 @@ internal static class ScheduleCommand
             return new Printout(new { schedules }, () =>
             {
                 var table = Tables.Of("schedule", "status", "when", "does", "next", "latest");
-                foreach (var each in schedules.Select(json => new Schedule(json)))
+                foreach (var each in schedules.Select(Schedule.Of))
                 {
                     var latest = each.Recent is [var run, ..] ? $"{Words.Of(run.Outcome)} {Time(run.ScheduledAt)}" : "";
                     var next = each.Next is [var first, ..] ? Time(first) : "";
@@ -105,7 +105,7 @@ internal static class ScheduleCommand
 
     private static void Print(JsonElement json)
     {
-        var schedule = new Schedule(json);
+        var schedule = Schedule.Of(json);
         var definition = schedule.Definition;
         Fields.Print(
             ("schedule", schedule.Name), ("status", Words.Of(schedule.Status)), ("problem", schedule.Problem), ("when", When(definition)),

@@ -78,12 +78,12 @@ internal sealed class HealthApi(Replica replica)
         var reason = alarm is not null ? $"ALARM {alarm}"
             : query["serializable"] == "true" ? null : await ProblemAsync(replica, context.RequestAborted);
         var status = reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
-        await HttpReplies.WriteAsync(context, new { health = reason is null ? "true" : "false", reason = reason ?? "" }, status);
+        await HttpReplies.WriteAsync(context, new RouteShapes.HealthReply(reason is null ? "true" : "false", reason ?? ""), status);
     }
 
     /// <summary><c>GET /version</c>: etcd's clients choose their paths and features by it.</summary>
     public static Task VersionAsync(HttpContext context) =>
-        HttpReplies.WriteAsync(context, new { etcdserver = KvRequests.EtcdVersion, etcdcluster = KvRequests.EtcdVersion });
+        HttpReplies.WriteAsync(context, new RouteShapes.VersionReply(KvRequests.EtcdVersion, KvRequests.EtcdVersion));
 
     /// <summary>Why a node does not serve now; null if it does.</summary>
     public static async Task<string?> ProblemAsync(Replica replica, CancellationToken cancellationToken)
@@ -109,34 +109,16 @@ internal sealed class HealthApi(Replica replica)
     public async Task StatusAsync(HttpContext context)
     {
         var status = replica.Status();
-        await HttpReplies.WriteAsync(context, new
-        {
-            name = status.Name.Name,
-            role = status.Role,
-            term = status.Term.Value,
-            leader = status.Leader?.Name,
-            last = status.Last.Value,
-            commit = status.Commit.Value,
-            applied = status.Applied.Value,
-            revision = status.Revision,
-            @base = status.Base.Value,
-            snapshot = status.Snapshot.Value,
-            voters = status.Voters.Select(voter => voter.Name),
-            outgoing = status.Outgoing.Select(voter => voter.Name),
-            learners = status.Learners.Select(learner => learner.Name),
-            clusterId = replica.ClusterId.ToString("x16"),
-            memberId = replica.MemberId(replica.Name).ToString("x16"),
-            warnings = status.Warnings,
-            breakers = new BreakersApi(replica).JsonOf(context, replica.Breakers.Status()),
-            readModels = replica.QueryService.Status().Select(model => new
-            {
-                name = model.Name,
-                topic = model.Topic,
-                position = model.Position.Value,
-                skipped = model.Skipped,
-                lastSkipped = replica.Gate.MayReadAll(context) ? model.LastSkipped : null, // It may quote an event.
-                problem = model.Problem is not null && replica.Gate.HidesDetails(context) ? "only root may see the cause" : model.Problem,
-            }),
-        });
+        var models = replica.QueryService.Status().Select(model => new RouteShapes.ReadModelPosition(
+            model.Name, model.Topic, model.Position.Value, model.Skipped,
+            replica.Gate.MayReadAll(context) ? model.LastSkipped : null, // It may quote an event.
+            model.Problem is not null && replica.Gate.HidesDetails(context) ? "only root may see the cause" : model.Problem));
+        await HttpReplies.WriteAsync(context, new RouteShapes.StatusReply(
+            status.Name.Name, status.Role, status.Term.Value, status.Leader?.Name, status.Last.Value, status.Commit.Value,
+            status.Applied.Value, status.Revision, status.Base.Value, status.Snapshot.Value, NamesOf(status.Voters),
+            NamesOf(status.Outgoing), NamesOf(status.Learners), $"{replica.ClusterId:x16}", $"{replica.MemberId(replica.Name):x16}",
+            [.. status.Warnings], new BreakersApi(replica).RepliesOf(context, replica.Breakers.Status()), [.. models]));
+
+        static string[] NamesOf(IEnumerable<NodeId> members) => [.. members.Select(member => member.Name)];
     }
 }

@@ -34,19 +34,10 @@ internal sealed class BreakersApi(Replica replica)
     /// <summary><c>POST /v1/breakers/{name}/reset</c></summary>
     public Task ResetAsync(HttpContext context) => AnswerAsync(context, BreakerMove.Reset, NameOf(context));
 
-    public IEnumerable<object> JsonOf(HttpContext context, IEnumerable<BreakerStatus> breakers) => breakers.Select(breaker => new
-    {
-        name = breaker.Dependency,
-        state = breaker.State.ToString().ToLowerInvariant(),
-        reason = replica.Gate.HidesDetails(context) ? null : breaker.Reason,
-        retryAtUnixMs = breaker.RetryAt?.ToUnixTimeMilliseconds(),
-        openings = breaker.Openings,
-        active = breaker.Active,
-        succeeded = breaker.Succeeded,
-        failed = breaker.Failed,
-        slow = breaker.Slow,
-        refused = breaker.Refused,
-    });
+    public RouteShapes.Breaker[] RepliesOf(HttpContext context, IEnumerable<BreakerStatus> breakers) =>
+        [.. breakers.Select(each => new RouteShapes.Breaker(
+            each.Dependency, Words.Of(each.State), replica.Gate.HidesDetails(context) ? null : each.Reason,
+            each.RetryAt?.ToUnixTimeMilliseconds(), each.Openings, each.Active, each.Succeeded, each.Failed, each.Slow, each.Refused))];
 
     private async Task AnswerAsync(HttpContext context, BreakerMove move, string name)
     {
@@ -60,7 +51,7 @@ internal sealed class BreakersApi(Replica replica)
             null => HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{member} does not answer"),
             [] when move == BreakerMove.Reset => HttpReplies.FailAsync(
                 context, StatusCodes.Status404NotFound, "not_found", $"{member} has no breaker '{name}': no call was made"),
-            var breakers => HttpReplies.WriteAsync(context, new { node = member.Name, breakers = JsonOf(context, breakers) }),
+            var breakers => HttpReplies.WriteAsync(context, new BreakersReply(member.Name, RepliesOf(context, breakers))),
         });
     }
 

@@ -47,3 +47,6 @@ internal sealed class CommitApi(Replica replica)
         await HttpReplies.WriteAsync(context, new CommitReply(answer.Revision, isRepeat, published, sagaIds, workflowIds));
     }
 }
+
+internal sealed record CommitReply(
+    long Revision, bool IsRepeat, IEnumerable<PublishedReply> Batches, IEnumerable<string> SagaIds, IEnumerable<string> WorkflowIds);

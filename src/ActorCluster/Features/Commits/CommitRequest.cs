@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Http.Workflows;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;

@@ -1,4 +1,5 @@
 using ActorCluster.Auth;
+using ActorCluster.Client.Messages;
 using ActorCluster.Grpc.DurableTask;
 using ActorCluster.Http.Routing;
 using ActorCluster.Kv;

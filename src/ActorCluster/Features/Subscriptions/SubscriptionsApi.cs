@@ -1,4 +1,5 @@
 using ActorCluster.Auth;
+using ActorCluster.Client.Messages;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Http.Routing;

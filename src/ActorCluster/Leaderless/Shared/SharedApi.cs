@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
-using ActorCluster.Machine.Wire;
 using ActorCluster.Shared;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Http.RouteShapes;
@@ -39,15 +38,13 @@ internal sealed class SharedApi(Replica replica)
     }
 
     /// <summary><c>GET /v1/shared</c></summary>
-    public Task NamesAsync(HttpContext context) => AnswerAsync(context, async () =>
+    public async Task NamesAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context);
         var names = await replica.Shared.NamesAsync(context.RequestAborted);
-        await HttpReplies.WriteAsync(context, new
-        {
-            names = names.Select(known => new { kind = known.Kind.ToString().ToLowerInvariant(), name = known.Name }),
-        });
-    });
+        var replies = names.Select(known => new RouteShapes.SharedName(Words.Of(known.Kind), known.Name));
+        await HttpReplies.WriteAsync(context, new SharedNames([.. replies]));
+    }
 
     /// <summary><c>GET /v1/shared/counters/{name}</c></summary>
     public Task CounterAsync(HttpContext context) =>
@@ -102,47 +99,30 @@ internal sealed class SharedApi(Replica replica)
             .ChangeAsync(Entries(body, "set"), Texts(body, "remove"), demand, context.RequestAborted);
     });
 
-    private static Task ReadAsync<T>(HttpContext context, Func<SharedDemand, Task<SharedAnswer<T>>> read) =>
-        AnswerAsync(context, async () =>
-        {
-            var answer = await read(DemandOf(context));
-            if (!answer.IsReached)
-            {
-                await HttpReplies.FailAsync(
-                    context,
-                    StatusCodes.Status503ServiceUnavailable,
-                    "unavailable",
-                    $"only {Names(answer)} of {answer.Members} members answered in time; level=one reads what this node has");
-                return;
-            }
-
-            await HttpReplies.WriteAsync(context, new { value = answer.Value, proof = ProofOf(answer) });
-        });
-
-    private static Task WriteAsync<T>(HttpContext context, Func<SharedDemand, Task<SharedAnswer<T>>> write) =>
-        AnswerAsync(context, async () =>
-        {
-            var answer = await write(DemandOf(context));
-            if (answer.IsReached)
-            {
-                await HttpReplies.WriteAsync(context, new { value = answer.Value, proof = ProofOf(answer) });
-                return;
-            }
-
-            var note = $"only {Names(answer)} of {answer.Members} members confirmed it in time: it is kept there and will spread; do not repeat it";
-            await HttpReplies.WriteAsync(context, new { value = answer.Value, note, proof = ProofOf(answer) }, StatusCodes.Status202Accepted);
-        });
-
-    private static async Task AnswerAsync(HttpContext context, Func<Task> answer)
+    private static async Task ReadAsync<T>(HttpContext context, Func<SharedDemand, Task<SharedAnswer<T>>> read)
     {
-        try
+        var answer = await read(DemandOf(context));
+        if (!answer.IsReached)
         {
-            await answer();
+            throw new ReadUnavailableException(
+                $"only {Names(answer)} of {answer.Members} members answered in time; level=one reads what this node has");
         }
-        catch (CommandFailedException refused)
+
+        await HttpReplies.WriteAsync(context, new { value = answer.Value, proof = ProofOf(answer) });
+    }
+
+    private static async Task WriteAsync<T>(HttpContext context, Func<SharedDemand, Task<SharedAnswer<T>>> write)
+    {
+        var answer = await write(DemandOf(context));
+        if (answer.IsReached)
         {
-            await HttpReplies.FailAsync(context, new Failure { Code = refused.Code, Message = refused.Message });
+            await HttpReplies.WriteAsync(context, new { value = answer.Value, proof = ProofOf(answer) });
+            return;
         }
+
+        var note = $"only {Names(answer)} of {answer.Members} members confirmed it in time: "
+            + "it is kept there and will spread; do not repeat it";
+        await HttpReplies.WriteAsync(context, new { value = answer.Value, note, proof = ProofOf(answer) }, StatusCodes.Status202Accepted);
     }
 
     private static SharedDemand DemandOf(HttpContext context)
@@ -162,17 +142,10 @@ internal sealed class SharedApi(Replica replica)
 
     private static string NameOf(HttpContext context) => context.NameInPath("name");
 
-    private static object ProofOf<T>(SharedAnswer<T> answer) => new
-    {
-        level = Word(answer.Level),
-        reached = Word(answer.Reached),
-        nodes = answer.Nodes.Select(each => each.Name),
-        members = answer.Members,
-    };
+    private static SharedProof ProofOf<T>(SharedAnswer<T> answer) =>
+        new(Words.Of(answer.Level), Words.Of(answer.Reached), [.. answer.Nodes.Select(each => each.Name)], answer.Members);
 
     private static string Names<T>(SharedAnswer<T> answer) => answer.Nodes.Count == 0 ? "0" : string.Join(", ", answer.Nodes);
-
-    private static string Word(SharedLevel level) => level.ToString().ToLowerInvariant();
 
     private static List<string> Texts(JsonElement body, string name) => JsonBodies.Optional(body, name) switch
     {

@@ -1,11 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using static ActorCluster.Client.Messages.SagaMessages;
 using RegisterProof = ActorCluster.Client.RegisterProof;
 
 namespace ActorCluster.Http;
 
 /// <summary>
-/// For the OpenAPI document: the bodies that routes read or write field by field. A parameter with a default is an optional field.
+/// Bodies for the OpenAPI document. A parameter with a default is an optional field. Most routes read or write these field by field, so
 /// <c>OpenApiSpec</c> holds them against real answers.
 /// </summary>
 internal static class RouteShapes
@@ -59,20 +60,7 @@ internal static class RouteShapes
 
     internal sealed record SagaPage(Saga[] Sagas, string? Next, string[]? Warnings = null);
 
-    internal sealed record Saga(
-        string Id, string Definition, string Status, JsonElement Input, Dictionary<string, JsonElement> Outputs, string? Error,
-        string[] Steps, string Step, int Attempt, long DueUnixMs, long StartedUnixMs, long ChangedUnixMs, SagaAttempt[] History,
-        int? Version = null, string? Parent = null, string? Stuck = null, SagaOpenStep[]? Next = null, string[]? Children = null,
-        string[]? Warnings = null);
-
-    internal sealed record SagaAttempt(long AtUnixMs, string Step, int Attempt, bool Compensating, string Outcome, string? Error);
-
-    internal sealed record SagaOpenStep(string Step, int Attempt, bool Compensating, long DueUnixMs, string? Waiting, string? Subject);
-
     internal sealed record QueryBody(string Sql, Dictionary<string, JsonElement>? Parameters = null, int? MaxRows = null);
-
-    internal sealed record QueryReply(
-        string[] Columns, JsonElement[][] Rows, bool Truncated, string[]? Stale = null, Dictionary<string, long>? Skipped = null);
 
     internal sealed record RegisterReply(string Key, long Version, RegisterProof Proof, string? Value = null, string? Base64 = null);
 

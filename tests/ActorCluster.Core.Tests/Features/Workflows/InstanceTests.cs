@@ -226,16 +226,4 @@ public sealed class InstanceTests
             ? [.. page.Select(each => each.Id), .. All(query with { After = next })]
             : _rig.Ask<WorkflowPage>(query).Workflows.Select(each => each.Id);
     }
-
-    [Fact]
-    public void The_feed_has_each_instance_once_and_reports_purges()
-    {
-        _rig.Start("b");
-        _rig.Turn("a", End());
-        var feed = _rig.Ask<WorkflowFeed>(new WorkflowFeedQuery(0, 10));
-        _rig.Do(new PurgeWorkflow("a"));
-
-        Assert.Equal(["b", "a"], feed.Changes.Select(each => each.Id));
-        Assert.True(_rig.Ask<WorkflowFeed>(new WorkflowFeedQuery(feed.Position, 10)).Changes is [{ Id: "a", Workflow: null }]);
-    }
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Http.Routing;

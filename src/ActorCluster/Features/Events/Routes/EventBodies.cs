@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Core.Events;
 using Microsoft.AspNetCore.Http;
 

@@ -6,20 +6,6 @@ using ActorCluster.Events;
 namespace ActorCluster.Http;
 
 // The bodies of the routes of topics and groups. The OpenAPI document is made from them.
-internal sealed record PublishBody(
-    IReadOnlyList<NewEventBody> Events, long? ExpectedLastOffset = null, Dictionary<string, long>? ExpectedVersions = null,
-    DateTimeOffset? DeliverAt = null, long? DelayMs = null);
-
-internal sealed record NewEventBody(
-    JsonElement Data, string Type = "", string Key = "", string? MessageId = null, Dictionary<string, string>? Headers = null,
-    string? Encoding = null, long? ExpiresAfterMs = null);
-
-internal sealed record BatchesBody(IReadOnlyList<BatchBody> Batches);
-
-internal sealed record BatchBody(
-    string Topic, IReadOnlyList<NewEventBody> Events, long? ExpectedLastOffset = null, Dictionary<string, long>? ExpectedVersions = null,
-    DateTimeOffset? DeliverAt = null, long? DelayMs = null);
-
 internal sealed record FetchBody(string Member, int Max = EventRequests.DefaultPage, long WaitMs = 0, long? RedeliverAfterMs = null);
 
 internal sealed record AckBody(string Member, long Offset);

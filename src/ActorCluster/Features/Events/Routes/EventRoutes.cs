@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Auth;
+using ActorCluster.Client.Messages;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Grpc;

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorCluster.Client.Messages;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
@@ -78,15 +79,6 @@ internal sealed class StreamsApi(Replica replica)
         await HttpReplies.WriteAsync(context, new SavedReply(body.Version));
     }
 }
-
-/// <param name="Name">Tells apart the states that are folded from one stream.</param>
-/// <param name="Version">Of the last event that the state includes.</param>
-/// <param name="Offset">Of the same event.</param>
-/// <param name="Data">The state, in base64.</param>
-/// <param name="Tag">Names the code that made the state.</param>
-internal sealed record SnapshotBody(string Name, long Version, long Offset, byte[] Data, string Tag = "");
-
-internal sealed record SnapshotReply(long Version, byte[] Data);
 
 internal sealed record StreamReply(
     long Version, IEnumerable<EventReply> Events,

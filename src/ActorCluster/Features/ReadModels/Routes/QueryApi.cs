@@ -94,7 +94,7 @@ internal sealed class QueryApi(Replica replica)
                 sql, parameters, maxRows, HttpReads.LevelOf(context), rights, context.RequestAborted);
             ReadHeaders.Prove(context.Response.Headers, table.Proof!);
             var (stale, skipped) = (table.Stale.Count == 0 ? null : table.Stale, table.Skipped.Count == 0 ? null : table.Skipped);
-            var json = new Reply(table.Columns, table.Rows, table.IsTruncated, stale, skipped);
+            var json = new QueryReply(table.Columns, table.Rows, table.IsTruncated, stale, skipped);
             await (isCsv ? WriteCsvAsync(context, table) : HttpReads.WriteAsync(context, table.Proof!, json));
         }
         catch (QueryRefusedException refusal)
@@ -107,10 +107,10 @@ internal sealed class QueryApi(Replica replica)
         }
     }
 
-    private sealed record Reply(
+    internal sealed record QueryReply(
         IReadOnlyList<string> Columns,
         IReadOnlyList<IReadOnlyList<object?>> Rows,
         bool Truncated,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Stale,
-        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, long>? Skipped);
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? Stale = null,
+        [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyDictionary<string, long>? Skipped = null);
 }

@@ -20,14 +20,14 @@ internal sealed class ReadModelsApi(Replica replica)
         var web = routes.Http(RouteScope.Space, replica => new ReadModelsApi(replica));
         var queries = routes.Http(RouteScope.Space, replica => new QueryApi(replica));
         queries.Route("GET", "/v1/query", api => api.GetAsync, Request(CheckQuery),
-            new("query", "Runs one SELECT", typeof(QueryReply))
+            new("query", "Runs one SELECT", typeof(QueryApi.QueryReply))
             {
                 Query = [QueryParameter.Required("sql"), new("maxRows", typeof(int)), Format],
                 AlsoAs = "text/csv",
                 IsRead = true,
             });
         queries.Route("POST", "/v1/query", api => api.PostAsync, Request(CheckQuery),
-            new("queryWithParameters", "Runs one SELECT with parameters", typeof(QueryReply), typeof(QueryBody))
+            new("queryWithParameters", "Runs one SELECT with parameters", typeof(QueryApi.QueryReply), typeof(QueryBody))
             {
                 Query = [Format],
                 AlsoAs = "text/csv",

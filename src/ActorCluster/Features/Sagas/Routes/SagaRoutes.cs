@@ -3,6 +3,7 @@ using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
 using Microsoft.AspNetCore.Http;
+using static ActorCluster.Client.Messages.SagaMessages;
 using static ActorCluster.Http.RouteShapes;
 using static ActorCluster.Http.Routing.AccessRule;
 using static ActorCluster.NamedPermissions;

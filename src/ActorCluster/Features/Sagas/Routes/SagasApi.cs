@@ -230,17 +230,10 @@ internal sealed class SagasApi(Replica replica)
 
     private static string IdOf(HttpContext context) => context.NameInPath("id");
 
-    private static async Task MovedAsync(HttpContext context, Answer answer, params IEnumerable<string> warnings)
+    private static Task MovedAsync(HttpContext context, Answer answer, params IEnumerable<string> warnings)
     {
-        if (answer.Failure is { } failure)
-        {
-            await HttpReplies.FailAsync(context, failure);
-        }
-        else
-        {
-            var moved = new JsonObject { ["id"] = IdOf(context), ["status"] = answer.Results[0].SagaAdvanced.Status.ToLowerInvariant() };
-            await HttpReplies.WriteAsync(context, moved.WithWarnings(warnings));
-        }
+        var status = answer.EnsureSuccess().Results[0].SagaAdvanced.Status.ToLowerInvariant();
+        return HttpReplies.WriteAsync(context, new JsonObject { ["id"] = IdOf(context), ["status"] = status }.WithWarnings(warnings));
     }
 
     /// <summary>The saga once it has ended or the time is over; null where nobody can say: then it is as if nobody had waited.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Schedules;

@@ -1,4 +1,5 @@
 using ActorCluster.Auth;
+using ActorCluster.Client.Messages;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Http.Routing;
 using ActorCluster.Schedules;

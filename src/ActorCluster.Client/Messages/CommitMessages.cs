@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace ActorCluster.Http.Commits;
+namespace ActorCluster.Client.Messages;
 
 // The bodies of POST /v1/commit. The OpenAPI document is made from them, and CommitRequest accepts exactly their fields.
 internal sealed record CommitBody(
@@ -10,14 +10,14 @@ internal sealed record CommitBody(
 
 internal sealed record ConditionBody(
     string? Key = null, string? KeyBase64 = null, bool? Exists = null, long? Version = null, long? ModRevision = null,
-    long? CreateRevision = null, JsonElement? Value = null, string? ValueBase64 = null);
+    long? CreateRevision = null, object? Value = null, string? ValueBase64 = null);
 
 internal sealed record StreamConditionBody(string Topic, string Key, long Version);
 
 internal sealed record AcknowledgeBody(string Topic, string Group, string Member, long Generation, long Offset, int Delivery);
 
 internal sealed record KeyPutBody(
-    string? Key = null, string? KeyBase64 = null, JsonElement? Value = null, string? ValueBase64 = null, long? Lease = null);
+    string? Key = null, string? KeyBase64 = null, object? Value = null, string? ValueBase64 = null, long? Lease = null);
 
 internal sealed record KeyDeleteBody(string? Key = null, string? KeyBase64 = null);
 
@@ -27,6 +27,3 @@ internal sealed record CommitSagaBody(
 internal sealed record CommitWorkflowBody(
     string Name, string? Id = null, JsonElement? Input = null, string? Version = null, string? Traceparent = null,
     string? Tracestate = null);
-
-internal sealed record CommitReply(
-    long Revision, bool IsRepeat, IEnumerable<PublishedReply> Batches, IEnumerable<string> SagaIds, IEnumerable<string> WorkflowIds);

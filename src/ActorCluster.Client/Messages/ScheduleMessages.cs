@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace ActorCluster.Http.Schedules;
+namespace ActorCluster.Client.Messages;
 
 // The bodies of the routes of schedules. The OpenAPI document is made from them.
 internal sealed record ScheduleBody(

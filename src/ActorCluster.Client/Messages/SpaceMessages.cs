@@ -1,4 +1,4 @@
-namespace ActorCluster.Http.Spaces;
+namespace ActorCluster.Client.Messages;
 
 /// <param name="Replicas">3 or 5.</param>
 /// <param name="QuotaBytes">The limit of all its data; 0 for none.</param>
