@@ -1,10 +1,9 @@
 using Akka.Configuration;
-using Akka.TestKit.Xunit2;
 
 namespace ActorCluster.Tests.Harness;
 
 /// <summary>A test of actors with a temporary folder, which is deleted after the last actor has stopped.</summary>
-public abstract class FolderTestKit : TestKit
+public abstract class FolderTestKit : PatientTestKit
 {
     protected FolderTestKit(string hocon = "")
         : this(_ => hocon)

@@ -5,7 +5,6 @@ using ActorCluster.Events;
 using ActorCluster.Machine.Wire;
 using ActorCluster.ReadModels;
 using ActorCluster.Settings;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Node;
@@ -14,7 +13,7 @@ namespace ActorCluster.Tests.Node;
 /// A node that had not read its log within requests.timeout, because its cluster was only being founded or its journal was long, ended every subscription and every fetch at it with an
 /// exception, and its read models failed with an error.
 /// </summary>
-public sealed class NodeWithoutStateSpec : TestKit
+public sealed class NodeWithoutStateSpec : PatientTestKit
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
 
@@ -61,7 +60,7 @@ public sealed class NodeWithoutStateSpec : TestKit
             var parts = ReadModels.SteppedNode.PartsOf(slow, Path.Combine(folder, "read-models.db"), progress);
             using var store = parts.Store;
             using var lane = new ProjectionLane(progress.Models[0], Lane.Live, parts, Sys.Log);
-            await EventFilter.Error().ExpectAsync(0, () => lane.StepAsync(looks: true));
+            await EventFilter.Error().ExpectAsync(0, TimeSpan.FromSeconds(1), () => lane.StepAsync(looks: true));
             Assert.True(lane is { State: { IsProjecting: false, Problem: null }, Interval: not null });
         }
         finally

@@ -1,13 +1,12 @@
 using ActorCluster.Breakers;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Breakers;
 
 /// <summary>Breakers and their workers, with a clock that the spec moves.</summary>
-public class CircuitBreakersSpec : TestKit
+public class CircuitBreakersSpec : PatientTestKit
 {
     private static readonly BreakerRule Rule = new(2, TimeSpan.FromMinutes(1), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(5));
 
@@ -85,14 +84,14 @@ public class CircuitBreakersSpec : TestKit
             await Task.Delay(Timeout.Infinite, token);
             return "never";
         }, default);
-        await begun.Task.WaitAsync(TimeSpan.FromSeconds(5));
+        await begun.Task.WaitAsync(LocalCluster.Patience);
         AwaitCondition(() =>
         {
             Clock.Advance(Rule.CallTimeout);
             return call.IsCompleted;
         });
         await Assert.ThrowsAsync<TimeoutException>(() => call);
-        await cancelled.Task.WaitAsync(TimeSpan.FromSeconds(5));
+        await cancelled.Task.WaitAsync(LocalCluster.Patience);
 
         // The clock may be past the breaker's rest by now: what counts is that it opened.
         ExpectChange("fragile", BreakerState.Closed, BreakerState.Open);
@@ -124,7 +123,7 @@ public class CircuitBreakersSpec : TestKit
             await Task.Delay(Timeout.Infinite, token);
             return "never";
         }, caller.Token);
-        await begun.Task.WaitAsync(TimeSpan.FromSeconds(5));
+        await begun.Task.WaitAsync(LocalCluster.Patience);
         await caller.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => call);
         Assert.Equal("ok", await SucceedAsync("fragile"));

@@ -3,12 +3,11 @@ using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Settings;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Events;
 
-public sealed class GroupCallsSpec : TestKit
+public sealed class GroupCallsSpec : PatientTestKit
 {
     private readonly SetClock _clock = new();
 

@@ -2,14 +2,13 @@ using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Settings;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using Answer = ActorCluster.Machine.Wire.Answer;
 
 namespace ActorCluster.Tests.Events;
 
 /// <summary>A node that has not yet applied what another one has acknowledged.</summary>
-public sealed class LaggingNodeSpec : TestKit
+public sealed class LaggingNodeSpec : PatientTestKit
 {
     private readonly Topics _leader;
     private readonly Topics _lagging;

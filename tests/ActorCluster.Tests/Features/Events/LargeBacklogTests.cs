@@ -3,13 +3,12 @@ using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Events;
 
 /// <summary>A member looks for a free key behind many large events of a key that is held.</summary>
-public sealed class LargeBacklogTests : TestKit
+public sealed class LargeBacklogTests : PatientTestKit
 {
     [Theory]
     [InlineData(140, 6)]

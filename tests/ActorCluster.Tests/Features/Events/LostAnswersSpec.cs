@@ -4,7 +4,6 @@ using ActorCluster.Events;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Client;
 using ActorCluster.Tests.Sagas;
-using Akka.TestKit.Xunit2;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Xunit;
 using Answer = ActorCluster.Machine.Wire.Answer;
@@ -13,7 +12,7 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Tests.Events;
 
 /// <summary>Members in a node whose calls fail. With one attempt, any attempt that is charged shows as a dead letter.</summary>
-public sealed class LostAnswersSpec : TestKit, IAsyncLifetime
+public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
 {
     private static readonly EventSettings Settings = new(TimeSpan.FromSeconds(30), 10, 1000);
 

@@ -5,14 +5,13 @@ using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Tests.Events;
 
 /// <summary>Subscribers and consumer groups at a node without a cluster.</summary>
-public class TopicsSpec : TestKit
+public class TopicsSpec : PatientTestKit
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
 

@@ -4,13 +4,12 @@ using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using Akka.TestKit.Xunit2;
 using Google.Protobuf;
 using Xunit;
 
 namespace ActorCluster.Tests.Kv;
 
-public sealed class KeyCompactionTests : TestKit
+public sealed class KeyCompactionTests : PatientTestKit
 {
     private readonly FakeReplica _replica;
 

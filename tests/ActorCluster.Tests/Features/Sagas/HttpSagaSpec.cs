@@ -11,14 +11,13 @@ using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Tests.Sagas;
 
 /// <summary>Sagas in JSON against a service that answers as real ones do, well and badly.</summary>
-public sealed class HttpSagaSpec : TestKit
+public sealed class HttpSagaSpec : PatientTestKit
 {
     private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(20);
 

@@ -8,14 +8,13 @@ using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Tests.Sagas;
 
 /// <summary>What a person does to sagas on a leader without a cluster. An attempt that failed is repeated after an hour.</summary>
-public class SagaInterventionsSpec : TestKit
+public class SagaInterventionsSpec : PatientTestKit
 {
     private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(10);
 

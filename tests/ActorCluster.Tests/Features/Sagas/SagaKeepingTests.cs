@@ -14,7 +14,7 @@ using Xunit;
 namespace ActorCluster.Tests.Sagas;
 
 /// <summary>How sagas outlast their actors, and where ended ones are kept and for how long.</summary>
-public class SagaKeepingTests() : FolderTestKit("akka.test.single-expect-default = 30s, akka.test.filter-leeway = 30s")
+public class SagaKeepingTests : FolderTestKit
 {
     private static readonly TimeSpan s_hour = TimeSpan.FromHours(1);
 

@@ -8,14 +8,13 @@ using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Tests.Sagas;
 
 /// <summary>Sagas on a leader without a cluster. Every call that a step makes is noted by its idempotency key.</summary>
-public class SagaSpec : TestKit
+public class SagaSpec : PatientTestKit
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
 

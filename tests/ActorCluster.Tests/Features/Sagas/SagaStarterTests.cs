@@ -2,7 +2,6 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
-using Akka.TestKit.Xunit2;
 using Google.Protobuf;
 using Xunit;
 using Failure = ActorCluster.Machine.Wire.Failure;
@@ -10,7 +9,7 @@ using Failure = ActorCluster.Machine.Wire.Failure;
 namespace ActorCluster.Tests.Sagas;
 
 /// <summary>Sagas that are started together with other things, as one command.</summary>
-public sealed class SagaStarterTests : TestKit
+public sealed class SagaStarterTests : PatientTestKit
 {
     private const string Order = """{"name":"order","steps":[{"name":"pay","action":{"url":"http://h/{input.who}"}}]}""";
 

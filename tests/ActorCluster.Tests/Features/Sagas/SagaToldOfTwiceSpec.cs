@@ -12,7 +12,7 @@ namespace ActorCluster.Tests.Sagas;
 /// A client repeated the start of a saga at a node that had not yet applied the first start: saga.started was published twice, because whether
 /// the saga was new was decided by that node's own, older state instead of by the entry.
 /// </summary>
-public class SagaToldOfTwiceSpec : Akka.TestKit.Xunit2.TestKit
+public class SagaToldOfTwiceSpec : PatientTestKit
 {
     [Fact]
     public async Task A_saga_that_is_started_again_at_a_node_that_lags_is_told_of_once()

@@ -8,13 +8,12 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
-using Akka.TestKit.Xunit2;
 using Google.Protobuf;
 
 namespace ActorCluster.Tests.Remoting;
 
 /// <summary>An actor system with remoting as the product has it, and transports of a test's own beside it.</summary>
-public abstract class TransportTestKit(string settings = "") : TestKit(Config(settings), "spec")
+public abstract class TransportTestKit(string settings = "") : PatientTestKit(Config(settings), "spec")
 {
     protected static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 

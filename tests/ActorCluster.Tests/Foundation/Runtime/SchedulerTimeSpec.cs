@@ -7,13 +7,12 @@ using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Runtime;
 
 /// <summary>Whatever waits at a node waits by its actor system's scheduler, here by a clock that the spec moves.</summary>
-public class SchedulerTimeSpec : TestKit
+public class SchedulerTimeSpec : PatientTestKit
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(10);
 

@@ -1,12 +1,11 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Runtime;
 
-public sealed class SleepingSchedulerSpec() : TestKit(ConfigurationFactory.ParseString(
+public sealed class SleepingSchedulerSpec() : PatientTestKit(ConfigurationFactory.ParseString(
     "akka.scheduler.implementation = \"ActorCluster.SleepingScheduler, ActorCluster\""))
 {
     private static readonly TimeSpan Soon = TimeSpan.FromMilliseconds(20);

@@ -1,10 +1,9 @@
 using Akka.Event;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests;
 
-public sealed class TaskObservationTests() : TestKit("akka.test.single-expect-default = 60s")
+public sealed class TaskObservationTests : PatientTestKit
 {
     [Fact]
     public async Task A_failure_is_logged_with_its_cause_and_a_cancellation_is_not()

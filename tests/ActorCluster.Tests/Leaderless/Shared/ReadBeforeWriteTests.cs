@@ -1,11 +1,10 @@
 using ActorCluster.Shared;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Shared;
 
-public sealed class ReadBeforeWriteTests : TestKit
+public sealed class ReadBeforeWriteTests : PatientTestKit
 {
     [Fact]
     public async Task A_removal_has_not_reached_its_level_if_its_read_has_not()

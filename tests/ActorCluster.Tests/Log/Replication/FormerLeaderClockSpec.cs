@@ -1,13 +1,13 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Replication;
 
-public sealed class FormerLeaderClockSpec() : TestKit("akka.scheduler.implementation = \"ActorCluster.SleepingScheduler, ActorCluster\"")
+public sealed class FormerLeaderClockSpec() : PatientTestKit(
+    "akka.scheduler.implementation = \"ActorCluster.SleepingScheduler, ActorCluster\"")
 {
     [Fact]
     public void A_follower_does_not_take_the_wrong_clock_of_a_leader_that_has_stepped_down()

@@ -5,13 +5,12 @@ using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Replication;
 
-public sealed class InFlightRequestsSpec : TestKit
+public sealed class InFlightRequestsSpec : PatientTestKit
 {
     private static readonly NodeSettings Limited =
         Given.Settings(N1) with { Requests = new RequestSettings(TimeSpan.FromSeconds(5), MaxBytes: 70, MaxWaiting: 3, MaxWaitingBytes: 100, MaxOperations: 10) };

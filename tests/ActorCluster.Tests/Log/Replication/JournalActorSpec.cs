@@ -8,13 +8,12 @@ using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Replication;
 
-public sealed class JournalActorSpec : TestKit
+public sealed class JournalActorSpec : PatientTestKit
 {
     private static ProcessStart FirstStart => new(new Guid(1, 2, 3, new byte[8]), 77);
     private static readonly Configuration Founders = new([N1, N2, N3]);
@@ -65,7 +64,7 @@ public sealed class JournalActorSpec : TestKit
         }
 
         // All have reached the journal, and the first write still waits for the disk.
-        await journal.Ask<ActorIdentity>(new Identify(null), TimeSpan.FromSeconds(5));
+        await journal.Ask<ActorIdentity>(new Identify(null), LocalCluster.Patience);
         GatedJournal.Gate.SetResult();
 
         Assert.Equal(1, probe.ExpectMsg<RoleMessage.Persisted>().AppendId);

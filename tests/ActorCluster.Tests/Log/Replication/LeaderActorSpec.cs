@@ -4,14 +4,13 @@ using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Tests.Replication;
 
-public sealed class LeaderActorSpec : TestKit
+public sealed class LeaderActorSpec : PatientTestKit
 {
     private readonly MemberFixture _member;
 

@@ -5,13 +5,12 @@ using ActorCluster.Machine;
 using ActorCluster.Replication;
 using ActorCluster.Snapshots;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Replication;
 
-public sealed class MemberActorSpec : TestKit
+public sealed class MemberActorSpec : PatientTestKit
 {
     private readonly MemberFixture _member;
 

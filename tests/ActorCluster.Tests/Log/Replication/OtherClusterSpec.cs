@@ -1,13 +1,12 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Replication;
 
 /// <summary>n1 is alone in its cluster, and another cluster counts it as a member of its own.</summary>
-public sealed class OtherClusterSpec : TestKit
+public sealed class OtherClusterSpec : PatientTestKit
 {
     private const ulong Own = 1;
     private const ulong Other = 2;

@@ -4,14 +4,13 @@ using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
 namespace ActorCluster.Tests.Replication;
 
 /// <summary>A member whose peers' systems do not talk to its process any more asks the cluster whether it was removed, and ends with what it learns.</summary>
-public sealed class QuarantinedMemberSpec : TestKit
+public sealed class QuarantinedMemberSpec : PatientTestKit
 {
     private static readonly Address By = new("akka.tcp", "actorcluster", "127.0.0.1", 3001);
     private static readonly ulong FounderId = MemberInfo.FounderId(N1);

@@ -5,14 +5,13 @@ using ActorCluster.Machine.Wire;
 using ActorCluster.Raft;
 using ActorCluster.Replication;
 using Akka.Actor;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Core.Raft.JournalEvent;
 using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Tests.Replication;
 
-public sealed class SerializersSpec : TestKit
+public sealed class SerializersSpec : PatientTestKit
 {
     private static readonly NodeId N1 = new("n1");
     private static readonly NodeId N2 = new("n2");

@@ -1,6 +1,5 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 
@@ -10,7 +9,7 @@ namespace ActorCluster.Tests.Replication;
 /// A role counted its ticks by one look at the clock and told its rules what the clock shows by another. Where its thread was kept waiting in between, the ticks that ended
 /// meanwhile were shown, and then counted as well: the rules' clock went ahead for good, so that their promises ended too early and an answer called itself younger than it was.
 /// </summary>
-public sealed class TickCountedTwiceSpec : TestKit
+public sealed class TickCountedTwiceSpec : PatientTestKit
 {
     private readonly MemberFixture _member;
 

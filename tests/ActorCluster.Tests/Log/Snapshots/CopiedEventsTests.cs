@@ -5,13 +5,12 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
-using Akka.TestKit.Xunit2;
 using Xunit;
 
 namespace ActorCluster.Tests.Snapshots;
 
 /// <summary>A small command can add much to topics. That must reach the disk as soon as if it had been published.</summary>
-public sealed class CopiedEventsTests : TestKit
+public sealed class CopiedEventsTests : PatientTestKit
 {
     private const int LimitBytes = 500_000;
 

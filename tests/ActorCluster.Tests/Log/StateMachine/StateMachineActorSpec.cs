@@ -12,7 +12,6 @@ using ActorCluster.StateMachine;
 using ActorCluster.Tests.Replication;
 using Akka.Actor;
 using Akka.TestKit;
-using Akka.TestKit.Xunit2;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 using Failure = ActorCluster.Machine.Wire.Failure;
@@ -20,7 +19,7 @@ using Operation = ActorCluster.Machine.Wire.Operation;
 
 namespace ActorCluster.Tests.StateMachine;
 
-public sealed class StateMachineActorSpec : TestKit
+public sealed class StateMachineActorSpec : PatientTestKit
 {
     private readonly NodeView _view = new(N1);
     private readonly TestProbe _files;
