@@ -46,6 +46,8 @@ internal sealed class RecordWriter
 
     public void Octet(byte value) => Reserve(1)[0] = value;
 
+    public void Flag(bool value) => Octet(value ? (byte)1 : (byte)0);
+
     /// <summary>Writes bytes without a length prefix.</summary>
     public void Raw(ReadOnlySpan<byte> value) => value.CopyTo(Reserve(value.Length));
 
@@ -61,6 +63,15 @@ internal sealed class RecordWriter
 
         room[size++] = (byte)rest;
         Length -= 10 - size;
+    }
+
+    /// <summary>Writes numbers without their count.</summary>
+    public void Numbers(params ReadOnlySpan<long> numbers)
+    {
+        foreach (var number in numbers)
+        {
+            Number(number);
+        }
     }
 
     public void Bytes(ReadOnlySpan<byte> value)

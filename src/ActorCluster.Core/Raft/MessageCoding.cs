@@ -97,12 +97,7 @@ public static class MessageCoding
                 writer.Flag(reply.IsComplete);
                 break;
             case Hello hello:
-                writer.Number(hello.Nonces.Count);
-                foreach (var nonce in hello.Nonces)
-                {
-                    MemberIdentityCoding.Write(ref writer, nonce);
-                }
-
+                writer.List(hello.Nonces, MemberIdentityCoding.Write);
                 break;
             case IdentityRefused refused:
                 writer.Octet((byte)refused.Reason);
@@ -149,13 +144,7 @@ public static class MessageCoding
                 var (id, isConfirmed, index) = (reader.Number(), reader.Flag(), new LogIndex(reader.Number()));
                 return new ReadIndexReply(term, id, isConfirmed ? index : null, OptionalFlag(ref reader));
             case Kind.Hello:
-                var nonces = new ulong[reader.Count()];
-                for (var i = 0; i < nonces.Length; i++)
-                {
-                    nonces[i] = MemberIdentityCoding.ReadId(ref reader);
-                }
-
-                return new Hello(term, nonces);
+                return new Hello(term, reader.List(MemberIdentityCoding.ReadId));
             case Kind.WhoAreYou:
                 return new WhoAreYou(term);
             case Kind.IdentityRefused:

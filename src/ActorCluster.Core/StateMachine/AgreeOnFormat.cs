@@ -18,21 +18,11 @@ public sealed record AgreeOnFormat(int Format) : Operation
 public sealed record FormatAgreed : OperationResult;
 
 /// <summary>Writes the agreed format into a snapshot. A release that lacks the format's rules refuses this block.</summary>
-internal sealed class FormatCursor(int format) : IRecordSource
+internal sealed class FormatCursor(int format) : RecordCursor([block => block.Number(format)])
 {
-    public bool IsUnused => format == 0;
+    public override bool IsUnused { get; } = format == 0;
 
     public static int Read(ref CompactReader reader) => reader.Number() is var format && format <= AgreeOnFormat.SafeDeployments
         ? (int)format
         : throw new FormatException($"the state follows log format {format}, which needs a later release");
-
-    public bool Write(RecordWriter block, int size)
-    {
-        block.Number(format);
-        return false;
-    }
-
-    public void Dispose()
-    {
-    }
 }

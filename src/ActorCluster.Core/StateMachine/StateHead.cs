@@ -15,12 +15,9 @@ internal sealed record StateHead(EntryId Applied, long NowUnixMs, Configuration 
 
     public void Write(RecordWriter block)
     {
-        block.Number(Applied.Term.Value);
-        block.Number(Applied.Index.Value);
-        block.Number(NowUnixMs);
+        block.Numbers(Applied.Term.Value, Applied.Index.Value, NowUnixMs);
         block.Bytes(Configuration == Configuration.None ? default : Configuration.Encode().Span);
-        block.Number(Revision.Value);
-        block.Number(Compacted.Value);
+        block.Numbers(Revision.Value, Compacted.Value);
     }
 
     private static Configuration ReadConfiguration(ReadOnlyMemory<byte> bytes) =>

@@ -30,13 +30,7 @@ internal sealed class ActorRows(IStoreReader rows, string name)
     public static ActorEvent DecodeEvent(string id, long sequenceNr, ReadOnlyMemory<byte> record)
     {
         var reader = new CompactReader(record);
-        var (offset, tags) = (reader.Number(), new string[reader.Count()]);
-        for (var i = 0; i < tags.Length; i++)
-        {
-            tags[i] = reader.Text();
-        }
-
-        return new ActorEvent(id, sequenceNr, offset, tags, reader.Bytes());
+        return new ActorEvent(id, sequenceNr, reader.Number(), reader.Texts(), reader.Bytes());
     }
 
     public StoreKey Key() => new StoreKey().Text(name);

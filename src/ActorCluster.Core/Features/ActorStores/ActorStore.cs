@@ -1,5 +1,4 @@
 using System.Text;
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Storage;
 using static ActorCluster.Core.ActorStores.ActorRows;
 

@@ -1,5 +1,3 @@
-using ActorCluster.Core.Events;
-
 namespace ActorCluster.Core.ActorStores;
 
 /// <summary>What is kept of one persistence ID. It stays when all its events are deleted: sequence numbers never start again.</summary>

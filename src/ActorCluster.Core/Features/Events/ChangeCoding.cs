@@ -21,7 +21,7 @@ internal static class ChangeCoding
                 writer.Number(1);
                 break;
             case ConfigureGroup { Options.Filter: { } filter }:
-                filter.Write(writer);
+                GroupFilter.Write(writer, filter);
                 break;
         }
 
@@ -60,9 +60,9 @@ internal static class ChangeCoding
     {
         var writer = new RecordWriter();
         Array.ForEach([declare.Topic, declare.Group, declare.Member], writer.Text);
-        GroupFilter.WriteOptional(writer, declare.Filter);
-        GroupFilter.WriteTexts(writer, declare.HandledTypes);
-        writer.Number(declare.MayCreate ? 1 : 0);
+        writer.Optional(declare.Filter, GroupFilter.Write);
+        writer.Texts(declare.HandledTypes);
+        writer.Flag(declare.MayCreate);
         return writer.Written;
     }
 
@@ -70,7 +70,7 @@ internal static class ChangeCoding
     {
         var reader = new CompactReader(bytes);
         var declare = new DeclareInterest(
-            reader.Text(), reader.Text(), reader.Text(), GroupFilter.ReadOptional(ref reader), GroupFilter.ReadTexts(ref reader));
+            reader.Text(), reader.Text(), reader.Text(), GroupFilter.ReadOptional(ref reader), reader.Texts());
         return Whole(declare with { MayCreate = reader.Flag() }, reader);
     }
 
@@ -78,7 +78,7 @@ internal static class ChangeCoding
     {
         var writer = new RecordWriter();
         Array.ForEach([operation.Topic, operation.Key], writer.Text);
-        writer.Number(operation is SaveStreamSnapshot ? 1 : 0);
+        writer.Flag(operation is SaveStreamSnapshot);
         if (operation is SaveStreamSnapshot(_, _, var offset, var (name, version, tag, data)))
         {
             writer.Number(offset);

@@ -128,7 +128,7 @@ internal sealed class EventCursor : IRecordSource
                 topic.Delayed.Totals = new(reader.Number(), reader.Number(), reader.Number());
                 break;
             case EventRecord.Erased when topic is not null:
-                topic.Log.Erase(ReadNumbers(ref reader));
+                topic.Log.Erase(reader.NumberList());
                 break;
             case EventRecord.Interests:
                 GroupRecords.ReadInterests(ref reader, store);
@@ -184,17 +184,6 @@ internal sealed class EventCursor : IRecordSource
             RemoveConsumed = reader.Flag(),
             DuplicateWindowMs = reader.Number(),
         };
-    }
-
-    private static long[] ReadNumbers(ref CompactReader reader)
-    {
-        var numbers = new long[reader.Count()];
-        for (var i = 0; i < numbers.Length; i++)
-        {
-            numbers[i] = reader.Number();
-        }
-
-        return numbers;
     }
 
     private static void WriteNumbers(RecordWriter block, EventRecord kind, params ReadOnlySpan<long> numbers)

@@ -22,37 +22,14 @@ public sealed record GroupFilter
     public override int GetHashCode() => (KeyPrefix.Length, Types.Length, Where.Length).GetHashCode();
 
     internal static GroupFilter Read(ref CompactReader reader) =>
-        new() { Types = ReadTexts(ref reader), KeyPrefix = reader.Text(), Where = ReadTexts(ref reader) };
+        new() { Types = reader.Texts(), KeyPrefix = reader.Text(), Where = reader.Texts() };
 
     internal static GroupFilter? ReadOptional(ref CompactReader reader) => reader.Flag() ? Read(ref reader) : null;
 
-    internal static void WriteOptional(RecordWriter writer, GroupFilter? filter)
+    internal static void Write(RecordWriter writer, GroupFilter filter)
     {
-        writer.Number(filter is null ? 0 : 1);
-        filter?.Write(writer);
-    }
-
-    internal void Write(RecordWriter writer)
-    {
-        WriteTexts(writer, Types);
-        writer.Text(KeyPrefix);
-        WriteTexts(writer, Where);
-    }
-
-    internal static void WriteTexts(RecordWriter writer, string[] texts)
-    {
-        writer.Number(texts.Length);
-        Array.ForEach(texts, writer.Text);
-    }
-
-    internal static string[] ReadTexts(ref CompactReader reader)
-    {
-        var texts = new string[reader.Count()];
-        for (var i = 0; i < texts.Length; i++)
-        {
-            texts[i] = reader.Text();
-        }
-
-        return texts;
+        writer.Texts(filter.Types);
+        writer.Text(filter.KeyPrefix);
+        writer.Texts(filter.Where);
     }
 }

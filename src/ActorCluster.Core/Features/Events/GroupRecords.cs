@@ -45,7 +45,7 @@ internal static class GroupRecords
                 block.Text(topic);
                 block.Text(group.Name);
                 block.Numbers(isPaused ? 1 : 0, expired);
-                (filter ?? GroupFilter.Empty).Write(block);
+                GroupFilter.Write(block, filter ?? GroupFilter.Empty);
             }
 
             if (!interests.IsEmpty)
@@ -69,7 +69,7 @@ internal static class GroupRecords
             var member = reader.Text();
             var untilUnixMs = reader.Number();
             var filter = GroupFilter.ReadOptional(ref reader);
-            group.Interests.Set(member, new(filter, GroupFilter.ReadTexts(ref reader)) { UntilUnixMs = untilUnixMs });
+            group.Interests.Set(member, new(filter, reader.Texts()) { UntilUnixMs = untilUnixMs });
         }
 
         for (var left = reader.Count(); left > 0; left--)
@@ -96,14 +96,6 @@ internal static class GroupRecords
         }
     }
 
-    public static void Numbers(this RecordWriter writer, params ReadOnlySpan<long> numbers)
-    {
-        foreach (var number in numbers)
-        {
-            writer.Number(number);
-        }
-    }
-
     private static Memory<byte> InterestsOf(ConsumerGroup group)
     {
         var writer = new RecordWriter();
@@ -112,8 +104,8 @@ internal static class GroupRecords
         {
             writer.Text(member);
             writer.Number(interest.UntilUnixMs);
-            GroupFilter.WriteOptional(writer, interest.Filter);
-            GroupFilter.WriteTexts(writer, [.. interest.HandledTypes]);
+            writer.Optional(interest.Filter, GroupFilter.Write);
+            writer.Texts([.. interest.HandledTypes]);
         }
 
         writer.Number(group.Backlog.Assignments.Count);
@@ -177,13 +169,13 @@ internal static class GroupRecords
     private static void Write(RecordWriter writer, GroupOptions options)
     {
         writer.Numbers(options.RedeliverAfterMs, options.SessionTimeoutMs, options.MaxAttempts, options.BackoffMs, options.MaxBackoffMs);
-        writer.Number(options.BlockKey ? 1 : 0);
+        writer.Flag(options.BlockKey);
         writer.Text(options.DeadLetterTopic ?? "");
         writer.Text(options.Webhook?.Url ?? "");
         if (options.Webhook is { } webhook)
         {
             writer.Text(webhook.Secret);
-            writer.Number(webhook.CloudEvents ? 1 : 0);
+            writer.Flag(webhook.CloudEvents);
         }
     }
 
@@ -204,34 +196,25 @@ internal static class GroupRecords
         writer.Numbers(open.Offset, (long)open.Key, open.DueUnixMs, open.IsBlocking ? 1 : 0, open.Deliveries, open.Failures);
         writer.Text(open.Holder?.Name ?? "");
         Write(writer, open.Copy);
-        writer.Number(open.History.Count);
-        foreach (var attempt in open.History)
+        writer.List(open.History, static (to, attempt) =>
         {
-            writer.Number(attempt.AtUnixMs);
-            writer.Text(attempt.Member);
-            writer.Text(attempt.Reason);
-            writer.Number(attempt.IsSilent ? 1 : 0);
-        }
+            to.Number(attempt.AtUnixMs);
+            to.Text(attempt.Member);
+            to.Text(attempt.Reason);
+            to.Flag(attempt.IsSilent);
+        });
     }
 
-    private static OpenEvent ReadOpen(ref CompactReader reader, GroupMembers members)
+    private static OpenEvent ReadOpen(ref CompactReader reader, GroupMembers members) => new(reader.Number(), (ulong)reader.Number())
     {
-        var open = new OpenEvent(reader.Number(), (ulong)reader.Number())
-        {
-            DueUnixMs = reader.Number(),
-            IsBlocking = reader.Flag(),
-            Deliveries = (int)reader.Number(),
-            Failures = (int)reader.Number(),
-            Holder = members.Find(reader.Text()),
-            Copy = ReadCopy(ref reader),
-        };
-        for (var left = reader.Count(); left > 0; left--)
-        {
-            open.History = [.. open.History, new FailedAttempt(reader.Number(), reader.Text(), reader.Text(), reader.Flag())];
-        }
-
-        return open;
-    }
+        DueUnixMs = reader.Number(),
+        IsBlocking = reader.Flag(),
+        Deliveries = (int)reader.Number(),
+        Failures = (int)reader.Number(),
+        Holder = members.Find(reader.Text()),
+        Copy = ReadCopy(ref reader),
+        History = reader.List(static (ref from) => new FailedAttempt(from.Number(), from.Text(), from.Text(), from.Flag())),
+    };
 
     private static void Write(RecordWriter writer, DeadLetter? copy)
     {

@@ -17,7 +17,7 @@ public sealed record PauseGroup(string Topic, string Group, bool IsPaused) : Gro
     {
         writer.Text(Topic);
         writer.Text(Group);
-        writer.Number(IsPaused ? 1 : 0);
+        writer.Flag(IsPaused);
     }
 
     internal override void ApplyTo(ConsumerGroup group, long nowUnixMs) => group.IsPaused = IsPaused;

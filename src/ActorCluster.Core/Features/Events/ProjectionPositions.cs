@@ -39,23 +39,19 @@ internal sealed class ProjectionPositions
     {
         block.Octet((byte)EventRecord.Projections);
         block.Text(report.Member);
-        block.Number(report.Positions.Count);
-        foreach (var position in report.Positions)
+        block.List(report.Positions, static (to, position) =>
         {
-            block.Text(position.Model);
-            block.Text(position.Topic);
-            block.Numbers(position.Through, position.IsShared ? 1 : 0);
-        }
+            to.Text(position.Model);
+            to.Text(position.Topic);
+            to.Number(position.Through);
+            to.Flag(position.IsShared);
+        });
     }
 
     public void Read(ref CompactReader reader)
     {
-        var (member, positions) = (reader.Text(), new ProjectedOffset[reader.Count()]);
-        for (var i = 0; i < positions.Length; i++)
-        {
-            positions[i] = new(reader.Text(), reader.Text(), reader.Number(), reader.Flag());
-        }
-
+        var member = reader.Text();
+        var positions = reader.List(static (ref from) => new ProjectedOffset(from.Text(), from.Text(), from.Number(), from.Flag()));
         (_reports[member], _throughByTopic) = (new(member, positions), null);
     }
 

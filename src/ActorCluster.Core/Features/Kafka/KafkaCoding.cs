@@ -11,8 +11,6 @@ namespace ActorCluster.Core.Kafka;
 /// </summary>
 internal static class KafkaCoding
 {
-    private delegate T Reading<out T>(ref CompactReader reader);
-
     private enum Verb : byte
     {
         NewProducer = 0,
@@ -59,9 +57,10 @@ internal static class KafkaCoding
                 break;
             case ShapeTopic shape:
                 Begin(Verb.Shape, shape.Topic);
-                writer.Number(shape.IsNew ? 1 : 0);
-                long?[] optional = [shape.Partitions, shape.MaxAgeMs, shape.PartitionBytes];
-                Array.ForEach(optional, each => writer.Numbers(each is { } number ? [1, number] : [0]));
+                writer.Flag(shape.IsNew);
+                writer.OptionalNumber(shape.Partitions);
+                writer.OptionalNumber(shape.MaxAgeMs);
+                writer.OptionalNumber(shape.PartitionBytes);
                 break;
             case DeleteRecords delete:
                 Begin(Verb.DeleteRecords, delete.Topic);
@@ -70,17 +69,17 @@ internal static class KafkaCoding
             case JoinMember join:
                 Begin(Verb.Join, join.Group, join.ProtocolType);
                 Write(writer, join.Member);
-                writer.Number(join.MayBeNew ? 1 : 0);
+                writer.Flag(join.MayBeNew);
                 break;
             case HearMember hear:
                 Begin(Verb.Hear, hear.Group);
                 Write(writer, hear.Sender);
-                writer.Number(hear.Assignments is null ? 0 : 1);
-                WriteList(writer, hear.Assignments ?? [], each => WriteNamed(writer, each.Member, each.Assignment));
+                writer.Flag(hear.Assignments is not null);
+                writer.List(hear.Assignments ?? [], static (to, each) => WriteNamed(to, each.Member, each.Assignment));
                 break;
             case RemoveMembers remove:
                 Begin(Verb.Remove, remove.Group);
-                WriteList(writer, remove.Members, each => Write(writer, each));
+                writer.List(remove.Members, Write);
                 break;
             case DeleteKafkaGroup delete:
                 Begin(Verb.DeleteGroup, delete.Group);
@@ -89,7 +88,7 @@ internal static class KafkaCoding
                 Begin(Verb.Commit, commit.Group);
                 Write(writer, commit.Sender);
                 writer.Number(commit.SeenIndex);
-                WriteList(writer, commit.Commits, each => Write(writer, each));
+                writer.List(commit.Commits, Write);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "it has another kind");
@@ -110,14 +109,15 @@ internal static class KafkaCoding
         KafkaOperation operation = (Verb)reader.Octet() switch
         {
             Verb.NewProducer => new NewProducer(),
-            Verb.Shape => new ShapeTopic(reader.Text(), reader.Flag(), Optional(ref reader), Optional(ref reader), Optional(ref reader)),
+            Verb.Shape => new ShapeTopic(
+                reader.Text(), reader.Flag(), reader.OptionalNumber(), reader.OptionalNumber(), reader.OptionalNumber()),
             Verb.DeleteRecords => new DeleteRecords(reader.Text(), (int)reader.Number(), reader.Number()),
             Verb.Join => new JoinMember(reader.Text(), reader.Text(), ReadMember(ref reader), reader.Flag()),
             Verb.Hear => new HearMember(
-                reader.Text(), ReadName(ref reader), (reader.Flag(), ReadList(ref reader, ReadNamed)) is (true, var all) ? all : null),
-            Verb.Remove => new RemoveMembers(reader.Text(), ReadList(ref reader, ReadName)),
+                reader.Text(), ReadName(ref reader), (reader.Flag(), reader.List(ReadNamed)) is (true, var all) ? all : null),
+            Verb.Remove => new RemoveMembers(reader.Text(), reader.List(ReadName)),
             Verb.DeleteGroup => new DeleteKafkaGroup(reader.Text()),
-            Verb.Commit => new CommitOffsets(reader.Text(), ReadName(ref reader), reader.Number(), ReadList(ref reader, ReadCommit)),
+            Verb.Commit => new CommitOffsets(reader.Text(), ReadName(ref reader), reader.Number(), reader.List(ReadCommit)),
             var verb => throw new FormatException($"an operation for Kafka has no verb {verb}"),
         };
         return reader.IsAtEnd ? operation : throw new FormatException($"a {operation.GetType().Name} has an unknown part");
@@ -128,7 +128,7 @@ internal static class KafkaCoding
         Write(writer, new MemberName(member.Id, member.Instance, 0));
         Array.ForEach([member.ClientId, member.Host], writer.Text);
         writer.Numbers(member.SessionMs, member.RebalanceMs);
-        WriteList(writer, member.Protocols, each => WriteNamed(writer, each.Name, each.Metadata));
+        writer.List(member.Protocols, static (to, each) => WriteNamed(to, each.Name, each.Metadata));
     }
 
     public static KafkaMember ReadMember(ref CompactReader reader)
@@ -136,7 +136,7 @@ internal static class KafkaCoding
         var (id, instance, _) = ReadName(ref reader);
         return new(
             id, instance, reader.Text(), reader.Text(), (int)reader.Number(), (int)reader.Number(),
-            Array.ConvertAll(ReadList(ref reader, ReadNamed), each => new MemberProtocol(each.Name, each.Bytes)));
+            Array.ConvertAll(reader.List(ReadNamed), each => new MemberProtocol(each.Name, each.Bytes)));
     }
 
     private static void Write(RecordWriter writer, MemberName name)
@@ -165,23 +165,4 @@ internal static class KafkaCoding
     }
 
     private static (string Name, byte[] Bytes) ReadNamed(ref CompactReader reader) => (reader.Text(), reader.Bytes().ToArray());
-
-    private static long? Optional(ref CompactReader reader) => reader.Flag() ? reader.Number() : null;
-
-    private static void WriteList<T>(RecordWriter writer, IReadOnlyList<T> list, Action<T> write)
-    {
-        writer.Number(list.Count);
-        list.ToList().ForEach(write);
-    }
-
-    private static T[] ReadList<T>(ref CompactReader reader, Reading<T> read)
-    {
-        var list = new T[reader.Count()];
-        for (var i = 0; i < list.Length; i++)
-        {
-            list[i] = read(ref reader);
-        }
-
-        return list;
-    }
 }

@@ -1,5 +1,3 @@
-using static ActorCluster.Core.Sagas.SagaCursor;
-
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>
@@ -16,48 +14,44 @@ internal static class FlowCoding
         Write(block, flow.Plan);
         block.Octet((byte)flow.Gate);
         block.Number(flow.Ticket);
-        WriteMany(block, flow.Open, open =>
+        block.List(flow.Open, static (to, open) =>
         {
-            block.Number(open.Step);
-            block.Number(open.Attempt);
-            block.Number(open.DueUnixMs);
-            block.Octet((byte)open.Wait);
+            to.Numbers(open.Step, open.Attempt, open.DueUnixMs);
+            to.Octet((byte)open.Wait);
         });
-        WriteMany(block, flow.Done, step => block.Number(step));
-        WriteMany(block, flow.Inbox, message =>
+        block.List(flow.Done, static (to, step) => to.Number(step));
+        block.List(flow.Inbox, static (to, message) =>
         {
-            block.Number(message.Step);
-            block.Bytes(message.Data.Span);
+            to.Number(message.Step);
+            to.Bytes(message.Data.Span);
         });
-        WriteMany(block, flow.Children, block.Text);
+        block.Texts(flow.Children);
     }
 
     public static SagaFlow Read(ref CompactReader reader) => new(ReadPlan(ref reader))
     {
         Gate = (SagaWait)reader.Octet(),
         Ticket = reader.Number(),
-        Open = ReadMany(ref reader, static (ref CompactReader each) =>
+        Open = reader.List(static (ref each) =>
             new OpenStep((int)each.Number(), (int)each.Number(), each.Number(), (SagaWait)each.Octet())),
-        Done = ReadMany(ref reader, static (ref CompactReader each) => (int)each.Number()),
-        Inbox = ReadMany(ref reader, static (ref CompactReader each) => new SagaMessage((int)each.Number(), each.Bytes().ToArray())),
-        Children = ReadMany(ref reader, static (ref CompactReader each) => each.Text()),
+        Done = reader.List(static (ref each) => (int)each.Number()),
+        Inbox = reader.List(static (ref each) => new SagaMessage((int)each.Number(), each.Bytes().ToArray())),
+        Children = reader.Texts(),
     };
 
     private static void Write(RecordWriter block, SagaPlan plan)
     {
         block.Number(plan.Version);
-        WriteMany(block, plan.Parallel, step => block.Number(step));
+        block.List(plan.Parallel, static (to, step) => to.Number(step));
         block.Number((plan.Pivot + 1) ?? 0);
-        WriteMany(block, plan.Subscriptions, each =>
+        block.List(plan.Subscriptions, static (to, each) =>
         {
-            block.Number(each.Step);
-            block.Text(each.Topic);
-            block.Text(each.Name);
-            block.Text(each.Key);
+            to.Number(each.Step);
+            to.Text(each.Topic);
+            to.Text(each.Name);
+            to.Text(each.Key);
         });
-        block.Number(plan.StartAtUnixMs);
-        block.Number(plan.Limit);
-        block.Number(plan.KeyLimit);
+        block.Numbers(plan.StartAtUnixMs, plan.Limit, plan.KeyLimit);
         block.Text(plan.Key);
         block.Text(plan.Parent ?? "");
         block.Number(plan.Depth);
@@ -66,10 +60,9 @@ internal static class FlowCoding
     private static SagaPlan ReadPlan(ref CompactReader reader) => new()
     {
         Version = (int)reader.Number(),
-        Parallel = ReadMany(ref reader, static (ref CompactReader each) => (int)each.Number()),
+        Parallel = reader.List(static (ref each) => (int)each.Number()),
         Pivot = (int)reader.Number() is > 0 and var pivot ? pivot - 1 : null,
-        Subscriptions = ReadMany(ref reader, static (ref CompactReader each) =>
-            new SagaSubscription((int)each.Number(), each.Text(), each.Text(), each.Text())),
+        Subscriptions = reader.List(static (ref each) => new SagaSubscription((int)each.Number(), each.Text(), each.Text(), each.Text())),
         StartAtUnixMs = reader.Number(),
         Limit = (int)reader.Number(),
         KeyLimit = (int)reader.Number(),
@@ -77,13 +70,4 @@ internal static class FlowCoding
         Parent = reader.Text() is { Length: > 0 } parent ? parent : null,
         Depth = (int)reader.Number(),
     };
-
-    private static void WriteMany<T>(RecordWriter block, IReadOnlyList<T> items, Action<T> write)
-    {
-        block.Number(items.Count);
-        foreach (var item in items)
-        {
-            write(item);
-        }
-    }
 }

@@ -11,42 +11,10 @@ namespace ActorCluster.Core.Sagas;
 /// </code>
 /// The highest bit of the status says that a <see cref="FlowCoding">flow</see> follows, and the next bit that a baseline does.
 /// </summary>
-internal sealed class SagaCursor(TraceRecords traces, IStoreSnapshot rows) : IRecordSource
+internal sealed class SagaCursor(TraceRecords traces, IStoreSnapshot rows) : RecordCursor(RecordsOf(rows, traces), rows)
 {
     private const int HasFlow = 0x80;
     private const int HasBaseline = 0x40;
-
-    private readonly IEnumerator<SagaState> _rest =
-        rows.Summaries(SagaTables.ByAge).Select(saga => rows.FindSaga(saga.Outline.Id)!).GetEnumerator();
-    private bool _hasCurrent;
-
-    /// <inheritdoc/>
-    public bool Write(RecordWriter block, int size)
-    {
-        while (_hasCurrent || _rest.MoveNext())
-        {
-            _hasCurrent = block.Length >= size;
-            if (_hasCurrent)
-            {
-                return true;
-            }
-
-            Write(block, _rest.Current);
-            if (_rest.Current.Trace is { } trace)
-            {
-                traces.Add(_rest.Current.Id, trace);
-            }
-        }
-
-        return false;
-    }
-
-    /// <inheritdoc/>
-    public void Dispose()
-    {
-        _rest.Dispose();
-        rows.Dispose();
-    }
 
     /// <summary>One saga with its trace, as the store has it.</summary>
     internal static ReadOnlyMemory<byte> Pack(SagaState saga)
@@ -76,13 +44,13 @@ internal sealed class SagaCursor(TraceRecords traces, IStoreSnapshot rows) : IRe
         reader.Text(),
         reader.Bytes(),
         reader.Bytes().ToArray(),
-        ReadMany(ref reader, static (ref CompactReader each) => each.Text()),
+        reader.Texts(),
         ReadStatus(reader.Octet(), out var hasFlow, out var hasBaseline),
         (int)reader.Number(),
         (int)reader.Number(),
         reader.Number(),
-        ReadMany(ref reader, static (ref CompactReader each) => new ReadOnlyMemory<byte>(each.Bytes().ToArray())),
-        ReadMany(ref reader, ReadHistory),
+        reader.List(static (ref each) => new ReadOnlyMemory<byte>(each.Bytes().ToArray())),
+        reader.List(ReadHistory),
         reader.Number(),
         reader.Number())
     {
@@ -90,27 +58,31 @@ internal sealed class SagaCursor(TraceRecords traces, IStoreSnapshot rows) : IRe
         Baseline = hasBaseline ? reader.Bytes().ToArray() : default,
     };
 
+    private static IEnumerable<Action<RecordWriter>> RecordsOf(IStoreSnapshot rows, TraceRecords traces)
+    {
+        foreach (var summary in rows.Summaries(SagaTables.ByAge))
+        {
+            var saga = rows.FindSaga(summary.Outline.Id)!;
+            yield return block => Write(block, saga);
+            if (saga.Trace is { } trace)
+            {
+                traces.Add(saga.Id, trace);
+            }
+        }
+    }
+
     private static void Write(RecordWriter block, SagaState saga)
     {
         block.Text(saga.Id);
         block.Text(saga.Definition);
         block.Bytes(saga.DefinitionJson.Span);
         block.Bytes(saga.Input.Span);
-        block.Number(saga.Steps.Count);
-        foreach (var step in saga.Steps)
-            block.Text(step);
+        block.Texts(saga.Steps);
         block.Octet((byte)((int)saga.Status | (saga.Flow is null ? 0 : HasFlow) | (saga.Baseline.IsEmpty ? 0 : HasBaseline)));
-        block.Number(saga.Step);
-        block.Number(saga.Attempt);
-        block.Number(saga.DueUnixMs);
-        block.Number(saga.Outputs.Count);
-        foreach (var output in saga.Outputs)
-            block.Bytes(output.Span);
-        block.Number(saga.History.Count);
-        foreach (var entry in saga.History)
-            Write(block, entry);
-        block.Number(saga.StartedUnixMs);
-        block.Number(saga.ChangedUnixMs);
+        block.Numbers(saga.Step, saga.Attempt, saga.DueUnixMs);
+        block.List(saga.Outputs, static (to, output) => to.Bytes(output.Span));
+        block.List(saga.History, Write);
+        block.Numbers(saga.StartedUnixMs, saga.ChangedUnixMs);
         if (saga.Flow is { } flow)
         {
             FlowCoding.Write(block, flow);
@@ -124,10 +96,8 @@ internal sealed class SagaCursor(TraceRecords traces, IStoreSnapshot rows) : IRe
 
     private static void Write(RecordWriter block, SagaHistoryEntry entry)
     {
-        block.Number(entry.AtUnixMs);
-        block.Number(entry.Step);
-        block.Number(entry.Attempt);
-        block.Octet(entry.Compensating ? (byte)1 : (byte)0);
+        block.Numbers(entry.AtUnixMs, entry.Step, entry.Attempt);
+        block.Flag(entry.Compensating);
         block.Text(entry.Outcome);
         block.Text(entry.Error);
     }
@@ -142,14 +112,4 @@ internal sealed class SagaCursor(TraceRecords traces, IStoreSnapshot rows) : IRe
         var status = (SagaStatus)(octet & ~(HasFlow | HasBaseline));
         return Enum.IsDefined(status) ? status : throw new FormatException($"a saga has status {octet}");
     }
-
-    internal static T[] ReadMany<T>(ref CompactReader reader, ReadOne<T> read)
-    {
-        var many = new T[reader.Count()];
-        for (var i = 0; i < many.Length; i++)
-            many[i] = read(ref reader);
-        return many;
-    }
-
-    internal delegate T ReadOne<T>(ref CompactReader reader);
 }

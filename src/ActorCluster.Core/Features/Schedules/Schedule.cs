@@ -21,7 +21,7 @@ internal sealed record ScheduleAction(ActionKind Kind, string Name, string Input
     public string WorkflowVersion { get; init; } = "";
 }
 
-internal enum ActionKind
+internal enum ActionKind : byte
 {
     Event,
     Saga,
@@ -29,7 +29,7 @@ internal enum ActionKind
 }
 
 /// <summary>What happens to an occurrence while the latest run has not ended.</summary>
-internal enum OverlapPolicy
+internal enum OverlapPolicy : byte
 {
     Allow,
     Skip,
@@ -37,7 +37,7 @@ internal enum OverlapPolicy
 }
 
 /// <summary>Which of the occurrences that are later than <see cref="SchedulePlanner.GraceMs"/> still fire.</summary>
-internal enum MissedPolicy
+internal enum MissedPolicy : byte
 {
     Once,
     All,
@@ -47,7 +47,7 @@ internal enum MissedPolicy
 internal sealed record ScheduleSpec(
     ScheduleTiming Timing, ScheduleAction Action, OverlapPolicy Overlap = OverlapPolicy.Allow, MissedPolicy Missed = MissedPolicy.Once);
 
-internal enum RunOutcome
+internal enum RunOutcome : byte
 {
     Started,
     Triggered,

@@ -1,5 +1,3 @@
-using ActorCluster.Core.Events;
-
 namespace ActorCluster.Core.Schedules;
 
 /// <summary>The bytes of schedules in the store and in the log. Each reader throws a <see cref="FormatException"/> for others.</summary>
@@ -39,7 +37,7 @@ internal static class ScheduleCoding
             case AdvanceSchedule advance:
                 writer.Octet((byte)Verb.Advance);
                 writer.Numbers(advance.Stamp, advance.DueUnixMs);
-                Write(writer, advance.Run is { } run ? [run] : []);
+                writer.List<RunRecord>(advance.Run is { } run ? [run] : [], WriteRun);
                 writer.Text(advance.Problem);
                 break;
             default:
@@ -74,7 +72,7 @@ internal static class ScheduleCoding
         writer.Numbers(schedule.Stamp, schedule.IsPaused ? 1 : 0, schedule.SettledUnixMs, schedule.DueUnixMs, schedule.Runs);
         writer.Text(schedule.Problem);
         writer.Text(schedule.LastRunId);
-        Write(writer, schedule.Recent);
+        writer.List(schedule.Recent, WriteRun);
         return writer.Written;
     }
 
@@ -90,7 +88,7 @@ internal static class ScheduleCoding
             Runs = reader.Number(),
             Problem = reader.Text(),
             LastRunId = reader.Text(),
-            Recent = ReadRuns(ref reader),
+            Recent = reader.List(ReadRun),
         };
     }
 
@@ -106,38 +104,26 @@ internal static class ScheduleCoding
 
     private static ScheduleSpec ReadSpec(ref CompactReader reader) => new(
         new ScheduleTiming(reader.Text(), reader.Text(), Time(ref reader), Time(ref reader), Time(ref reader)),
-        new ScheduleAction(Choice<ActionKind>(ref reader), reader.Text(), reader.Text())
+        new ScheduleAction(reader.Choice<ActionKind>(), reader.Text(), reader.Text())
         {
             EventType = reader.Text(),
             EventKey = reader.Text(),
             WorkflowVersion = reader.Text(),
         },
-        Choice<OverlapPolicy>(ref reader),
-        Choice<MissedPolicy>(ref reader));
+        reader.Choice<OverlapPolicy>(),
+        reader.Choice<MissedPolicy>());
 
-    private static void Write(RecordWriter writer, IReadOnlyList<RunRecord> runs)
+    private static void WriteRun(RecordWriter writer, RunRecord run)
     {
-        writer.Number(runs.Count);
-        foreach (var run in runs)
-        {
-            writer.Numbers((long)run.Outcome, run.ScheduledUnixMs);
-            writer.Text(run.Detail);
-            writer.Number(run.Count);
-        }
+        writer.Numbers((long)run.Outcome, run.ScheduledUnixMs);
+        writer.Text(run.Detail);
+        writer.Number(run.Count);
     }
 
-    private static RunRecord[] ReadRuns(ref CompactReader reader)
-    {
-        var runs = new RunRecord[reader.Count()];
-        for (var i = 0; i < runs.Length; i++)
-        {
-            runs[i] = new(Choice<RunOutcome>(ref reader), Time(ref reader), reader.Text(), reader.Number());
-        }
+    private static RunRecord ReadRun(ref CompactReader reader) =>
+        new(reader.Choice<RunOutcome>(), Time(ref reader), reader.Text(), reader.Number());
 
-        return runs;
-    }
-
-    private static RunRecord? ReadOptionalRun(ref CompactReader reader) => ReadRuns(ref reader) switch
+    private static RunRecord? ReadOptionalRun(ref CompactReader reader) => reader.List(ReadRun) switch
     {
         [] => null,
         [var only] => only,
@@ -148,9 +134,4 @@ internal static class ScheduleCoding
         reader.Number() is >= 0 and var ms && ms <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
             ? ms
             : throw new FormatException("a time of a schedule is out of range");
-
-    private static T Choice<T>(ref CompactReader reader)
-        where T : struct, Enum => (T)(object)(int)reader.Octet() is var value && Enum.IsDefined(value)
-            ? value
-            : throw new FormatException($"{typeof(T).Name} has no value {value}");
 }

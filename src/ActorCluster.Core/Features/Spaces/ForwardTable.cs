@@ -1,4 +1,3 @@
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Spaces;

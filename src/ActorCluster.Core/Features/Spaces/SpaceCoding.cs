@@ -1,5 +1,3 @@
-using ActorCluster.Core.Events;
-
 namespace ActorCluster.Core.Spaces;
 
 /// <summary>The bytes of the plan in the store and the log. Each reader throws a <see cref="FormatException"/> for others.</summary>
@@ -38,8 +36,8 @@ internal static class SpaceCoding
                 writer.Numbers((long)Verb.SetDraining, drain.IsDraining ? 1 : 0);
                 break;
             case SpreadTopic spread:
-                writer.Numbers((long)Verb.Spread, spread.Partitions, spread.Spaces.Count);
-                spread.Spaces.ToList().ForEach(writer.Text);
+                writer.Numbers((long)Verb.Spread, spread.Partitions);
+                writer.Texts(spread.Spaces);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "an operation that has no wire form");
@@ -59,7 +57,7 @@ internal static class SpaceCoding
             Verb.Delete => new DeleteSpace(name),
             Verb.Place => new PlaceSpace(name, reader.Number(), ReadLayout(ref reader)),
             Verb.SetDraining => new SetDraining(name, reader.Flag()),
-            Verb.Spread => new SpreadTopic(name, (int)reader.Number(), ReadTexts(ref reader)),
+            Verb.Spread => new SpreadTopic(name, (int)reader.Number(), reader.Texts()),
             var other => throw new FormatException($"a change of a space has no verb {other}"),
         };
         return reader.IsAtEnd ? operation : throw new FormatException("a change of a space has an unknown part");
@@ -84,16 +82,8 @@ internal static class SpaceCoding
     private static void Write(RecordWriter writer, Layout layout)
     {
         writer.Numbers(layout.Version, (long)layout.Cluster, (long)layout.Group, (long)layout.Stage);
-        foreach (var replicas in new[] { layout.Replicas, layout.Leaving })
-        {
-            writer.Number(replicas.Count);
-            foreach (var (node, memberId) in replicas)
-            {
-                writer.Text(node.Name);
-                writer.Number((long)memberId);
-            }
-        }
-
+        writer.List(layout.Replicas, WriteSeat);
+        writer.List(layout.Leaving, WriteSeat);
         writer.Text(layout.Leader.Name);
     }
 
@@ -102,29 +92,16 @@ internal static class SpaceCoding
         var (version, cluster, group) = (reader.Number(), (ulong)reader.Number(), (ulong)reader.Number());
         var stage = (SpaceStage)reader.Octet();
         return Enum.IsDefined(stage)
-            ? new(version, cluster, group, stage, ReadReplicas(ref reader), ReadReplicas(ref reader), new(reader.Text()))
+            ? new(version, cluster, group, stage, reader.List(ReadSeat), reader.List(ReadSeat), new(reader.Text()))
             : throw new FormatException($"a space has no stage {stage}");
     }
 
-    private static string[] ReadTexts(ref CompactReader reader)
+    private static void WriteSeat(RecordWriter writer, Seat seat)
     {
-        var texts = new string[reader.Count()];
-        for (var i = 0; i < texts.Length; i++)
-        {
-            texts[i] = reader.Text();
-        }
-
-        return texts;
+        var (node, memberId) = seat;
+        writer.Text(node.Name);
+        writer.Number((long)memberId);
     }
 
-    private static Seat[] ReadReplicas(ref CompactReader reader)
-    {
-        var replicas = new Seat[reader.Count()];
-        for (var i = 0; i < replicas.Length; i++)
-        {
-            replicas[i] = new(new(reader.Text()), (ulong)reader.Number());
-        }
-
-        return replicas;
-    }
+    private static Seat ReadSeat(ref CompactReader reader) => new(new(reader.Text()), (ulong)reader.Number());
 }

@@ -1,4 +1,3 @@
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Workflows;
 
 namespace ActorCluster.Core.Subscriptions;
@@ -21,19 +20,19 @@ internal static class SubscriptionCoding
             case PutSubscription put:
                 writer.Octet((byte)Verb.Put);
                 writer.Raw(Row(put.Subscription).Span);
-                writer.Number(put.IsFromFirst ? 1 : 0);
+                writer.Flag(put.IsFromFirst);
                 break;
             case DeleteSubscription delete:
                 writer.Octet((byte)Verb.Delete);
                 Array.ForEach([delete.Topic, delete.Group], writer.Text);
-                writer.Number(delete.IsOrphan ? 1 : 0);
+                writer.Flag(delete.IsOrphan);
                 break;
             case HandOverEvents handOver:
                 writer.Octet((byte)Verb.HandOver);
                 Array.ForEach([handOver.Topic, handOver.Group], writer.Text);
                 writer.Number(handOver.Generation);
                 writer.Text(handOver.Workflow);
-                Write(writer, handOver.Events);
+                writer.List(handOver.Events, WriteHandover);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "an operation that has no wire form");
@@ -49,7 +48,7 @@ internal static class SubscriptionCoding
         {
             Verb.Put => new PutSubscription(Read(ref reader), reader.Flag()),
             Verb.Delete => new DeleteSubscription(reader.Text(), reader.Text(), reader.Flag()),
-            Verb.HandOver => new HandOverEvents(reader.Text(), reader.Text(), reader.Number(), reader.Text(), ReadEvents(ref reader)),
+            Verb.HandOver => new HandOverEvents(reader.Text(), reader.Text(), reader.Number(), reader.Text(), reader.List(ReadHandover)),
             var other => throw new FormatException($"a change of a subscription has no verb {other}"),
         };
         return reader.IsAtEnd ? operation : throw new FormatException("a change of a subscription has an unknown part");
@@ -84,26 +83,17 @@ internal static class SubscriptionCoding
             };
     }
 
-    private static void Write(RecordWriter writer, IReadOnlyList<Handover> events)
+    private static void WriteHandover(RecordWriter writer, Handover handover)
     {
-        writer.Number(events.Count);
-        foreach (var (offset, effect, problem) in events)
-        {
-            writer.Number(offset);
-            writer.Bytes(effect is null ? [] : WorkflowCoding.Encode(effect).Span);
-            writer.Text(problem);
-        }
+        var (offset, effect, problem) = handover;
+        writer.Number(offset);
+        writer.Bytes(effect is null ? [] : WorkflowCoding.Encode(effect).Span);
+        writer.Text(problem);
     }
 
-    private static Handover[] ReadEvents(ref CompactReader reader)
+    private static Handover ReadHandover(ref CompactReader reader)
     {
-        var events = new Handover[reader.Count()];
-        for (var i = 0; i < events.Length; i++)
-        {
-            var (offset, effect) = (reader.Number(), reader.Bytes());
-            events[i] = new(offset, effect.IsEmpty ? null : WorkflowCoding.Decode(effect), reader.Text());
-        }
-
-        return events;
+        var (offset, effect) = (reader.Number(), reader.Bytes());
+        return new(offset, effect.IsEmpty ? null : WorkflowCoding.Decode(effect), reader.Text());
     }
 }

@@ -119,7 +119,7 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
         var parts = lease.PartBytes > 0 ? workflows.Store.RowsWithPrefix(WorkflowTables.Parts, WorkflowTables.KeyOf(lease.Number)) : null;
         Record(workflows, lease, parts is null ? Events : [.. parts.SelectMany(EventsIn), .. Events]);
 
-        static List<WorkflowEvent> EventsIn(StoreRow part)
+        static WorkflowEvent[] EventsIn(StoreRow part)
         {
             var reader = new CompactReader(part.Value);
             return reader.List(EventCoding.Read);

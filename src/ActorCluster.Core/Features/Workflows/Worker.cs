@@ -1,6 +1,4 @@
 using System.Globalization;
-using ActorCluster.Core.Events;
-using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows;
 

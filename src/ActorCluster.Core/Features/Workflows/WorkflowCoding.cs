@@ -1,4 +1,3 @@
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows;
@@ -170,18 +169,14 @@ internal static class WorkflowCoding
         writer.Octet((byte)resolution.Action);
         writer.OptionalText(resolution.Text);
         writer.OptionalText(resolution.Activity);
-        writer.Flag(resolution.TaskId is not null);
-        if (resolution.TaskId is { } task)
-        {
-            writer.Number(task);
-        }
+        writer.OptionalNumber(resolution.TaskId);
     }
 
     private static ResolveWork ReadResolution(ref CompactReader reader) => new(reader.Text(), reader.Choice<WorkAction>())
     {
         Text = reader.OptionalText(),
         Activity = reader.OptionalText(),
-        TaskId = reader.Flag() ? (int)reader.Number() : null,
+        TaskId = (int?)reader.OptionalNumber(),
     };
 
     private static void WriteGuarded(RecordWriter writer, GuardedChange change)

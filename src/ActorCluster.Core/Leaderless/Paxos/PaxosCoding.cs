@@ -32,12 +32,7 @@ public static class PaxosCoding
     /// <summary>Writes messages that travel together. The floors of eras come last, where earlier releases pass over them.</summary>
     public static void WriteMessages(ref CompactWriter writer, IReadOnlyList<PaxosMessage> messages)
     {
-        writer.Number(messages.Count);
-        for (var i = 0; i < messages.Count; i++)
-        {
-            Write(ref writer, messages[i]);
-        }
-
+        writer.List(messages, Write);
         for (var i = 0; i < messages.Count; i++)
         {
             if (((messages[i] as Enter)?.Floor ?? (messages[i] as Entered)?.Floor) is { } floor)
@@ -51,12 +46,7 @@ public static class PaxosCoding
     /// <exception cref="FormatException">The bytes are no messages that this version knows.</exception>
     public static IReadOnlyList<PaxosMessage> ReadMessages(ref CompactReader reader)
     {
-        var messages = new PaxosMessage[reader.Count()];
-        for (var i = 0; i < messages.Length; i++)
-        {
-            messages[i] = ReadMessage(ref reader);
-        }
-
+        var messages = reader.List(ReadMessage);
         for (var i = 0; i < messages.Length && !reader.IsAtEnd; i++)
         {
             messages[i] = messages[i] switch
@@ -133,12 +123,7 @@ public static class PaxosCoding
                 break;
             case KeysListed m:
                 writer.Text(m.After);
-                writer.Number(m.Keys.Count);
-                for (var i = 0; i < m.Keys.Count; i++)
-                {
-                    writer.Text(m.Keys[i]);
-                }
-
+                writer.List(m.Keys, static (ref to, key) => to.Text(key));
                 writer.Flag(m.IsLast);
                 Write(ref writer, m.Floor);
                 break;
@@ -174,7 +159,7 @@ public static class PaxosCoding
             Kind.StateRead => new StateRead(era, text, reader.Number(), ReadOptional(ref reader)),
             Kind.Forget => new Forget(era, text, ReadBallot(ref reader)),
             Kind.ListKeys => new ListKeys(era, text),
-            Kind.KeysListed => new KeysListed(era, text, ReadKeys(ref reader), reader.Flag(), ReadFloor(ref reader)),
+            Kind.KeysListed => new KeysListed(era, text, reader.Texts(), reader.Flag(), ReadFloor(ref reader)),
             Kind.Settle => new Settle(era, ReadFloor(ref reader)),
             _ => throw new FormatException($"registers have no message {kind}"),
         };
@@ -270,11 +255,7 @@ public static class PaxosCoding
         }
 
         Write(ref writer, state.Forgotten);
-        writer.Number(state.Writers.Count);
-        for (var i = 0; i < state.Writers.Count; i++)
-        {
-            Write(ref writer, state.Writers[i]);
-        }
+        writer.List(state.Writers, Write);
     }
 
     private static RegisterState ReadState(ref CompactReader reader)
@@ -282,13 +263,7 @@ public static class PaxosCoding
         var version = reader.Number();
         var data = reader.Flag() ? reader.Bytes() : default(ReadOnlyMemory<byte>?);
         var forgotten = ReadBallot(ref reader);
-        var writers = new Ballot[reader.Count()];
-        for (var i = 0; i < writers.Length; i++)
-        {
-            writers[i] = ReadBallot(ref reader);
-        }
-
-        return new RegisterState(version, data, writers, forgotten);
+        return new RegisterState(version, data, reader.List(ReadBallot), forgotten);
     }
 
     private static void WriteOptional(ref CompactWriter writer, AcceptedState? accepted)
@@ -317,46 +292,24 @@ public static class PaxosCoding
     private static void Write(ref CompactWriter writer, Eras eras)
     {
         writer.Number(eras.Settled.Value);
-        writer.Number(eras.All.Count);
-        foreach (var era in eras.All)
-        {
-            writer.Number(era.Index.Value);
-            writer.Number(era.Voters.Count);
-            foreach (var voter in era.Voters)
-            {
-                writer.Text(voter.Name.Name);
-                MemberIdentityCoding.Write(ref writer, voter.Id);
-            }
-        }
+        writer.List(eras.All, Write);
     }
 
-    private static Eras ReadEras(ref CompactReader reader)
+    private static Eras ReadEras(ref CompactReader reader) => new(new LogIndex(reader.Number()), reader.List(ReadEra));
+
+    private static void Write(ref CompactWriter writer, Era era)
     {
-        var settled = new LogIndex(reader.Number());
-        var all = new Era[reader.Count()];
-        for (var i = 0; i < all.Length; i++)
-        {
-            var index = new LogIndex(reader.Number());
-            var voters = new Voter[reader.Count()];
-            for (var j = 0; j < voters.Length; j++)
-            {
-                voters[j] = new Voter(new NodeId(reader.Text()), MemberIdentityCoding.ReadId(ref reader));
-            }
-
-            all[i] = new Era(index, voters);
-        }
-
-        return new Eras(settled, all);
+        writer.Number(era.Index.Value);
+        writer.List(era.Voters, Write);
     }
 
-    private static string[] ReadKeys(ref CompactReader reader)
+    private static Era ReadEra(ref CompactReader reader) => new(new LogIndex(reader.Number()), reader.List(ReadVoter));
+
+    private static void Write(ref CompactWriter writer, Voter voter)
     {
-        var keys = new string[reader.Count()];
-        for (var i = 0; i < keys.Length; i++)
-        {
-            keys[i] = reader.Text();
-        }
-
-        return keys;
+        writer.Text(voter.Name.Name);
+        MemberIdentityCoding.Write(ref writer, voter.Id);
     }
+
+    private static Voter ReadVoter(ref CompactReader reader) => new(new NodeId(reader.Text()), MemberIdentityCoding.ReadId(ref reader));
 }

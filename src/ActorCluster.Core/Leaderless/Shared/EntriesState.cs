@@ -90,12 +90,8 @@ public sealed class EntriesState : SharedState
 
     internal static EntriesState Read(ref CompactReader reader)
     {
-        var seen = new KeyValuePair<ReplicaId, ChangeId>[reader.Count()];
-        for (var i = 0; i < seen.Length; i++)
-        {
-            seen[i] = KeyValuePair.Create(new ReplicaId((ulong)reader.Number()), new ChangeId(reader.Number(), reader.Number()));
-        }
-
+        var seen = reader.List(static (ref from) =>
+            KeyValuePair.Create(new ReplicaId((ulong)from.Number()), new ChangeId(from.Number(), from.Number())));
         var entries = Empty._entries.ToBuilder();
         for (var left = reader.Count(); left > 0; left--)
         {

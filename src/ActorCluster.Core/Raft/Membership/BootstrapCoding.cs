@@ -18,12 +18,7 @@ public static class BootstrapCoding
                 // The sender is encoded as it will appear in the configuration.
                 writer.Octet((byte)Kind.Greeting);
                 writer.Bytes(new Configuration([greeting.Self]).Encode().Span);
-                writer.Number(greeting.Founders.Count);
-                foreach (var founder in greeting.Founders)
-                {
-                    writer.Text(founder.Name);
-                }
-
+                writer.List(greeting.Founders, static (ref to, founder) => to.Text(founder.Name));
                 if (greeting.Backup.Length > 0)
                 {
                     // Earlier releases stop reading before this field.
@@ -51,12 +46,7 @@ public static class BootstrapCoding
         {
             case Kind.Greeting:
                 var self = Configuration.Decode(reader.Bytes().Span).Members;
-                var founders = new NodeId[reader.Count()];
-                for (var i = 0; i < founders.Length; i++)
-                {
-                    founders[i] = new NodeId(reader.Text());
-                }
-
+                var founders = reader.List(static (ref from) => new NodeId(from.Text()));
                 return self.Count == 1
                     ? new BootstrapMessage.Greeting(self[0], founders) { Backup = reader.IsAtEnd ? "" : reader.Text() }
                     : throw new FormatException($"a greeting of {self.Count} members");

@@ -26,12 +26,7 @@ internal static class ChangeOrder
         var versions = new VersionWriter(store);
         for (var reader = new CompactReader(records); !reader.IsAtEnd;)
         {
-            var (revision, places) = (new Revision(reader.Number()), new long[reader.Count()]);
-            for (var i = 0; i < places.Length; i++)
-            {
-                places[i] = reader.Number();
-            }
-
+            var (revision, places) = (new Revision(reader.Number()), reader.NumberList());
             if (places.Order().Where((place, i) => place != i).Any())
             {
                 throw new FormatException($"the order of the changes in revision {revision} is damaged");

@@ -80,10 +80,7 @@ internal sealed class KvCursor(IStoreSnapshot rows, Revision compacted) : IRecor
             block.Bytes(version.Key.Span);
         }
 
-        block.Number(version.ModRevision.Value);
-        block.Number(version.CreateRevision.Value);
-        block.Number(version.Version);
-        block.Number(version.Lease);
+        block.Numbers(version.ModRevision.Value, version.CreateRevision.Value, version.Version, version.Lease);
         block.Bytes(version.Value.Span);
     }
 }

@@ -73,9 +73,6 @@ internal sealed class LeaseCursor(KvStore store, bool isCheckpoint) : IRecordSou
     private static void Write(RecordWriter block, byte kind, params ReadOnlySpan<long> numbers)
     {
         block.Octet(kind);
-        foreach (var number in numbers)
-        {
-            block.Number(number);
-        }
+        block.Numbers(numbers);
     }
 }

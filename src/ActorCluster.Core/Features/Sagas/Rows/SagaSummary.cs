@@ -23,7 +23,7 @@ internal readonly record struct SagaSummary(SagaOutline Outline, int Transitions
         var key = new StoreKeyReader(row.Key);
         var (started, value) = (key.Number(), new CompactReader(row.Value));
         var outline = new SagaOutline(
-            SagaTables.IdOf(key.Rest), value.Text(), (int)value.Number(), (SagaStatus)value.Octet(), value.Flag() ? value.Text() : null,
+            SagaTables.IdOf(key.Rest), value.Text(), (int)value.Number(), (SagaStatus)value.Octet(), value.OptionalText(),
             started, value.Number());
         return new(outline, (int)value.Number(), (int)value.Number());
     }
@@ -35,15 +35,8 @@ internal readonly record struct SagaSummary(SagaOutline Outline, int Transitions
         value.Text(Outline.Definition);
         value.Number(Outline.Version);
         value.Octet((byte)Outline.Status);
-        value.Octet(Convert.ToByte(Outline.Parent is not null));
-        if (Outline.Parent is { } parent)
-        {
-            value.Text(parent);
-        }
-
-        value.Number(Outline.ChangedUnixMs);
-        value.Number(Transitions);
-        value.Number(Waits);
+        value.OptionalText(Outline.Parent);
+        value.Numbers(Outline.ChangedUnixMs, Transitions, Waits);
         return value.Written.Span;
     }
 }

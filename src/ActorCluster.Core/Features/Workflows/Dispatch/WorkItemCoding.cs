@@ -1,6 +1,3 @@
-using ActorCluster.Core.Events;
-using ActorCluster.Core.Workflows.Rows;
-
 namespace ActorCluster.Core.Workflows.Dispatch;
 
 /// <summary>The row of a work item. It has the fields of log format 7 only if one is set, and otherwise is that of release 0.6.</summary>
@@ -61,7 +58,7 @@ internal static class WorkItemCoding
         HeartbeatTimeoutMs = reader.Number(),
         HeartbeatUnixMs = reader.Number(),
         HeldUntilUnixMs = reader.Number(),
-        DroppedFrom = reader.List(static (ref from) => from.Number()),
+        DroppedFrom = reader.NumberList(),
         LateAttempts = reader.List(static (ref from) => new WorkToken(from.Number(), from.Number())),
     };
 

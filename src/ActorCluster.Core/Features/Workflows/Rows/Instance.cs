@@ -1,4 +1,3 @@
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Workflows.Dispatch;
 
 namespace ActorCluster.Core.Workflows.Rows;
@@ -135,7 +134,7 @@ internal sealed class Instance(string id, string name)
             HasUrgentEvents = reader.Flag(),
             Parent = reader.Flag() ? EventCoding.ReadSender(ref reader) : null,
             TraceSpan = reader.Flag() ? EventCoding.Read(ref reader) : null,
-            Locks = reader.Texts(),
+            Locks = [.. reader.Texts()],
         };
         instance.Inbox.Read(ref reader);
         instance.History.Read(ref reader);

@@ -1,12 +1,10 @@
-namespace ActorCluster.Core.Workflows.Rows;
+namespace ActorCluster.Core;
 
 internal delegate T FieldReader<T>(ref CompactReader reader);
 
 /// <summary>Optional values, lists and maps in the format of <see cref="CompactReader"/>.</summary>
 internal static class FieldCoding
 {
-    public static void Flag(this RecordWriter writer, bool value) => writer.Octet(value ? (byte)1 : (byte)0);
-
     public static void Optional<T>(this RecordWriter writer, T? value, Action<RecordWriter, T> write)
         where T : class
     {
@@ -21,6 +19,10 @@ internal static class FieldCoding
 
     public static string? OptionalText(this ref CompactReader reader) => reader.Flag() ? reader.Text() : null;
 
+    public static long? OptionalNumber(this ref CompactReader reader) => reader.Flag() ? reader.Number() : null;
+
+    public static void OptionalNumber(this RecordWriter writer, long? value) => writer.Numbers(value is { } number ? [1, number] : [0]);
+
     public static void List<T>(this RecordWriter writer, IReadOnlyCollection<T> items, Action<RecordWriter, T> write)
     {
         writer.Number(items.Count);
@@ -30,20 +32,32 @@ internal static class FieldCoding
         }
     }
 
-    public static List<T> List<T>(this ref CompactReader reader, FieldReader<T> read)
+    public static void List<T>(this ref CompactWriter writer, IReadOnlyList<T> items, CompactWriter.Pass<T> write)
     {
-        List<T> items = [];
-        for (var left = reader.Count(); left > 0; left--)
+        writer.Number(items.Count);
+        for (var i = 0; i < items.Count; i++)
         {
-            items.Add(read(ref reader));
+            write(ref writer, items[i]);
+        }
+    }
+
+    public static T[] List<T>(this ref CompactReader reader, FieldReader<T> read)
+    {
+        var count = reader.Count();
+        T[] items = count == 0 ? [] : new T[count];
+        for (var i = 0; i < items.Length; i++)
+        {
+            items[i] = read(ref reader);
         }
 
         return items;
     }
 
-    public static void Texts(this RecordWriter writer, IReadOnlyList<string> texts) => writer.List(texts, WriteText);
+    public static void Texts(this RecordWriter writer, IReadOnlyCollection<string> texts) => writer.List(texts, WriteText);
 
-    public static List<string> Texts(this ref CompactReader reader) => reader.List(static (ref from) => from.Text());
+    public static string[] Texts(this ref CompactReader reader) => reader.List(static (ref from) => from.Text());
+
+    public static long[] NumberList(this ref CompactReader reader) => reader.List(static (ref from) => from.Number());
 
     public static void Map(this RecordWriter writer, IReadOnlyDictionary<string, string> map) =>
         writer.Texts([.. map.OrderBy(pair => pair.Key, StringComparer.Ordinal).SelectMany(pair => new[] { pair.Key, pair.Value })]);
@@ -51,7 +65,7 @@ internal static class FieldCoding
     public static Dictionary<string, string> Map(this ref CompactReader reader)
     {
         var (texts, map) = (reader.Texts(), new Dictionary<string, string>());
-        for (var i = 1; i < texts.Count; i += 2)
+        for (var i = 1; i < texts.Length; i += 2)
         {
             map[texts[i - 1]] = texts[i];
         }
