@@ -15,8 +15,7 @@ internal static class CheckCommand
     {
         var file = new Argument<string>("file") { Description = "Recorded operations, a line of JSON each; 'load --history' writes them" };
         var command = new Command("history", "Judges a record of operations: is it linearizable, and does every read keep its promise?") { file };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(() => RunAsync(parsed.GetValue(file)!)));
-        return command;
+        return command.Running((parsed, _) => RunAsync(parsed.GetValue(file)!));
     }
 
     private static async Task<int> RunAsync(string path)

@@ -14,24 +14,25 @@ internal static partial class CommandRun
 {
     private const string SpaceVariable = "ACTORCLUSTER_SPACE";
 
-    /// <summary>Where the cluster is.</summary>
-    public static Option<string?> EndpointsOption() => new("--endpoints", "-e")
-    {
-        Description = "Client addresses, host:port, comma-separated. Default: $ACTORCLUSTER_ENDPOINTS, else ./data/nodes.json, else 127.0.0.1:2379",
-    };
-
     /// <summary>The output format.</summary>
-    public static Option<string> OutputOption()
+    public static Option<string> OutputOption() =>
+        new Option<string>("--output", "-o") { Description = "The output format", DefaultValueFactory = _ => "table" }
+            .AcceptOnlyFromAmong("table", "json");
+
+    /// <summary>Lets <paramref name="command"/> run <paramref name="action"/>, which returns the exit code.</summary>
+    public static Command Running(this Command command, Func<ParseResult, CancellationToken, Task<int>> action)
     {
-        var option = new Option<string>("--output", "-o") { Description = "The output format", DefaultValueFactory = _ => "table" };
-        option.AcceptOnlyFromAmong("table", "json");
-        return option;
+        command.SetAction(action);
+        return command;
     }
 
     /// <summary>Lets <paramref name="command"/> run <paramref name="action"/> with a client of the cluster.</summary>
-    public static void OnCluster(
-        this Command command, Option<string?> endpoints, Func<ClusterCalls, ParseResult, CancellationToken, Task<int>> action)
+    public static Command OnCluster(this Command command, Func<ClusterCalls, ParseResult, CancellationToken, Task<int>> action)
     {
+        var endpoints = new Option<string?>("--endpoints", "-e")
+        {
+            Description = "Client addresses, host:port, comma-separated. Default: $ACTORCLUSTER_ENDPOINTS, else ./data/nodes.json, else 127.0.0.1:2379",
+        };
         var timeout = new Option<TimeSpan>("--timeout")
         {
             Description = "The timeout of a request. Default: wait as long as the node is alive",
@@ -47,14 +48,14 @@ internal static partial class CommandRun
         };
         command.Options.Add(space);
         var credentials = new CredentialOptions(command);
-        command.SetAction((parsed, cancellation) => GuardAsync(async () =>
+        return command.Running(async (parsed, cancellation) =>
         {
             var answersWithin = parsed.GetValue(timeout) is { Ticks: > 0 } given ? given : (TimeSpan?)null;
             using var client = ClusterCalls.Probing(
                 KnownEndpoints.Resolve(parsed.GetValue(endpoints)), credentials.Read(parsed), answersWithin);
             var named = parsed.GetValue(space) ?? (Environment.GetEnvironmentVariable(SpaceVariable) is { Length: > 0 } set ? set : null);
             return await action(client.InSpace(named), parsed, cancellation);
-        }));
+        });
     }
 
     /// <summary>Runs <paramref name="action"/> and turns every failure into a line and an exit code: a user never sees a stack trace.</summary>
@@ -70,47 +71,48 @@ internal static partial class CommandRun
         }
         catch (ActorClusterException e) when (e.Code == ErrorCodes.Unauthenticated)
         {
-            return Say($"{PlainText.OneLine(e.Message)} (see --user and --cert)", ExitCodes.Failed);
+            return Fail(ExitCodes.Failed, $"{PlainText.OneLine(e.Message)} (see --user and --cert)");
         }
         catch (ActorClusterException e)
         {
             var isWrongInput = e.Code is ErrorCodes.Invalid or ErrorCodes.TooLarge;
-            return Say(PlainText.OneLine(e.Message), isWrongInput ? ExitCodes.Refused : ExitCodes.Failed);
+            return Fail(isWrongInput ? ExitCodes.Refused : ExitCodes.Failed, PlainText.OneLine(e.Message));
         }
         catch (HttpRequestException e)
         {
-            return Say(Endpoints.Explain(e), ExitCodes.Failed);
+            return Fail(ExitCodes.Failed, Endpoints.Explain(e));
         }
         catch (StartRefusedException e)
         {
-            return Say(string.Join(Environment.NewLine + "error: ", e.Reasons), ExitCodes.Refused);
+            return Fail(ExitCodes.Refused, e.Reasons);
         }
         catch (Exception e) when (e is SettingsException or ConfigurationException or FormatException or UnauthorizedAccessException)
         {
-            return Say(e.Message, ExitCodes.Refused);
+            return Fail(ExitCodes.Refused, e.Message);
         }
         catch (Exception e) when (NativeLibraries.IsLoadFailure(e.GetBaseException()) && NativeLibraries.SqliteProblem() is { } problem)
         {
-            return Say(problem, ExitCodes.Refused);
+            return Fail(ExitCodes.Refused, problem);
         }
         catch (IOException e)
         {
-            return Say(PlainText.OneLine(e.Message), ExitCodes.Failed);
+            return Fail(ExitCodes.Failed, PlainText.OneLine(e.Message));
         }
         catch (Exception e)
         {
             var place = OwnMethod().Match(e.StackTrace ?? "").Value;
-            return Say($"this is a mistake in actorcluster, please report it: {e.GetType().Name} {place}: {PlainText.OneLine(e.Message)}", ExitCodes.Failed);
+            return Fail(ExitCodes.Failed, $"this is a mistake in actorcluster, please report it: {e.GetType().Name} {place}: {PlainText.OneLine(e.Message)}");
         }
+    }
+
+    /// <summary>Prints a line for each error, and returns the exit code.</summary>
+    public static int Fail(int exitCode, params IEnumerable<string> errors)
+    {
+        Stdio.Error.WriteLine("error: " + string.Join(Environment.NewLine + "error: ", errors));
+        return exitCode;
     }
 
     /// <summary>The first method of this program in a stack trace.</summary>
     [GeneratedRegex(@"at ActorCluster\.[^\s(]+")]
     private static partial Regex OwnMethod();
-
-    private static int Say(string message, int exitCode)
-    {
-        Stdio.Error.WriteLine("error: " + message);
-        return exitCode;
-    }
 }

@@ -15,12 +15,10 @@ internal static class DemoCommand
         {
             orders, verbose,
         };
-        command.SetAction((parsed, _) => RunAsync(stop => OrdersDemo.RunAsync(parsed.GetValue(orders), parsed.GetValue(verbose), stop)));
+        command.SetAction((parsed, _) =>
+            Interruption.AllowCleanupAsync(stop => OrdersDemo.RunAsync(parsed.GetValue(orders), parsed.GetValue(verbose), stop)));
         var cap = new Command("cap", "Writes of three kinds while a node is cut off and another is killed: what each side of a partition can do") { verbose };
-        cap.SetAction((parsed, _) => RunAsync(stop => CapDemo.RunAsync(parsed.GetValue(verbose), stop)));
+        cap.SetAction((parsed, _) => Interruption.AllowCleanupAsync(stop => CapDemo.RunAsync(parsed.GetValue(verbose), stop)));
         return new Command("demo", "Runs a demonstration, on free ports and in a temporary folder") { command, cap };
     }
-
-    private static Task<int> RunAsync(Func<CancellationToken, Task<int>> demo) =>
-        CommandRun.GuardAsync(() => Interruption.AllowCleanupAsync(demo));
 }

@@ -15,7 +15,6 @@ internal static class DemoServiceCommand
         var file = new Option<string>("--file") { Required = true };
         var command = new Command("demo-service", "One of the services that 'demo orders' calls") { name, port, file };
         command.Hidden = true;
-        command.SetAction((parsed, _) => DemoService.RunAsync(parsed.GetValue(name)!, parsed.GetValue(port), parsed.GetValue(file)!));
-        return command;
+        return command.Running((parsed, _) => DemoService.RunAsync(parsed.GetValue(name)!, parsed.GetValue(port), parsed.GetValue(file)!));
     }
 }

@@ -22,13 +22,12 @@ internal static class NodeCommand
         var join = new Option<string?>("--join") { Description = "Client addresses of members, comma-separated, of the cluster that this node was added to; only the first start needs it" };
         var stopWithInput = new Option<bool>("--stop-with-input") { Description = "Stop when standard input ends", Hidden = true };
         var command = new Command("node", "Runs one node in the foreground, until Ctrl-C or SIGTERM") { config, name, data, join, settings, stopWithInput };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(() =>
+        return command.Running((parsed, _) =>
         {
             var self = NodeEnvironment.OfProcess.NameOr(parsed.GetValue(name));
             var given = Settings(parsed.GetValue(config)!, parsed.GetValue(data), parsed.GetValue(join), parsed.GetValue(settings) ?? []);
             return NodeHost.RunAsync(NodeEnvironment.OfProcess.WithMembers(given, self), self, parsed.GetValue(stopWithInput));
-        }));
-        return command;
+        });
     }
 
     private static Config Settings(string file, string? data, string? join, IReadOnlyList<string> settings)

@@ -19,8 +19,8 @@ internal sealed record Printout(object Json, Action Print)
 
     public int ExitCode { get; init; } = ExitCodes.Ok;
 
-    /// <summary>Why the command has failed although it has a result; null if it has not.</summary>
-    public string? Error { get; init; }
+    /// <summary>Why the command has failed although it has a result; empty if it has not.</summary>
+    public IReadOnlyList<string> Errors { get; init; } = [];
 
     public static Printout Of(JsonElement json, Action<JsonElement> print) => new(json, () => print(json));
 
@@ -39,13 +39,7 @@ internal sealed record Printout(object Json, Action Print)
             Print();
         }
 
-        if (Error is null)
-        {
-            return ExitCode;
-        }
-
-        Stdio.Error.WriteLine($"error: {Error}");
-        return ExitCodes.Failed;
+        return Errors.Count == 0 ? ExitCode : CommandRun.Fail(ExitCodes.Failed, Errors);
     }
 }
 
@@ -56,10 +50,8 @@ internal static class PrintingCommands
     {
         var output = CommandRun.OutputOption();
         command.Options.Add(output);
-        command.OnCluster(
-            CommandRun.EndpointsOption(),
+        return command.OnCluster(
             async (client, parsed, cancellation) => (await ask(client, parsed, cancellation)).PrintAs(parsed.GetValue(output)));
-        return command;
     }
 
     /// <summary>Makes a command of one call of the client. <c>--output json</c> prints the node's response.</summary>
@@ -75,8 +67,7 @@ internal static class PrintingCommands
     public static Command Reading(
         this Command command, Func<ClusterCalls, ParseResult, CancellationToken, Task<JsonElement>> read, Action<JsonElement> print)
     {
-        var level = new ReadOptions();
-        level.AddTo(command);
+        var level = new ReadOptions(command);
         return command.Printing(async (client, parsed, cancellation) =>
             Printout.Of(await read(level.Apply(client, parsed), parsed, cancellation), print));
     }

@@ -19,10 +19,9 @@ internal static class QueryCommand
         output.AcceptOnlyFromAmong("table", "json", "csv");
         var values = new Option<string[]>("--param", "-p") { Description = "For $NAME: NAME=TEXT, or NAME:=JSON for a number or null" };
         var rows = new Option<int>("--max-rows") { Description = "The row limit. Default: the node's limit" }.Between(1, 1_000_000);
-        var levels = new ReadOptions();
         var command = new Command("query", "Queries the read models with SQL") { sql, output, values, rows };
-        levels.AddTo(command);
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        var levels = new ReadOptions(command);
+        return command.OnCluster(async (client, parsed, cancellation) =>
         {
             var text = parsed.GetValue(sql)!.TrimStart('\uFEFF'); // A file's byte order mark.
             var parameters = ParametersOf(parsed.GetValue(values) ?? []);
@@ -38,7 +37,6 @@ internal static class QueryCommand
             Print(answer, parsed.GetValue(output));
             return ExitCodes.Ok;
         });
-        return command;
     }
 
     private static Dictionary<string, object> ParametersOf(string[] given)
@@ -100,9 +98,7 @@ internal static class QueryCommand
         }
         else
         {
-            var table = Tables.Of([.. columns]);
-            rows.ForEach(row => table.AddTexts(row.Select(value => PlainText.OneLine(value.ToString()))));
-            Tables.Print(table);
+            Tables.Print(columns, rows, row => row.Select(value => PlainText.OneLine(value.ToString())));
         }
     }
 }

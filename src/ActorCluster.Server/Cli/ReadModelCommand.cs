@@ -32,18 +32,12 @@ internal static class ReadModelCommand
     private static Command With(Command command, Call call)
     {
         command.Options.Add(Output);
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.OnCluster(async (client, parsed, cancellation) =>
         {
             var calls = client.WithRetries();
             var all = await call(new ReadModelsClient(calls), parsed, cancellation);
-            if (parsed.GetValue(Output) == "json")
-            {
-                Stdio.Out.WriteLine(JsonSerializer.Serialize(all, JsonSerializerOptions.Web));
-            }
-            else
-            {
-                Print(all.ReadModels, withDetails: command.Name == "show");
-            }
+            var json = JsonSerializer.SerializeToElement(all, JsonSerializerOptions.Web);
+            new Printout(json, () => Print(all.ReadModels, withDetails: command.Name == "show")).PrintAs(parsed.GetValue(Output));
 
             var isPartial = all.Unreachable.Count > 0 && command.Name is not ("list" or "show")
                 && all.ReadModels.Any(model => model.Database == "sqlite");
@@ -56,7 +50,6 @@ internal static class ReadModelCommand
             var hasFailed = command.Name == "rebuild" && all.ReadModels.Any(model => model.State is "failed" or "paused");
             return isPartial || hasFailed ? ExitCodes.Failed : ExitCodes.Ok;
         });
-        return command;
     }
 
     private static async Task<ReadModelReports> RebuildAsync(ReadModelsClient models, ParseResult parsed, CancellationToken cancellation)
@@ -87,14 +80,11 @@ internal static class ReadModelCommand
 
     private static void Print(IReadOnlyList<ReadModelReport> models, bool withDetails)
     {
-        var table = Tables.Of(["read model", "node", "source", "state", "position", "lag", "skipped"]);
-        foreach (var model in models)
+        Tables.Print(["read model", "node", "source", "state", "position", "lag", "skipped"], models, model =>
         {
             string[] texts = [model.Name, model.Node, $"{model.Source} {model.From}", StateOf(model)];
-            table.AddTexts([.. texts.Select(PlainText.OneLine), $"{model.Position}", $"{model.Lag}", $"{model.Skipped}"]);
-        }
-
-        Tables.Print(table);
+            return [.. texts.Select(PlainText.OneLine), $"{model.Position}", $"{model.Lag}", $"{model.Skipped}"];
+        });
         var notes = models.SelectMany(model => new[]
         {
             withDetails ? $"tables in {model.Database}: {string.Join(", ", model.Tables)}" : null,

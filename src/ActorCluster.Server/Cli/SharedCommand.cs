@@ -12,7 +12,10 @@ internal static class SharedCommand
 {
     private static readonly Argument<string> Name = new("name") { Description = "Letters, digits and . - _ :" };
     private static readonly Option<string?> Within = new Option<string?>("--within") { Description = "How long to wait for other nodes, like 500ms or 2s" }.Duration();
-    private static readonly Option<string> Level = LevelOption();
+    private static readonly Option<string> Level =
+        new Option<string>("--level") { Description = "How many nodes take part", DefaultValueFactory = _ => "one" }
+            .AcceptOnlyFromAmong("one", "majority", "all");
+
     private static readonly Argument<string> By = new("by") { Description = "How much", DefaultValueFactory = _ => "1" };
     private static readonly Argument<string> Key = new("key") { Description = "The key" };
     private static readonly Argument<string> Value = new("value") { Description = "Its value" };
@@ -66,7 +69,7 @@ internal static class SharedCommand
             var within = parsed.GetValue(Within) is { } text ? ReadHeaders.Duration(text) : null;
             var demand = new SharedDemand(Enum.Parse<SharedLevel>(parsed.GetValue(Level)!, ignoreCase: true), within);
             var answer = await client.ResponseOfAsync(cluster => call(cluster.Shared, name, demand, parsed)).WaitAsync(cancellation);
-            return Printout.Of(answer, Print) with { Error = answer.Text("note") };
+            return Printout.Of(answer, Print) with { Errors = answer.Text("note") is { } note ? [note] : [] };
         });
     }
 
@@ -91,11 +94,4 @@ internal static class SharedCommand
             : throw new FormatException($"by: give a whole number from 0 to {CounterState.MaxValue}, not '{parsed.GetValue(By)}'");
 
     private static Argument<string[]> Texts(string name) => new(name) { Description = $"One {name} or several", Arity = ArgumentArity.OneOrMore };
-
-    private static Option<string> LevelOption()
-    {
-        var option = new Option<string>("--level") { Description = "How many nodes take part", DefaultValueFactory = _ => "one" };
-        option.AcceptOnlyFromAmong("one", "majority", "all");
-        return option;
-    }
 }

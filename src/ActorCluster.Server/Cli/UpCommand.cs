@@ -21,12 +21,11 @@ internal static class UpCommand
         {
             nodes, data, config, noRestart, fresh,
         };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(() => RunAsync(
+        return command.Running((parsed, _) => RunAsync(
             ClusterLayout.Of(
                 parsed.GetResult(nodes) is { Implicit: false } ? parsed.GetValue(nodes) : null, parsed.GetValue(data), parsed.GetValue(config), parsed.GetValue(fresh)),
             restart: !parsed.GetValue(noRestart),
-            parsed.GetValue(fresh))));
-        return command;
+            parsed.GetValue(fresh)));
     }
 
     private static async Task<int> RunAsync(ClusterLayout layout, bool restart, bool fresh)
@@ -56,8 +55,7 @@ internal static class UpCommand
 
         if (ended != stop.WhenSignalled)
         {
-            await Stdio.Error.WriteLineAsync("error: every node has ended; see its lines above");
-            return ExitCodes.Failed;
+            return CommandRun.Fail(ExitCodes.Failed, "every node has ended; see its lines above");
         }
 
         lines.Print("up", "stopping the nodes");

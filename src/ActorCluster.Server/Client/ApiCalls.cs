@@ -33,6 +33,20 @@ internal static class ApiCalls
         return await last!;
     }
 
+    /// <summary>Makes a call of a node that may be away.</summary>
+    /// <returns>Null if the call has failed.</returns>
+    public static async Task<JsonElement?> TryAsync(this ClusterCalls calls, Func<ClusterCalls, Task<JsonElement>> call)
+    {
+        try
+        {
+            return await call(calls);
+        }
+        catch (ActorClusterException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Sends a request to the HTTP interface, and returns the response's JSON.</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
     public static Task<JsonElement> CallAsync(

@@ -77,15 +77,10 @@ internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterCal
     private static async Task<JsonElement?> RowsAsync(RunningNode node, string sql, CancellationToken cancellation)
     {
         using var own = ClusterCalls.Probing([node.Client]);
-        try
-        {
-            var answer = await own.ResponseOfAsync(client => client.QueryAsync(sql, cancellationToken: cancellation));
-            return answer.GetProperty("rows");
-        }
-        catch (ActorClusterException)
-        {
-            return null; // The node that was killed is not back yet, or has not made its table.
-        }
+
+        // The node that was killed may not be back yet, or may not have made its table.
+        var answer = await own.TryAsync(calls => calls.ResponseOfAsync(client => client.QueryAsync(sql, cancellationToken: cancellation)));
+        return answer?.GetProperty("rows");
     }
 
     private void Row(Table table, string what, long counted, long expected)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.Server.Demo;
@@ -36,7 +37,13 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
             var ports = FreePorts.Take(3);
             string[] names = [DemoService.Stock, DemoService.Payment, DemoService.Shipping];
             Stdio.Out.WriteLine("Starting the services stock, payment and shipping, and a cluster of three nodes.");
-            foreach (var (name, port) in names.Zip(ports)) services.Add(await DemoServiceProcess.StartAsync(name, folder, port, http, bound.Token));
+            foreach (var (name, port) in names.Zip(ports))
+            {
+                var service = new DemoServiceProcess(name, folder, port, http);
+                await service.StartAsync(bound.Token);
+                services.Add(service);
+            }
+
             var layout = ClusterLayout.OnFreePorts(3, Path.Combine(folder, "data"), DemoFiles.Write(folder, services));
             layout.BypassesProxy = true;
             var lines = new NodeLines(layout.Nodes);
@@ -91,7 +98,7 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
         await payment.KillAsync();
         await WhenAsync(async () => await OpeningsAsync(cancellation) > 0, cancellation);
         Stdio.Out.WriteLine("Its circuit breaker is open; the payment service comes back.");
-        await payment.RestartAsync(cancellation);
+        await payment.StartAsync(cancellation);
         paymentBack.SetResult();
         await WhenAsync(() => Task.FromResult(placed >= orders * 6 / 10), cancellation);
         var leader = await LeaderAsync(cancellation);
@@ -130,14 +137,7 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
     private static async Task<JsonElement?> StatusAsync(RunningNode node, CancellationToken cancellation)
     {
         using var own = ClusterCalls.Probing([node.Client]);
-        try
-        {
-            return await own.GetAsync("/status", cancellation);
-        }
-        catch (ActorClusterException)
-        {
-            return null; // It is being killed or comes back.
-        }
+        return await own.TryAsync(calls => calls.GetAsync("/status", cancellation)); // Null while it is being killed or comes back.
     }
 
     private async Task<bool> HasNoneAsync(SagaStatus status, CancellationToken cancellation) =>

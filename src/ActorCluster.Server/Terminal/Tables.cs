@@ -29,6 +29,19 @@ internal static class Tables
         console.Write(table);
     }
 
+    /// <summary>Prints a row of texts for each item. The last column can wrap, so that long texts leave the others room.</summary>
+    public static void Print<T>(string[] columns, IEnumerable<T> items, Func<T, IEnumerable<string>> cellsOf, bool wrapsLast = false)
+    {
+        var table = Of(columns);
+        table.Columns[^1].NoWrap = !wrapsLast;
+        foreach (var item in items)
+        {
+            table.AddTexts(cellsOf(item));
+        }
+
+        Print(table);
+    }
+
     /// <summary>Adds a row of texts as they are. Spectre.Console takes brackets, which an IPv6 address has, for its markup.</summary>
     public static void AddTexts(this Table table, params IEnumerable<string> texts) => table.AddRow([.. texts.Select(Markup.Escape)]);
 

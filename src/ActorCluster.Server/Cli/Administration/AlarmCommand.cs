@@ -81,13 +81,7 @@ internal static class AlarmCommand
             return;
         }
 
-        var table = Tables.Of("space", "alarm", "member", "id");
-        foreach (var row in rows)
-        {
-            table.AddTexts(row.Space, row.Alarm, row.Member ?? "-", row.MemberId);
-        }
-
-        Tables.Print(table);
+        Tables.Print(["space", "alarm", "member", "id"], rows, row => [row.Space, row.Alarm, row.Member ?? "-", row.MemberId]);
     }
 
     /// <summary>The member is null if none has the ID, as after its repair.</summary>

@@ -85,9 +85,8 @@ internal static class MemberCommand
         }).ToList();
         return new Printout(new { members }, () =>
         {
-            var table = Tables.Of("id", "name", "role", "remoting", "client");
-            members.ForEach(member => table.AddTexts(member.id, member.name, member.role, member.remoting, member.client));
-            Tables.Print(table);
+            Tables.Print(["id", "name", "role", "remoting", "client"], members, member =>
+                [member.id, member.name, member.role, member.remoting, member.client]);
             Array.ForEach(advice, Stdio.Out.WriteLine);
         });
     }

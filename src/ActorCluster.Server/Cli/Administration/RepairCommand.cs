@@ -19,7 +19,7 @@ internal static class RepairCommand
         var endpoints = new Option<string?>("--endpoints", "-e") { Description = "Client addresses of other members, comma-separated. Default: those in the file" };
         var command = new Command("repair", "Replaces a member's damaged, lost or outdated data from the others; run it on that member's machine") { name, config, data, endpoints };
         var login = new CredentialOptions(command);
-        command.SetAction((parsed, cancellation) => CommandRun.GuardAsync(() =>
+        return command.Running((parsed, cancellation) =>
         {
             var loaded = ConfigFile.Load(parsed.GetValue(config)!);
             loaded = NodeCommand.WithData(loaded, parsed.GetValue(data));
@@ -27,20 +27,19 @@ internal static class RepairCommand
             var settings = NodeSettings.Read(NodeEnvironment.OfProcess.WithMembers(loaded, self), self);
             var credentials = login.Read(parsed, settings.Tls.Clients?.Handshakes());
             return RunAsync(settings, credentials, parsed.GetValue(endpoints), parsed.GetValue(config)!, cancellation);
-        }));
-        return command;
+        });
     }
 
     private static async Task<int> RunAsync(
         NodeSettings settings, Credentials credentials, string? endpoints, string file, CancellationToken cancellation)
     {
-        if (WhyNot(settings, file) is { } reason) return Say(reason, ExitCodes.Refused);
+        if (WhyNot(settings, file) is { } reason) return CommandRun.Fail(ExitCodes.Refused, reason);
         var others = endpoints is not null
             ? Endpoints.Parse(endpoints)
             : [.. settings.Members.Where(member => member.Name != settings.Name).Select(member => member.Client).Union(settings.Join).Select(client => client.ToString())];
         using var stopped = OfflineDataDirectory.Take(settings);
         var (runs, staysLearner) = await MemberRepair.AdmitAgainAsync(settings, others, credentials, cancellation);
-        if (runs is not null) return Say(runs, ExitCodes.Refused);
+        if (runs is not null) return CommandRun.Fail(ExitCodes.Refused, runs);
         string? aside;
         try
         {
@@ -48,7 +47,7 @@ internal static class RepairCommand
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            return Say($"{settings.Name} is a new member now, but its old data cannot be moved out of {settings.DataDirectory}: {e.Message} Repeat this command once they can", ExitCodes.Failed);
+            return CommandRun.Fail(ExitCodes.Failed, $"{settings.Name} is a new member now, but its old data cannot be moved out of {settings.DataDirectory}: {e.Message} Repeat this command once they can");
         }
 
         Stdio.Out.WriteLine(staysLearner
@@ -78,11 +77,5 @@ internal static class RepairCommand
             : $"{settings.Name} keeps its journal in {settings.Journal.Provider}, which this command does not touch; nothing was changed. With its node stopped: actorcluster member remove {settings.Name}; "
                 + $"save the table {settings.Journal.Table} and drop it; move {settings.DataDirectory} away; "
                 + $"actorcluster member add {settings.Name} --remoting {settings.Self.Remoting} --client {settings.Self.Client} --http {settings.Self.Http}; then start it as always";
-    }
-
-    private static int Say(string message, int exitCode)
-    {
-        Stdio.Error.WriteLine("error: " + message);
-        return exitCode;
     }
 }

@@ -51,7 +51,7 @@ internal static class SnapshotCommand
         {
             Backup, from, force, output,
         };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(async () =>
+        return command.Running(async (parsed, _) =>
         {
             var path = PathToWrite(parsed.GetValue(Backup)!);
             if (File.Exists(path))
@@ -75,20 +75,18 @@ internal static class SnapshotCommand
             }
 
             return PrintoutOf(backup).PrintAs(parsed.GetValue(output));
-        }));
-        return command;
+        });
     }
 
     private static Command Status()
     {
         var output = CommandRun.OutputOption();
         var command = new Command("status", "Checks a backup and says what it holds") { Source, SkipHashCheck, output };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(() =>
+        return command.Running((parsed, _) =>
         {
             using var scratch = ScratchIn(Path.GetTempPath());
             return Task.FromResult(PrintoutOf(OpenSource(parsed, scratch)).PrintAs(parsed.GetValue(output)));
-        }));
-        return command;
+        });
     }
 
     private static Command Restore()
@@ -106,10 +104,9 @@ internal static class SnapshotCommand
         {
             Source, data, bump, compacted, SkipHashCheck,
         };
-        command.SetAction((parsed, _) => CommandRun.GuardAsync(() => (parsed.GetValue(bump) != 0) == parsed.GetValue(compacted)
+        return command.Running((parsed, _) => (parsed.GetValue(bump) != 0) == parsed.GetValue(compacted)
             ? RestoreAsync(parsed, parsed.GetValue(data)!, parsed.GetValue(bump))
-            : throw new FormatException("give --mark-compacted and a --bump-revision above 0 together, or neither")));
-        return command;
+            : throw new FormatException("give --mark-compacted and a --bump-revision above 0 together, or neither"));
     }
 
     private static async Task<int> RestoreAsync(ParseResult parsed, DirectoryInfo folder, long bumpRevisions)

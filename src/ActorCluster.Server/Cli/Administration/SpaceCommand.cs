@@ -56,23 +56,17 @@ internal static class SpaceCommand
             return;
         }
 
-        var table = Tables.Of("space", "state", "leader", "nodes", "size", "quota");
-        foreach (var space in spaces)
+        Tables.Print(["space", "state", "leader", "nodes", "size", "quota"], spaces, space =>
         {
             var replicas = string.Join(", ", space.Replicas.Select(replica => Shown(replica, space)));
             var (size, quota) = (space.Bytes is { } bytes ? $"{bytes}" : "-", space.QuotaBytes > 0 ? SizeText.Of(space.QuotaBytes) : "-");
-            table.AddTexts(space.Name, space.State, space.Leader ?? "-", replicas, size, quota);
-        }
-
-        Tables.Print(table);
-        table = Tables.Of("node", "zone", "state", "replicas", "leaders");
-        foreach (var node in nodes)
+            return [space.Name, space.State, space.Leader ?? "-", replicas, size, quota];
+        });
+        Tables.Print(["node", "zone", "state", "replicas", "leaders"], nodes, node =>
         {
             var state = (node.IsUp ? "up" : "down") + (node.IsDraining ? ", draining" : "");
-            table.AddTexts(node.Name, node.Zone, state, $"{node.Replicas}", $"{node.Leaders}");
-        }
-
-        Tables.Print(table);
+            return [node.Name, node.Zone, state, $"{node.Replicas}", $"{node.Leaders}"];
+        });
         foreach (var (space, warning) in spaces.SelectMany(space => space.Warnings, (space, warning) => (space.Name, warning)))
         {
             Stdio.Out.WriteLine($"{space} at {PlainText.OneLine(warning)}");

@@ -3,19 +3,21 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
-using Spectre.Console;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary><c>actorcluster status</c>: where every member stands.</summary>
 internal static class StatusCommand
 {
+    private static readonly string[] Columns =
+        ["name", "client", "role", "term", "leader", "commit", "applied", "revision", "base", "snapshot", "release"];
+
     public static Command Create()
     {
         var output = CommandRun.OutputOption();
         var watch = new Option<bool>("--watch", "-w") { Description = "Show the dashboard's overview every second, until Ctrl-C" };
         var command = new Command("status", "Shows every member: role, term, leader, how far its log, its state and its snapshot go") { output, watch };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.OnCluster(async (client, parsed, cancellation) =>
         {
             if (parsed.GetValue(watch))
             {
@@ -30,7 +32,7 @@ internal static class StatusCommand
             }
             else
             {
-                Tables.Print(TableOf(rows));
+                Tables.Print(Columns, rows, CellsOf);
                 PrintNotes(rows);
                 if (client.Space is not (null or "default"))
                 {
@@ -47,7 +49,6 @@ internal static class StatusCommand
 
             return rows.Any(row => row.Leader.Length > 0) ? ExitCodes.Ok : ExitCodes.Failed;
         });
-        return command;
     }
 
     private static ClusterMemberStatus WithAdvice(ClusterMemberStatus row) =>
@@ -96,17 +97,11 @@ internal static class StatusCommand
         }
     }
 
-    private static Table TableOf(IEnumerable<ClusterMemberStatus> rows)
+    private static string[] CellsOf(ClusterMemberStatus row)
     {
-        var table = Tables.Of("name", "client", "role", "term", "leader", "commit", "applied", "revision", "base", "snapshot", "release");
-        foreach (var row in rows)
-        {
-            string[] figures = row.Error is null
-                ? [$"{row.Term}", row.Leader, $"{row.Commit}", $"{row.Applied}", $"{row.Revision}", $"{row.Base}", $"{row.Snapshot}"]
-                : ["-", "-", "-", "-", "-", "-", "-"];
-            table.AddTexts([row.Name, row.Client, RoleOf(row), .. figures, row.Release is "" ? "-" : row.Release]);
-        }
-
-        return table;
+        string[] figures = row.Error is null
+            ? [$"{row.Term}", row.Leader, $"{row.Commit}", $"{row.Applied}", $"{row.Revision}", $"{row.Base}", $"{row.Snapshot}"]
+            : ["-", "-", "-", "-", "-", "-", "-"];
+        return [row.Name, row.Client, RoleOf(row), .. figures, row.Release is "" ? "-" : row.Release];
     }
 }

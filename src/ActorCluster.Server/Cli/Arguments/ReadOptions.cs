@@ -10,13 +10,11 @@ internal sealed class ReadOptions
     private readonly Option<string?> maxAge = new Option<string?>("--max-age") { Description = "The greatest age of a bounded read, like 500ms" }.Duration();
     private readonly Option<long?> minRevision = new Option<long?>("--min-revision") { Description = "Wait until the node has this revision" }.AtLeast(0);
 
-    public ReadOptions() => consistency.AcceptOnlyFromAmong([.. ReadHeaders.Levels]);
-
-    public void AddTo(Command command)
+    /// <summary>Adds the options to a command.</summary>
+    public ReadOptions(Command command)
     {
-        command.Options.Add(consistency);
-        command.Options.Add(maxAge);
-        command.Options.Add(minRevision);
+        consistency.AcceptOnlyFromAmong([.. ReadHeaders.Levels]);
+        Array.ForEach<Option>([consistency, maxAge, minRevision], command.Add);
     }
 
     /// <exception cref="FormatException">The options do not fit together.</exception>

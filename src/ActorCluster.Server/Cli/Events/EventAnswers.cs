@@ -19,17 +19,9 @@ internal static class EventAnswers
     }
 
     /// <summary>A row for each object; of a list its length.</summary>
-    public static void PrintTable(JsonElement rows, params string[] fields)
-    {
-        var table = Tables.Of(fields);
-        foreach (var row in rows.EnumerateArray())
-        {
-            table.AddTexts(fields.Select(field => row.GetProperty(field))
-                .Select(cell => cell.ValueKind == JsonValueKind.Array ? $"{cell.GetArrayLength()}" : TextOf(cell)));
-        }
-
-        Tables.Print(table);
-    }
+    public static void PrintTable(JsonElement rows, params string[] fields) =>
+        Tables.Print(fields, rows.EnumerateArray(), row => fields.Select(field => row.GetProperty(field))
+            .Select(cell => cell.ValueKind == JsonValueKind.Array ? $"{cell.GetArrayLength()}" : TextOf(cell)));
 
     /// <summary>A line for each of these fields that is there, and for each option.</summary>
     public static void PrintFields(JsonElement json, params string[] fields)

@@ -57,8 +57,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
         {
             Topic, Data, Type, Key, Id, Header, Envelope, Expected, ExpectedVersion, Delay, At, Expiry, Put, IfVersion, Output,
         };
-        command.OnCluster(CommandRun.EndpointsOption(), (to, line, stop) => new PublishCommand(to, line, stop).RunAsync());
-        return command;
+        return command.OnCluster((to, line, stop) => new PublishCommand(to, line, stop).RunAsync());
     }
 
     private static (string Name, string Value) Pair(Option option, string text) => text.Split('=', 2) is [{ Length: > 0 } name, var value]

@@ -13,21 +13,16 @@ internal static class StreamCommand
     private static readonly Option<bool> Backwards = new("--backwards") { Description = "From newer to older events" };
     private static readonly Option<long> Count = new Option<long>("--count") { Description = "Events to print; 0: all" }.AtLeast(0);
 
-    public static Command Create()
+    public static Command Create() => new("stream", "Reads and erases the events of one key, in a topic that is indexed by key")
     {
-        var read = new Command("read", "Prints a key's events, a line of JSON each") { Topic, Key, From, Backwards, Count };
-        read.OnCluster(CommandRun.EndpointsOption(), ReadAsync);
-        return new("stream", "Reads and erases the events of one key, in a topic that is indexed by key")
-        {
-            read,
-            new Command("version", "Prints a key's version") { Topic, Key }.Reading(
-                (client, parsed, stop) => client.GetAsync($"{PathOf(parsed)}&max=0", stop),
-                answer => Stdio.Out.WriteLine(answer.GetProperty("version"))),
-            new Command("erase", "Erases a key's events for good; prints how many") { Topic, Key }.Calling(
-                (cluster, parsed) => cluster.Streams.EraseAsync(parsed.NameOf(Topic), parsed.GetValue(Key)!),
-                answer => Stdio.Out.WriteLine(answer.GetProperty("erased"))),
-        };
-    }
+        new Command("read", "Prints a key's events, a line of JSON each") { Topic, Key, From, Backwards, Count }.OnCluster(ReadAsync),
+        new Command("version", "Prints a key's version") { Topic, Key }.Reading(
+            (client, parsed, stop) => client.GetAsync($"{PathOf(parsed)}&max=0", stop),
+            answer => Stdio.Out.WriteLine(answer.GetProperty("version"))),
+        new Command("erase", "Erases a key's events for good; prints how many") { Topic, Key }.Calling(
+            (cluster, parsed) => cluster.Streams.EraseAsync(parsed.NameOf(Topic), parsed.GetValue(Key)!),
+            answer => Stdio.Out.WriteLine(answer.GetProperty("erased"))),
+    };
 
     private static string PathOf(ParseResult parsed) => StreamPages.PathOf(parsed.NameOf(Topic), parsed.GetValue(Key)!);
 

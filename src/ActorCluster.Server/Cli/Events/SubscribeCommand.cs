@@ -15,7 +15,6 @@ internal static class SubscribeCommand
 
     public static Command Create()
     {
-        var topic = new Argument<string>("topic") { Description = "The topic" };
         var from = EventOptions.Text("--from", $"Where to begin, also for a new shared group: {EventOptions.Starts}; default: first");
         var exclusive = new Option<bool>("--exclusive") { Description = "With --group: one member at a time gets all events, in order" };
         var shared = new Option<bool>("--shared") { Description = "With --group: members work at the same time, each key in order" };
@@ -27,11 +26,11 @@ internal static class SubscribeCommand
         var count = new Option<long>("--count") { Description = "Events to print; 0: no limit", DefaultValueFactory = _ => 0 }.AtLeast(0);
         var command = new Command("subscribe", "Prints a topic's events as they come, until Ctrl-C")
         {
-            topic, from, group, member, shared, exclusive, count,
+            EventOptions.Topic, from, group, member, shared, exclusive, count,
         };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.OnCluster(async (client, parsed, cancellation) =>
         {
-            var name = parsed.NameOf(topic);
+            var name = parsed.NameOf(EventOptions.Topic);
             var groupName = parsed.GetValue(group) is { } g ? ApiCalls.Checked("group", g) : null;
             var start = EventOptions.Start(from.Name, parsed.GetValue(from));
             if (parsed.GetValue(exclusive) && (groupName is null || parsed.GetValue(from) is not null))
@@ -82,7 +81,6 @@ internal static class SubscribeCommand
             await watch;
             return exitCode;
         });
-        return command;
     }
 
     /// <summary>Whether a group has what an exclusive member would pass over: members, options or redriven events.</summary>

@@ -18,7 +18,7 @@ internal static class ElectCommand
         };
         var ttl = LockCommand.TtlOption();
         var command = new Command("elect", "Waits to be elected among your own processes, and leads until Ctrl-C") { name, value, ttl };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.OnCluster(async (client, parsed, cancellation) =>
         {
             if (parsed.GetValue(value) is { } candidate)
             {
@@ -30,6 +30,5 @@ internal static class ElectCommand
             KvCommand.Print([leader.Kv], withKeys: false);
             return ExitCodes.Ok;
         });
-        return command;
     }
 }

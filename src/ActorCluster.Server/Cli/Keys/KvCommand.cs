@@ -14,7 +14,6 @@ namespace ActorCluster.Server.Cli;
 internal static class KvCommand
 {
     public static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
-    private static readonly Option<string?> Endpoints = CommandRun.EndpointsOption();
     private static readonly Option<string> Output = CommandRun.OutputOption();
     private static readonly Argument<string> Key = new("key") { Description = "The key" };
     private static readonly Option<bool> Prefix = new("--prefix") { Description = "Every key that begins with this one" };
@@ -40,10 +39,9 @@ internal static class KvCommand
     {
         var local = new Option<bool>("--local") { Description = "Read the node's own state, without asking the leader" };
         var raw = new Option<bool>("--raw") { Description = "Print the value of one key without a line end" };
-        var read = new ReadOptions();
         var command = new Command("get", "Reads a key; exit code 1 where there is none") { Key, Prefix, local, raw, Output };
-        read.AddTo(command);
-        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
+        var read = new ReadOptions(command);
+        return command.OnCluster(async (client, parsed, cancellation) =>
         {
             if (parsed.GetValue(raw) && (parsed.GetValue(Prefix) || parsed.GetValue(Output) == "json"))
             {
@@ -70,7 +68,6 @@ internal static class KvCommand
 
             return response.Kvs.Count > 0 ? ExitCodes.Ok : ExitCodes.Failed;
         });
-        return command;
     }
 
     private static Command Delete() => new Command("del", "Deletes a key and prints how many keys were deleted") { Key, Prefix }.Printing(

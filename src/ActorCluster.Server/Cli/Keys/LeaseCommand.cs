@@ -17,7 +17,7 @@ internal static class LeaseCommand
         Grant(),
         new Command("list", "Prints the IDs of all leases").Printing(ListAsync),
         new Command("show", "Prints the time that a lease has left, and its keys") { Id }.Printing(ShowAsync),
-        KeepAlive(),
+        new Command("keep-alive", "Renews a lease until Ctrl-C; exit code 1 if it is lost") { Id }.OnCluster(KeepAliveAsync),
         new Command("revoke", "Ends a lease and deletes its keys") { Id }.Printing(RevokeAsync),
     };
 
@@ -65,13 +65,6 @@ internal static class LeaseCommand
         var keys = lease.Keys.Select(key => key.ToString());
         return new Printout(
             new { id = $"{id:x16}", grantedSeconds, secondsLeft, keys }, keys.Prepend($"{secondsLeft} s of {grantedSeconds} s left"));
-    }
-
-    private static Command KeepAlive()
-    {
-        var command = new Command("keep-alive", "Renews a lease until Ctrl-C; exit code 1 if it is lost") { Id };
-        command.OnCluster(CommandRun.EndpointsOption(), KeepAliveAsync);
-        return command;
     }
 
     private static async Task<int> KeepAliveAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)

@@ -28,9 +28,8 @@ internal static class LockCommand
         };
         var ttl = TtlOption();
         var command = new Command("lock", "Waits for a lock and runs a program while it holds it") { name, program, ttl };
-        command.OnCluster(CommandRun.EndpointsOption(), (client, parsed, _) =>
+        return command.OnCluster((client, parsed, _) =>
             HoldAsync(client, parsed.GetValue(name)!, "", parsed.GetValue(ttl), parsed.GetValue(program) ?? []));
-        return command;
     }
 
     public static Option<TimeSpan> TtlOption() => new("--ttl")

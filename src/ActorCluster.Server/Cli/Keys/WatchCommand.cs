@@ -16,7 +16,7 @@ internal static class WatchCommand
         var count = new Option<long?>("--count") { Description = "Stop after this many changes" }.AtLeast(1);
         var output = CommandRun.OutputOption();
         var command = new Command("watch", "Prints the changes of a key as they happen") { key, prefix, from, existing, count, output };
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.OnCluster(async (client, parsed, cancellation) =>
         {
             var calls = client.WithRetries();
             using var pipe = new OutputPipe();
@@ -41,7 +41,6 @@ internal static class WatchCommand
                 }
             }
         });
-        return command;
     }
 
     private static string Line(KeyChange change) => change.Current is { } put

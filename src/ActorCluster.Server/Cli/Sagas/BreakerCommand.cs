@@ -8,9 +8,7 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster breaker list|isolate|reset</c>: at every node that the endpoints name.</summary>
 internal static class BreakerCommand
 {
-    private static readonly string[] Figures = ["active", "succeeded", "failed", "slow", "refused", "openings"];
-    private static readonly Option<string?> Endpoints = CommandRun.EndpointsOption();
-    private static readonly Option<string> Output = CommandRun.OutputOption();
+    private static readonly string[] Fields = ["name", "state", "active", "succeeded", "failed", "slow", "refused", "openings", "reason"];
     private static readonly Argument<string> Name = new("name") { Description = "The breaker" };
 
     public static Command Create() => new("breaker", "Shows the circuit breakers of all nodes that --endpoints names, and moves them by hand")
@@ -22,45 +20,28 @@ internal static class BreakerCommand
             parsed => RequestOf(parsed, "reset")),
     };
 
-    private static Command OnNodes(Command command, Func<ParseResult, ApiRequest> request)
-    {
-        command.Options.Add(Output);
-        command.OnCluster(Endpoints, async (client, parsed, cancellation) =>
+    private static Command OnNodes(Command command, Func<ParseResult, ApiRequest> request) =>
+        command.Printing(async (client, parsed, cancellation) =>
         {
             var (nodes, failures) = await new BreakersClient(client).AskAllAsync(request(parsed), cancellation);
-            if (parsed.GetValue(Output) == "json")
+            return new Printout(JsonSerializer.SerializeToElement(new { nodes }), () => Print(nodes))
             {
-                Stdio.Out.WriteLine(JsonSerializer.Serialize(new { nodes }));
-            }
-            else if (nodes.Length > 0)
-            {
-                Print(nodes);
-            }
-
-            Array.ForEach(failures, failure => Stdio.Error.WriteLine($"error: {PlainText.OneLine(failure.Message)}"));
-            return failures.Length == 0 ? ExitCodes.Ok : ExitCodes.Failed;
+                Errors = [.. failures.Select(failure => PlainText.OneLine(failure.Message))],
+            };
         });
-        return command;
-    }
 
     private static void Print(JsonElement[] nodes)
     {
-        var table = Tables.Of(["node", "breaker", "state", .. Figures, "reason"]);
-        table.Columns[^1].NoWrap = false;
-        foreach (var node in nodes)
+        var rows = from node in nodes
+                   from breaker in node.GetProperty("breakers").EnumerateArray()
+                   select Fields.Select(name => SagaPrinter.Text(breaker, name)).Prepend(SagaPrinter.Text(node, "node"));
+        if (nodes.Length > 0)
         {
-            foreach (var breaker in node.GetProperty("breakers").EnumerateArray())
-            {
-                table.AddTexts([Text(node, "node"), Text(breaker, "name"), Text(breaker, "state"), .. Figures.Select(name => Text(breaker, name)), Text(breaker, "reason")]);
-            }
+            Tables.Print(["node", "breaker", .. Fields[1..]], rows, cells => cells, wrapsLast: true);
         }
-
-        Tables.Print(table);
     }
 
     private static ApiRequest RequestOf(ParseResult parsed, string verb) => parsed.GetValue(Name) is { } name and not ("" or "." or "..")
         ? BreakersClient.Change(name, verb)
         : throw new FormatException("name: an HTTP path cannot hold an empty name, . or ..");
-
-    private static string Text(JsonElement json, string name) => PlainText.OneLine(json.GetProperty(name).ToString());
 }

@@ -114,8 +114,7 @@ internal static class SagaCommand
     private static Command Show()
     {
         var command = new Command("show", "Shows one saga with its history") { Id, Wait };
-        var level = new ReadOptions();
-        level.AddTo(command);
+        var level = new ReadOptions(command);
         return command.Printing(async (client, parsed, cancellation) =>
         {
             var saga = await level.Apply(client, parsed).GetAsync(SagasClient.PathOf(IdOf(parsed)), cancellation);
@@ -155,13 +154,7 @@ internal static class SagaCommand
     private static void PrintList(JsonElement answer)
     {
         string[] fields = ["id", "definition", "status", "step", "attempt"];
-        var table = Tables.Of(fields);
-        foreach (var saga in answer.GetProperty("sagas").EnumerateArray())
-        {
-            table.AddTexts(fields.Select(name => SagaPrinter.Text(saga, name)));
-        }
-
-        Tables.Print(table);
+        Tables.Print(fields, answer.GetProperty("sagas").EnumerateArray(), saga => fields.Select(name => SagaPrinter.Text(saga, name)));
         if (answer.Text("next") is { } next)
         {
             Stdio.Error.WriteLine($"There are more: --after {PlainText.OneLine(next)}");

@@ -73,20 +73,13 @@ internal static class SagaPrinter
             Stdio.Out.WriteLine(NextOf(next, DateTimeOffset.UtcNow));
         }
 
-        var table = Tables.Of("at", "step", "direction", "attempt", "outcome", "answer");
-        table.Columns[^1].NoWrap = false; // What services answer can be long, and would leave the others no room.
         JsonElement[] history = [.. saga.GetProperty("history").EnumerateArray()];
-        foreach (var entry in history)
-        {
-            table.AddTexts(
-                Time(TimeOf(entry), TimeOf(history[0]), DateTimeOffset.UtcNow),
-                Text(entry, "step"),
-                DirectionOf(entry),
-                Text(entry, "attempt"),
-                Text(entry, "outcome"),
-                AnswerOf(saga, entry));
-        }
+        Tables.Print(["at", "step", "direction", "attempt", "outcome", "answer"], history, CellsOf, wrapsLast: true);
 
-        Tables.Print(table);
+        string[] CellsOf(JsonElement entry) =>
+        [
+            Time(TimeOf(entry), TimeOf(history[0]), DateTimeOffset.UtcNow), Text(entry, "step"), DirectionOf(entry),
+            Text(entry, "attempt"), Text(entry, "outcome"), AnswerOf(saga, entry),
+        ];
     }
 }

@@ -76,18 +76,13 @@ internal static class ScheduleCommand
         {
             var path = $"/v1/schedules?prefix={Uri.EscapeDataString(parsed.GetValue(prefix) ?? "")}";
             var schedules = await client.ListAsync(path, "schedules", stop).ToListAsync(stop);
-            return new Printout(new { schedules }, () =>
+            string[] columns = ["schedule", "status", "when", "does", "next", "latest"];
+            return new Printout(new { schedules }, () => Tables.Print(columns, schedules.Select(Schedule.Of), each =>
             {
-                var table = Tables.Of("schedule", "status", "when", "does", "next", "latest");
-                foreach (var each in schedules.Select(Schedule.Of))
-                {
-                    var latest = each.Recent is [var run, ..] ? $"{Words.Of(run.Outcome)} {Time(run.ScheduledAt)}" : "";
-                    var next = each.Next is [var first, ..] ? Time(first) : "";
-                    table.AddTexts(each.Name, Words.Of(each.Status), When(each.Definition), Does(each.Definition.Target), next, latest);
-                }
-
-                Tables.Print(table);
-            });
+                var latest = each.Recent is [var run, ..] ? $"{Words.Of(run.Outcome)} {Time(run.ScheduledAt)}" : "";
+                var next = each.Next is [var first, ..] ? Time(first) : "";
+                return [each.Name, Words.Of(each.Status), When(each.Definition), Does(each.Definition.Target), next, latest];
+            }));
         });
     }
 
@@ -114,14 +109,11 @@ internal static class ScheduleCommand
         Fields.Print([.. schedule.Next.Select(time => ("next", (string?)Time(time)))]);
         if (schedule.Recent.Count > 0)
         {
-            var table = Tables.Of("scheduled", "outcome", "count", "run or reason");
-            table.Columns[^1].NoWrap = false;
-            foreach (var run in schedule.Recent)
-            {
-                table.AddTexts(Time(run.ScheduledAt), Words.Of(run.Outcome), $"{run.Count}", PlainText.OneLine(run.RunId ?? run.Reason!));
-            }
-
-            Tables.Print(table);
+            Tables.Print(
+                ["scheduled", "outcome", "count", "run or reason"],
+                schedule.Recent,
+                run => [Time(run.ScheduledAt), Words.Of(run.Outcome), $"{run.Count}", PlainText.OneLine(run.RunId ?? run.Reason!)],
+                wrapsLast: true);
         }
     }
 

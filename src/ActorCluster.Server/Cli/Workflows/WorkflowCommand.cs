@@ -64,7 +64,7 @@ internal static class WorkflowCommand
         var id = new Argument<string?>("id") { Description = "One instance, instead of filters", Arity = ArgumentArity.ZeroOrOne };
         var limit = new Option<int>("--limit") { Description = "At most so many, the newest first. Default: all" }.Between(1, int.MaxValue);
         var command = new Command("export", "Prints histories for a replay in a unit test, one on each line") { id, limit }.WithFilter();
-        command.OnCluster(CommandRun.EndpointsOption(), async (client, parsed, cancellation) =>
+        return command.OnCluster(async (client, parsed, cancellation) =>
         {
             if (parsed.GetValue(id) is { } one)
             {
@@ -88,6 +88,5 @@ internal static class WorkflowCommand
             Stdio.Error.WriteLine($"{PlainText.Count(count, "history", "histories")} exported");
             return ExitCodes.Ok;
         });
-        return command;
     }
 }

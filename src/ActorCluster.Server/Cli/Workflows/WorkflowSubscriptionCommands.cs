@@ -52,12 +52,9 @@ internal static class WorkflowSubscriptionCommands
         json =>
         {
             string[] fields = ["topic", "group", "action", "workflow", "eventType", "owner"];
-            var table = Tables.Of("topic", "group", "action", "workflow", "event type", "owner");
-            foreach (var each in json.GetProperty("subscriptions").EnumerateArray())
-            {
-                table.AddTexts(fields.Select(field => PlainText.OneLine(each.Text(field) ?? "")));
-            }
-
-            Tables.Print(table);
+            Tables.Print(
+                ["topic", "group", "action", "workflow", "event type", "owner"],
+                json.GetProperty("subscriptions").EnumerateArray(),
+                each => fields.Select(field => PlainText.OneLine(each.Text(field) ?? "")));
         });
 }

@@ -151,15 +151,6 @@ internal static class WorkflowViews
 
     private static string Short(string text) => Sagas.SagaText.Short(text, MaxPayloadShown);
 
-    private static void PrintTable<T>(IEnumerable<JsonElement> items, string[] columns, Func<T, string[]> cellsOf)
-    {
-        var table = Tables.Of(columns);
-        table.Columns[^1].NoWrap = false;
-        foreach (var item in items)
-        {
-            table.AddTexts(cellsOf(item.Deserialize<T>(HttpReplies.Json)!).Select(PlainText.OneLine));
-        }
-
-        Tables.Print(table);
-    }
+    private static void PrintTable<T>(IEnumerable<JsonElement> items, string[] columns, Func<T, string[]> cellsOf) =>
+        Tables.Print(columns, items, item => cellsOf(item.Deserialize<T>(HttpReplies.Json)!).Select(PlainText.OneLine), wrapsLast: true);
 }

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.Server.Demo.Cap;
@@ -106,23 +106,12 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
         {
             foreach (var (name, client) in nodes)
             {
-                if (await RoleAsync(client, cancellation) == "leader")
+                var status = await client.TryAsync(node => node.GetAsync("/status", cancellation));
+                if (status?.GetProperty("role").GetString() == "leader")
                 {
                     return name;
                 }
             }
-        }
-    }
-
-    private static async Task<string?> RoleAsync(ClusterCalls client, CancellationToken cancellation)
-    {
-        try
-        {
-            return (await client.GetAsync("/status", cancellation)).GetProperty("role").GetString();
-        }
-        catch (ActorClusterException)
-        {
-            return null;
         }
     }
 

@@ -3,30 +3,14 @@ using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Server.Demo.Cap;
 
-/// <summary>What became of a write.</summary>
-internal enum WriteResult
-{
-    /// <summary>It was acknowledged.</summary>
-    Done,
-
-    /// <summary>Another write was faster; this one had no effect.</summary>
-    Overtaken,
-
-    /// <summary>No answer, or one that does not say whether it had an effect.</summary>
-    Unknown,
-}
-
 /// <summary>A client of one node that writes one kind of data again and again.</summary>
-/// <param name="kind">The column that it counts for.</param>
 /// <param name="client">Calls this node alone.</param>
-internal abstract class Writer(string kind, ClusterCalls client)
+internal abstract class Writer(ClusterCalls client)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
 
     private int _done;
     private int _unknown;
-
-    public string Kind => kind;
 
     /// <summary>The acknowledged writes so far.</summary>
     public int Done => Volatile.Read(ref _done);
@@ -41,12 +25,14 @@ internal abstract class Writer(string kind, ClusterCalls client)
     {
         while (!stop.IsCancellationRequested)
         {
-            var result = await TryAsync();
-            if (result == WriteResult.Done)
+            try
             {
-                Interlocked.Increment(ref _done);
+                if (await WriteAsync())
+                {
+                    Interlocked.Increment(ref _done);
+                }
             }
-            else if (result == WriteResult.Unknown)
+            catch (ActorClusterException)
             {
                 Interlocked.Increment(ref _unknown);
             }
@@ -56,17 +42,6 @@ internal abstract class Writer(string kind, ClusterCalls client)
     }
 
     /// <summary>Writes once.</summary>
-    protected abstract Task<WriteResult> WriteAsync();
-
-    private async Task<WriteResult> TryAsync()
-    {
-        try
-        {
-            return await WriteAsync();
-        }
-        catch (ActorClusterException)
-        {
-            return WriteResult.Unknown;
-        }
-    }
+    /// <returns>True if it was acknowledged. False if another write was faster, so that this one had no effect.</returns>
+    protected abstract Task<bool> WriteAsync();
 }
