@@ -5,7 +5,6 @@ using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Modules.Declaring;
 using Google.Protobuf;
 using KeyValue = ActorCluster.Core.Kv.KeyValue;
 
