@@ -8,8 +8,6 @@ namespace ActorCluster.Client;
 /// </summary>
 public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDisposable
 {
-    private readonly ClusterCalls _calls;
-
     /// <summary>Connects with the first call.</summary>
     /// <param name="endpoints">The client addresses of the nodes, comma-separated, such as 127.0.0.1:2379.</param>
     /// <param name="retryFor">How long a call is repeated after its first failure, if repeating is safe; null: 10 seconds.</param>
@@ -29,28 +27,28 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     /// <summary>A client over any transport. It disposes of the calls.</summary>
     internal ActorClusterClient(ClusterCalls calls)
     {
-        _calls = calls;
-        Keys = new KeysClient(_calls);
-        Leases = new LeasesClient(_calls);
-        Locks = new LocksClient(_calls);
+        Calls = calls;
+        Keys = new KeysClient(calls);
+        Leases = new LeasesClient(calls);
+        Locks = new LocksClient(calls);
         Elections = new ElectionsClient(Keys, Locks);
-        Topics = new TopicsClient(_calls);
-        Streams = new StreamsClient(_calls, Topics);
-        Sagas = new SagasClient(_calls);
-        Schedules = new SchedulesClient(_calls);
-        WorkflowSubscriptions = new WorkflowSubscriptionsClient(_calls);
-        Registers = new RegistersClient(_calls);
-        ReadModels = new ReadModelsClient(_calls);
-        Shared = new SharedClient(_calls);
-        Members = new MembersClient(_calls);
-        Auth = new AuthClient(_calls);
-        Backups = new BackupsClient(_calls);
-        Breakers = new BreakersClient(_calls);
-        Spaces = new SpacesClient(_calls);
+        Topics = new TopicsClient(calls);
+        Streams = new StreamsClient(calls, Topics);
+        Sagas = new SagasClient(calls);
+        Schedules = new SchedulesClient(calls);
+        WorkflowSubscriptions = new WorkflowSubscriptionsClient(calls);
+        Registers = new RegistersClient(calls);
+        ReadModels = new ReadModelsClient(calls);
+        Shared = new SharedClient(calls);
+        Members = new MembersClient(calls);
+        Auth = new AuthClient(calls);
+        Backups = new BackupsClient(calls);
+        Breakers = new BreakersClient(calls);
+        Spaces = new SpacesClient(calls);
     }
 
     /// <summary>The transport, for packages that speak another protocol to the same nodes.</summary>
-    internal ClusterCalls Calls => _calls;
+    internal ClusterCalls Calls { get; }
 
     /// <inheritdoc cref="IActorCluster.Keys" />
     public KeysClient Keys { get; }
@@ -121,15 +119,15 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
 
     /// <inheritdoc />
     public IActorCluster InSpace(string name) =>
-        new ActorClusterClient(_calls.InSpace(name ?? throw new ArgumentNullException(nameof(name))));
+        new ActorClusterClient(Calls.InSpace(name ?? throw new ArgumentNullException(nameof(name))));
 
     /// <inheritdoc />
     public async Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(commit);
-        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(_calls.Values));
-        await commit.VerifyAsync(_calls, cancellationToken).ConfigureAwait(false);
-        var response = await _calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
+        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(Calls.Values));
+        await commit.VerifyAsync(Calls, cancellationToken).ConfigureAwait(false);
+        var response = await Calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
         return response.Read<CommitResult>();
     }
 
@@ -138,7 +136,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         ReadModels.QueryAsync(sql, level: level, cancellationToken: cancellationToken);
 
     /// <summary>Ends all calls and streams.</summary>
-    public void Dispose() => _calls.Dispose();
+    public void Dispose() => Calls.Dispose();
 
     /// <inheritdoc cref="Dispose" />
     public ValueTask DisposeAsync()

@@ -31,8 +31,6 @@ public sealed class AtomicCommit
     /// <summary>Whether a consumer sends this commit when its handler returns.</summary>
     internal bool IsOfHandler { get; init; }
 
-    internal bool IsEmpty => _items.Count == 0;
-
     /// <summary>Whether <see cref="VerifyAsync"/> has anything to do.</summary>
     internal bool KnowsAggregates => _appendChecks.Count > 0;
 

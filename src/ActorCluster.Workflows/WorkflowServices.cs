@@ -9,6 +9,7 @@ using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Workflows;
 
@@ -38,7 +39,7 @@ public static class WorkflowServices
             (options, channel, provider) => options.CallInvoker = channel.Invoker.Intercept(new WorkerInterceptor(
                 channel,
                 provider.GetRequiredService<HeldWork>(),
-                () => WorkerVersions.NewestOf(provider, worker.Name),
+                () => NewestVersionOf(provider, worker.Name),
                 provider.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None)));
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true))
@@ -73,5 +74,20 @@ public static class WorkflowServices
         services.AddOptions<DurableTaskClientOptions>(client.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true));
         return client;
+    }
+
+    /// <summary>
+    /// Tasks that are registered with versions have exactly those, by their filters.
+    /// The newest version of the other tasks: the worker's, or else the one that the host gives new instances. Without either, it is empty.
+    /// Null for a worker that has only activities and declares nothing, which serves the workflows of other programs in any version.
+    /// </summary>
+    private static string? NewestVersionOf(IServiceProvider services, string worker)
+    {
+        var versioning = OptionsOf<DurableTaskWorkerOptions>().Versioning;
+        string?[] declared = [versioning?.Version, versioning?.DefaultVersion, OptionsOf<DurableTaskClientOptions>().DefaultVersion];
+        var hasOnlyActivities = OptionsOf<DurableTaskWorkerWorkItemFilters>() is { Orchestrations.Count: 0, Activities.Count: > 0 };
+        return Array.Find(declared, version => !string.IsNullOrEmpty(version)) ?? (hasOnlyActivities ? null : "");
+
+        T OptionsOf<T>() => services.GetRequiredService<IOptionsMonitor<T>>().Get(worker);
     }
 }

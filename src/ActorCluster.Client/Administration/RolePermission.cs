@@ -22,8 +22,7 @@ public sealed record RolePermission(PermittedAccess Access, Bytes Key, Bytes End
     /// <summary>A permission for all keys that begin with a prefix, which may be empty.</summary>
     public static RolePermission ForPrefix(PermittedAccess access, Bytes prefix)
     {
-        var stem = prefix.Span.TrimEnd(byte.MaxValue);
-        byte[] end = stem.IsEmpty ? [0] : [.. stem[..^1], (byte)(stem[^1] + 1)];
-        return new RolePermission(access, prefix.Span.IsEmpty ? end : prefix, end);
+        var keys = KeyQuery.Prefix(prefix);
+        return new RolePermission(access, keys.From, keys.End);
     }
 }

@@ -69,7 +69,7 @@ internal sealed class HandlerRuns(ConsumerLog log)
     {
         try
         {
-            if (!commit.IsEmpty)
+            if (commit.Count > 0)
             {
                 await ReceivedEventCommits.SendAsync(received, commit, cancellation).ConfigureAwait(false);
             }

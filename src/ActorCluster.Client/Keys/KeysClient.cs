@@ -47,11 +47,8 @@ public sealed partial class KeysClient : IKeysClient
         PutIfVersionAsync(key, value, version: 0, cancellationToken);
 
     /// <inheritdoc />
-    public async Task<bool> DeleteAsync(Bytes key, CancellationToken cancellationToken = default)
-    {
-        var request = new DeleteRequest { Key = Wire(key) };
-        return (await WriteAsync("DeleteRange", request, DeleteResponse.Parser, cancellationToken).ConfigureAwait(false)).Deleted > 0;
-    }
+    public async Task<bool> DeleteAsync(Bytes key, CancellationToken cancellationToken = default) =>
+        await DeleteAllAsync(KeyQuery.Key(key), cancellationToken).ConfigureAwait(false) > 0;
 
     /// <inheritdoc />
     public Task<ConditionalWrite> DeleteIfVersionAsync(Bytes key, long version, CancellationToken cancellationToken = default) =>

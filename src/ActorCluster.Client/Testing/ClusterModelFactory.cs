@@ -86,19 +86,10 @@ public static class ClusterModelFactory
 
     private static Wire.Topics.Event WireOf(NewEvent published, long offset, DateTimeOffset at, int delivery, JsonSerializerOptions? json)
     {
-        var sent = EventWire.WireOf(published.With(ValueSerializer.For(json)), copies: true);
-        return new()
-        {
-            Offset = offset,
-            AtUnixMs = at.ToUnixTimeMilliseconds(),
-            Delivery = delivery,
-            Type = sent.Type,
-            Key = sent.Key,
-            Data = sent.Data,
-            IsBinary = sent.IsBinary,
-            MessageId = sent.MessageId,
-            Headers = { sent.Headers },
-        };
+        var stored = EventWire.StoredOf(EventWire.WireOf(published.With(ValueSerializer.For(json)), copies: true), at);
+        stored.Offset = offset;
+        stored.Delivery = delivery;
+        return stored;
     }
 
     private static SagaMessages.SagaAttempt WireOf(SagaAttempt attempt) =>

@@ -1,5 +1,4 @@
 using System.Reflection;
-using System.Runtime.Loader;
 using System.Text.RegularExpressions;
 
 namespace ActorCluster.Client;
@@ -46,7 +45,7 @@ internal sealed partial class ApplicationClasses
     public bool Declares(Type type) => _assemblies.Contains(type.Assembly);
 
     /// <summary>Whether an aggregate has an <c>Apply</c> for a class.</summary>
-    public bool Applies(Type eventClass) => All.Any(type => ApplyParametersOf(type).Contains(eventClass));
+    public bool Applies(Type eventClass) => All.Any(type => HasApplyFor(type, eventClass));
 
     [GeneratedRegex(
         @"^(System(\..*)?|netstandard|ActorCluster(\.(Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire|Server))?)$",
@@ -60,34 +59,17 @@ internal sealed partial class ApplicationClasses
     private static bool UsesClient(Assembly assembly) => !Library().IsMatch(NameOf(assembly))
         && assembly.GetReferencedAssemblies().Any(reference => reference.Name == NameOf(typeof(ApplicationClasses).Assembly));
 
-    private static List<Type> ApplyParametersOf(Type type)
-    {
-        try
-        {
-            return
-            [
-                .. type.GetMember("Apply", MemberTypes.Method, TypeFields.Declared | BindingFlags.Static).Cast<MethodInfo>()
-                    .SelectMany(method => method.GetParameters(), (_, parameter) => parameter.ParameterType),
-            ];
-        }
-        catch (Exception missing) when (missing is IOException or TypeLoadException)
-        {
-            return []; // A parameter's class is in a library that is not deployed.
-        }
-    }
+    private static bool HasApplyFor(Type type, Type eventClass) => EventClasses.IsLoadableAnd(() =>
+        type.GetMember("Apply", MemberTypes.Method, TypeFields.Declared | BindingFlags.Static).Cast<MethodInfo>()
+            .SelectMany(method => method.GetParameters(), (_, parameter) => parameter.ParameterType)
+            .ToList()
+            .Contains(eventClass));
 
-    private static bool CanBeEvent(Type type)
-    {
-        try
-        {
-            return type is { IsAbstract: false, IsEnum: false } && !type.IsAssignableTo(typeof(Delegate))
-                && !type.IsAssignableTo(typeof(Exception)) && StreamEvents.TryTypeOf(type) is not null;
-        }
-        catch (Exception missing) when (missing is IOException or TypeLoadException)
-        {
-            return false; // One of its attributes is in a library that is not deployed.
-        }
-    }
+    private static bool CanBeEvent(Type type) => EventClasses.IsLoadableAnd(() =>
+        type is { IsAbstract: false, IsEnum: false }
+        && !type.IsAssignableTo(typeof(Delegate))
+        && !type.IsAssignableTo(typeof(Exception))
+        && StreamEvents.TryTypeOf(type) is not null);
 
     /// <summary>Shop.Contracts belongs to Shop.Api. So does any project: a build copies its symbols, but not a package's.</summary>
     private bool IsOwn(string name) => !Library().IsMatch(name)
@@ -102,13 +84,9 @@ internal sealed partial class ApplicationClasses
 
         foreach (var reference in assembly.GetReferencedAssemblies().Where(reference => IsOwn(reference.Name ?? "")))
         {
-            try
+            if (ApplicationCode.TryLoad(reference, assembly) is { } loaded)
             {
-                Add((AssemblyLoadContext.GetLoadContext(assembly) ?? AssemblyLoadContext.Default).LoadFromAssemblyName(reference));
-            }
-            catch (Exception missing) when (missing is IOException or BadImageFormatException)
-            {
-                // An assembly that is not deployed has no classes in this process.
+                Add(loaded);
             }
         }
     }

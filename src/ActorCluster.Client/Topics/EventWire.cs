@@ -48,9 +48,9 @@ internal static class EventWire
             Key = json.GetProperty("key").GetString(),
             Data = UnsafeByteOperations.UnsafeWrap(isBinary ? data.GetBytesFromBase64() : Json.Raw(data).Memory),
             IsBinary = isBinary,
-            MessageId = TextAt(json, "messageId"),
-            Traceparent = TextAt(json, ActivityHeaders.Parent),
-            Tracestate = TextAt(json, ActivityHeaders.State),
+            MessageId = json.Text("messageId") ?? "",
+            Traceparent = json.Text(ActivityHeaders.Parent) ?? "",
+            Tracestate = json.Text(ActivityHeaders.State) ?? "",
             Delivery = json.TryGetProperty("delivery", out var delivery) ? delivery.GetInt32() : 0,
         };
         if (json.TryGetProperty("headers", out var headers))
@@ -73,7 +73,7 @@ internal static class EventWire
     public static P.Event Verbatim(JsonElement json) => new()
     {
         Offset = json.GetProperty("offset").GetInt64(),
-        Key = TextAt(json, "key"),
+        Key = json.Text("key") ?? "",
         Data = UnsafeByteOperations.UnsafeWrap(Json.Raw(json).Memory),
     };
 
@@ -103,6 +103,18 @@ internal static class EventWire
         return wire;
     }
 
+    /// <summary>An event as a reader will get it, still without an offset.</summary>
+    public static P.Event StoredOf(P.NewEvent sent, DateTimeOffset at) => new()
+    {
+        AtUnixMs = at.ToUnixTimeMilliseconds(),
+        Type = sent.Type,
+        Key = sent.Key,
+        Data = sent.Data,
+        IsBinary = sent.IsBinary,
+        MessageId = sent.MessageId,
+        Headers = { sent.Headers },
+    };
+
     /// <summary>Protobuf would replace half of a surrogate pair silently.</summary>
     public static string Checked(string? text)
     {
@@ -118,6 +130,4 @@ internal static class EventWire
             ? throw new ActorClusterException(ErrorCodes.Invalid, $"the data is not JSON: {problem} For other bytes, set IsBinary.")
             : json;
     }
-
-    private static string TextAt(JsonElement json, string name) => json.TryGetProperty(name, out var text) ? text.GetString() ?? "" : "";
 }

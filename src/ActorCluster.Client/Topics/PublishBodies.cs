@@ -72,7 +72,7 @@ internal static class PublishBodies
                 each.Key,
                 data = Json.WithoutMark(each.Data).ToArray(),
                 each.MessageId,
-                headers = HeadersOf(each)?.ToDictionary(),
+                headers = each.Headers?.Where(header => header.Value is not null).ToDictionary(),
             }),
         });
         return new { operations = publishes.Select(publish => (object)new { publish }).Prepend(new { txn }) };
@@ -81,9 +81,6 @@ internal static class PublishBodies
     /// <summary>Whether the comparison of a <see cref="Transaction"/> held. That form leaves out what is false.</summary>
     public static bool HasSucceeded(JsonElement answer) =>
         answer.GetProperty("results")[0].GetProperty("txn").TryGetProperty("succeeded", out var succeeded) && succeeded.GetBoolean();
-
-    private static IEnumerable<KeyValuePair<string, string>>? HeadersOf(NewEvent each) =>
-        each.Headers?.Where(header => header.Value is not null);
 
     private static PublishBody ListOf(BatchBody batch) =>
         new(batch.Events, batch.ExpectedLastOffset, batch.ExpectedVersions, batch.DeliverAt, batch.DelayMs);

@@ -6,36 +6,24 @@ using Google.Protobuf;
 namespace ActorCluster.Client.Wire;
 
 /// <summary>Unary gRPC calls to one endpoint over HTTP/2: what the command line and the load generator need of a client.</summary>
-internal sealed class GrpcClient : IDisposable
+/// <remarks>It may share its connections with other clients, and disposes of them.</remarks>
+internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessageInvoker http) : IDisposable
 {
     /// <summary>Before a message on the wire: one flag byte (0: not compressed), its length in 4 bytes.</summary>
     public const int FrameHeaderSize = 5;
 
-    private readonly HttpMessageInvoker _http;
-    private readonly Uri _address;
-    private readonly Patience? _patience;
+    private readonly Uri _address = Endpoints.ToUri(endpoint);
 
     /// <param name="endpoint">host:port, or an http:// URL.</param>
     /// <param name="open">Makes the sockets, for example in another network; null for usual ones. The endpoint is then an IP address.</param>
     /// <param name="credentials">TLS and the user; null for neither.</param>
     public GrpcClient(string endpoint, Func<Socket>? open = null, Credentials? credentials = null)
+        : this(endpoint, patience: null, new HttpMessageInvoker((credentials ?? Credentials.None).Apply(HandlerOf(open))))
     {
-        Endpoint = endpoint;
-        _address = Endpoints.ToUri(endpoint);
-        _http = new HttpMessageInvoker((credentials ?? Credentials.None).Apply(HandlerOf(open)));
-    }
-
-    /// <summary>A client that shares its connections with others, and disposes of them.</summary>
-    internal GrpcClient(string endpoint, Patience patience, HttpMessageInvoker http)
-    {
-        Endpoint = endpoint;
-        _address = Endpoints.ToUri(endpoint);
-        _http = http;
-        _patience = patience;
     }
 
     /// <summary>The endpoint as it was given.</summary>
-    public string Endpoint { get; }
+    public string Endpoint => endpoint;
 
     /// <summary>Calls <paramref name="method"/>, for example "/etcdserverpb.KV/Put".</summary>
     /// <exception cref="GrpcException">The call's status was not OK; <see cref="GrpcStatusCode.Unavailable"/> where the endpoint cannot be
@@ -60,9 +48,9 @@ internal sealed class GrpcClient : IDisposable
         ActivityHeaders.Add(message);
         try
         {
-            using var response = await (_patience is null
-                ? _http.SendAsync(message, cancellation)
-                : _patience.AwaitAsync(Endpoint, limited => _http.SendAsync(message, limited), cancellation)).ConfigureAwait(false);
+            using var response = await (patience is null
+                ? http.SendAsync(message, cancellation)
+                : patience.AwaitAsync(Endpoint, limited => http.SendAsync(message, limited), cancellation)).ConfigureAwait(false);
             var body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
             ThrowUnlessOk(response);
             if (metadata is not null)
@@ -86,7 +74,7 @@ internal sealed class GrpcClient : IDisposable
         }
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => http.Dispose();
 
     /// <summary>Connects with sockets that <paramref name="open"/> makes; null for usual ones.</summary>
     internal static SocketsHttpHandler HandlerOf(Func<Socket>? open) => new()

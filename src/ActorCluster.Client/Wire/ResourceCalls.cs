@@ -11,18 +11,9 @@ internal static class ResourceCalls
         calls.SendAsync(new ApiRequest(HttpMethod.Get, path, Level: level), Repetition.Read, cancellation);
 
     /// <summary>Returns null if the resource does not exist.</summary>
-    public static async Task<JsonElement?> FindAsync(
-        this ClusterCalls calls, string path, CancellationToken cancellation, ReadLevel? level = null)
-    {
-        try
-        {
-            return await calls.GetAsync(path, cancellation, level).ConfigureAwait(false);
-        }
-        catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
-        {
-            return null;
-        }
-    }
+    public static Task<JsonElement?> FindAsync(
+        this ClusterCalls calls, string path, CancellationToken cancellation, ReadLevel? level = null) =>
+        NullIfMissingAsync(() => calls.GetAsync(path, cancellation, level));
 
     /// <summary>The items of all pages of a list. Each page names the <c>after</c> of the following one in <c>next</c>.</summary>
     /// <param name="calls">The cluster.</param>
@@ -46,16 +37,19 @@ internal static class ResourceCalls
     }
 
     /// <summary>Returns false if the resource does not exist.</summary>
-    public static async Task<bool> DeleteAsync(this ClusterCalls calls, string path, CancellationToken cancellation)
+    public static async Task<bool> DeleteAsync(this ClusterCalls calls, string path, CancellationToken cancellation) =>
+        await NullIfMissingAsync(() => calls.SendAsync(new ApiRequest(HttpMethod.Delete, path), Repetition.Idempotent, cancellation))
+            .ConfigureAwait(false) is not null;
+
+    private static async Task<JsonElement?> NullIfMissingAsync(Func<Task<JsonElement>> send)
     {
         try
         {
-            await calls.SendAsync(new ApiRequest(HttpMethod.Delete, path), Repetition.Idempotent, cancellation).ConfigureAwait(false);
-            return true;
+            return await send().ConfigureAwait(false);
         }
         catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound)
         {
-            return false;
+            return null;
         }
     }
 }

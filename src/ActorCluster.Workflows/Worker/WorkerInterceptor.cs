@@ -8,7 +8,7 @@ namespace ActorCluster.Workflows.Worker;
 /// <summary>Stands between the SDK's worker and the cluster. It keeps <see cref="HeldWork"/> current, and amends the responses.</summary>
 /// <param name="channel">The calls to the cluster.</param>
 /// <param name="work">The worker's items.</param>
-/// <param name="newestVersion">See <see cref="WorkerVersions.NewestOf"/>.</param>
+/// <param name="newestVersion">The newest version of the tasks that have none of their own; null if the worker serves any.</param>
 /// <param name="hostStopping">Activities may observe this before the worker begins to stop.</param>
 internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, Func<string?> newestVersion, CancellationToken hostStopping)
     : Interceptor

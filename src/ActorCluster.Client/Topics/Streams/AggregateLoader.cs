@@ -43,16 +43,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
         foreach (var each in events)
         {
             var sent = EventWire.WireOf(each.With(calls.Values), copies: false);
-            var stored = new Wire.Topics.Event
-            {
-                Type = sent.Type,
-                Key = sent.Key,
-                Data = sent.Data,
-                IsBinary = sent.IsBinary,
-                MessageId = sent.MessageId,
-                Headers = { sent.Headers },
-                AtUnixMs = calls.Time.GetUtcNow().ToUnixTimeMilliseconds(),
-            };
+            var stored = EventWire.StoredOf(sent, calls.Time.GetUtcNow());
             state = _type.Apply(state, new StreamEvent(stored, ++version) { Values = calls.Values });
         }
 

@@ -49,7 +49,7 @@ internal sealed class ApplicationCode
     private static bool IsPlatform(AssemblyName name) => name.Name is "ActorCluster" or "ActorCluster.Client"
         || s_platformKeys.Contains(Convert.ToHexString(name.GetPublicKeyToken() ?? []));
 
-    private static Assembly? TryLoad(AssemblyName name, Assembly user)
+    public static Assembly? TryLoad(AssemblyName name, Assembly user)
     {
         try
         {

@@ -30,17 +30,17 @@ internal static class EventClasses
     }
 
     private static bool CanBeEvent(Type type) => type is { IsAbstract: false, IsEnum: false, ContainsGenericParameters: false }
-        && !type.IsAssignableTo(typeof(Delegate)) && IsLoadable(type);
+        && !type.IsAssignableTo(typeof(Delegate)) && IsLoadableAnd(() => EventClass.Unchecked(type).Name is not null);
 
-    private static bool IsLoadable(Type type)
+    /// <summary>False if the test meets an attribute or a parameter whose class is in a library that is not deployed.</summary>
+    public static bool IsLoadableAnd(Func<bool> test)
     {
         try
         {
-            return EventClass.Unchecked(type).Name is not null;
+            return test();
         }
         catch (Exception missing) when (missing is IOException or TypeLoadException)
         {
-            // One of its attributes is in a library that is not deployed.
             return false;
         }
     }
