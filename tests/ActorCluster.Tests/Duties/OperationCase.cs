@@ -75,6 +75,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new ReceiveEvents("t", "g", "m", 1))),
         new(Nothing, As(LogFormat.ShortScanKind, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
         new(Nothing, As(LogFormat.RevisedReceiveKind, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
+        new(Nothing, As(ConsumerKinds.FrugalReceive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
         new(Nothing, Of(new SettleEvents("t", "g", "m", 1, Settlement.Acknowledge, [1]))),
         new(Nothing, ConsumerKinds.Acknowledging(new RequireDelivery("t", "g", "m", 1, 1, 1))[0]),
         new(Data, Of(new RedriveGroup("t", "g", []))),

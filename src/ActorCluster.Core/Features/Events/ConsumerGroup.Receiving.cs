@@ -237,7 +237,7 @@ internal sealed partial class ConsumerGroup
                 return followers.Dequeue();
             }
 
-            while (ready is null && CanScan && Backlog.Scanned < scanEnd && scanBytesLeft > 0)
+            while (ready is null && CanScan && Backlog.Count < receive.MaxOpen && Backlog.Scanned < scanEnd && scanBytesLeft > 0)
             {
                 var scanned = topic.Log[Backlog.Scanned + 1];
                 scanBytesLeft -= EventChunk.SizeOf(scanned);

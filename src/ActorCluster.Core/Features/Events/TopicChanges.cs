@@ -64,6 +64,9 @@ public sealed record ReceiveEvents(string Topic, string Group, string Member, in
 
     /// <summary>Where the group begins if it does not exist; null: it must exist.</summary>
     public StartAt? CreateAt { get; init; } = StartAt.First;
+
+    /// <summary>The search for free events ends while the group has so many unsettled ones.</summary>
+    internal int MaxOpen { get; init; } = GroupBacklog.MaxOpen;
 }
 
 /// <summary>Says what became of events that a member holds.</summary>

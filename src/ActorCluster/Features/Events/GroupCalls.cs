@@ -12,6 +12,8 @@ internal sealed class GroupCalls(
 {
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
+    private static readonly TimeSpan StarvedPause = TimeSpan.FromSeconds(1);
+
     private readonly CompetingReceives _competing = new();
 
     public TimeProvider Time => time;
@@ -96,6 +98,7 @@ internal sealed class GroupCalls(
         }
 
         var (hasYielded, wantsOnePerKey) = (false, receive.OnePerKey);
+        var isFrugal = false;
         for (var mustAsk = receive.Rejoin || wait <= TimeSpan.Zero; ; mustAsk = false)
         {
             using var news = signals.Next(receive.Topic);
@@ -112,10 +115,16 @@ internal sealed class GroupCalls(
                 // Any member can stand in, so one tries for all. None yields twice in a row: asking also keeps a member in its group.
                 var forAnyMember = due.AtUnixMs > nowMs ? 1 : due.ForAnyMember;
                 var received = forAnyMember > 0 && !mustAsk && !hasYielded
-                    ? await _competing.AskAsync((receive.Topic, receive.Group), forAnyMember, () => TakeAsync(isRevised))
-                    : await TakeAsync(isRevised);
+                    ? await _competing.AskAsync((receive.Topic, receive.Group), forAnyMember, () => TakeAsync(due, isRevised))
+                    : await TakeAsync(due, isRevised);
                 hasYielded = received is null;
-                if (received is not null && (received.Events.Count > 0 || (leftMs <= 0 && due.AtUnixMs > 0)))
+                if (isFrugal && received is { Events.Count: 0 } && leftMs > 0)
+                {
+                    // Events that cannot be opened keep the member due, so it would ask again at once.
+                    await Task.Delay(wait < StarvedPause ? wait : StarvedPause, time, cancellationToken);
+                }
+
+                if (received is not null && (received.Events.Count > 0 || isFrugal || (leftMs <= 0 && due.AtUnixMs > 0)))
                 {
                     return received;
                 }
@@ -143,12 +152,22 @@ internal sealed class GroupCalls(
             receive = receive with { Rejoin = false, CreateAt = null };
         }
 
-        async Task<Received> TakeAsync(bool isRevised)
+        async Task<Received> TakeAsync(ReceiveDue due, bool isRevised)
         {
             var operation = isRevised && !receive.IsAscending
                 ? LogFormat.OperationOf(LogFormat.RevisedReceiveKind, TopicChangeTranslation.ToWire(receive))
                 : TopicChangeTranslation.OperationOf(receive);
             var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operation), cancellationToken);
+
+            // Only receiving frees the heap of unsettled events. So a full one refuses no member, and no group's first member.
+            isFrugal = answer.Failure?.Code == Code.NoSpace && (due.Generation != 0 || !due.HasOtherMembers)
+                && await replica.CanUseFormatAsync(LogFormat.SafeDeployments, cancellationToken);
+            if (isFrugal)
+            {
+                var frugal = LogFormat.OperationOf(ConsumerKinds.FrugalReceive, TopicChangeTranslation.ToWire(receive));
+                answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), frugal), cancellationToken);
+            }
+
             return TopicChangeTranslation.ToCore(answer.EnsureSuccess().Results[0].Received);
         }
     }

@@ -50,6 +50,12 @@ internal sealed class TopicKinds : IOperationSet
             Format = LogFormat.RevisedReceives,
             Cost = CostOf,
         },
+        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(
+            ConsumerKinds.FrugalReceive, wire => ShortScan(wire) with { StandsIn = true, IsAscending = true, MaxOpen = 4 })
+        {
+            Format = LogFormat.SafeDeployments,
+            Cost = receive => CostOf(receive) with { Heap = null },
+        },
         new HandCodedKind<TopicChange>(
             LogFormat.QualifiedChangeKind, LogFormat.CheckedOutcomes, TopicChangeTranslation.ReadQualified, CostOf),
         new HandCodedKind<ReportProjections>(

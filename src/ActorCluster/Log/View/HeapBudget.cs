@@ -9,6 +9,9 @@ namespace ActorCluster;
 /// </summary>
 internal sealed class HeapBudget(long maxBytes)
 {
+    /// <summary>What each kind of a running application may take, however much the other kinds have taken.</summary>
+    private const int GuaranteedPercent = 2;
+
     private long _claimed;
 
     public HeapTally Used { get; } = new();
@@ -24,7 +27,8 @@ internal sealed class HeapBudget(long maxBytes)
     /// <summary>Why so many more bytes of a kind are refused; null if they fit.</summary>
     public string? ProblemOf(HeapKind kind, long bytes) => HasRoomFor(kind, bytes) ? null : $"no room for more {NameOf(kind)}: {Usage}";
 
-    public bool HasRoomFor(HeapKind kind, long bytes) => bytes == 0 || Used.Total + bytes <= maxBytes / 100 * PercentFor(kind);
+    public bool HasRoomFor(HeapKind kind, long bytes) => bytes == 0 || Used.Total + bytes <= maxBytes / 100 * PercentFor(kind)
+        || (kind >= HeapKind.KafkaGroups && Used[kind] + bytes <= maxBytes / 100 * GuaranteedPercent);
 
     /// <summary>Reserves room for a command in flight, until <see cref="Release"/>.</summary>
     public bool TryClaim(HeapKind kind, long bytes)

@@ -2,6 +2,7 @@ using ActorCluster.Auth.Wire;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Core.Storage;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Events;
@@ -121,6 +122,73 @@ public sealed class HeapBudgetTests
         await AssertRefusedAsync("events", async i =>
             (await other.Nodes[0].Topics.PublishAsync("t", [new("", "", "1"u8.ToArray()) { MessageId = $"{i}".PadRight(1024) }]))
                 .Failure?.Message);
+    }
+
+    [Fact]
+    public async Task A_group_whose_unsettled_events_fill_the_budget_still_gets_all_its_events_in_order()
+    {
+        await using var cluster = await StartAsync($"memory.state-bytes = {BudgetBytes}");
+        var node = cluster.Nodes[0];
+        var calls = node.Replica.TopicService.Calls;
+        var receive = new ReceiveEvents("t", "g", "m", 50) { RedeliverAfterMs = 600_000 };
+        await RunAsync(node, Of(new ConfigureGroup("t", "g", new() { SessionTimeoutMs = 600_000 })));
+        await PublishAsync(count: 200);
+
+        // The search for a second key opens all events.
+        var received = await calls.ReceiveAsync(receive with { OnePerKey = true }, TimeSpan.Zero, default);
+        await PublishAsync(count: 200);
+        var full = node.Replica.View.Heap[HeapKind.GroupMembers];
+
+        Assert.Empty((await calls.ReceiveAsync(receive, TimeSpan.FromMilliseconds(1), default)).Events);
+        Assert.Equal(full, node.Replica.View.Heap[HeapKind.GroupMembers]);
+        var newcomer = await Assert.ThrowsAsync<CommandFailedException>(
+            () => calls.ReceiveAsync(receive with { Member = "other" }, TimeSpan.Zero, default));
+        Assert.Equal(Code.NoSpace, newcomer.Code);
+
+        List<long> offsets = [];
+        while (received.Events.Count > 0)
+        {
+            long[] held = [.. received.Events.Select(each => each.Event.Offset.Value)];
+            offsets.AddRange(held);
+            await calls.ChangeAsync(new SettleEvents("t", "g", "m", received.Generation, Settlement.Acknowledge, held), default);
+            received = await calls.ReceiveAsync(receive, TimeSpan.Zero, default);
+        }
+
+        Assert.Equal(Enumerable.Range(1, 400).Select(offset => (long)offset), offsets);
+
+        async Task PublishAsync(int count) =>
+            (await node.Topics.PublishAsync("t", [.. Enumerable.Repeat(new Core.Events.NewEvent("", "key", new byte[100]), count)]))
+                .EnsureSuccess();
+    }
+
+    [Fact]
+    public async Task A_flood_of_events_leaves_each_running_kind_some_room()
+    {
+        await using var cluster = await StartAsync("memory.state-bytes = 1MiB");
+        var node = cluster.Nodes[0];
+        await RunAsync(node, Of(new ConfigureGroup("base", "base", new() { SessionTimeoutMs = 600_000 })));
+        node.Replica.View.Heap.Add(HeapKind.Events, 2 << 20);
+
+        foreach (var (name, create, _) in Kinds.Where(kind => kind.Name is "leases" or "workers" or "Kafka groups" or "group members"))
+        {
+            await RunAsync(node, create(1));
+            await AssertRefusedAsync(name, async i => (await node.ExecuteAsync(CommandBytes.Of(create(i + 2)), default)).Failure?.Message);
+        }
+
+        await RunAsync(node, Start(0));
+        await AssertRefusedAsync(
+            "workflow tasks", async i => (await node.ExecuteAsync(CommandBytes.Of(Start(i + 1)), default)).Failure?.Message);
+        Assert.Null(Isolate(0));
+        await AssertRefusedAsync("breakers", i => Task.FromResult(Isolate(i + 1)));
+
+        static Operation Start(int number) => WorkflowCommands.ToWire(new StartWorkflow($"w{number}", $"name{number}", null));
+
+        string? Isolate(int number)
+        {
+            var problem = node.Breakers.MakeRoomFor($"service{number}");
+            node.Breakers.Isolate($"service{number}");
+            return problem;
+        }
     }
 
     private static async Task AssertRefusedAsync(string kind, Func<int, Task<string?>> create)
