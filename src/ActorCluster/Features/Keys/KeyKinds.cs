@@ -50,7 +50,7 @@ internal sealed class KeyKinds : IOperationSet
         {
             Cost = set => SteersWork with { Heap = set.IsRaised ? new(HeapKind.Alarms, Core.Machine.ReplicatedState.AlarmBytes) : null },
         },
-        new ProtobufKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, LeaseTranslation.ToCore)
+        new ProtobufKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, KvTranslation.ToCore)
         {
             Cost = CostOf,
         },
@@ -61,7 +61,7 @@ internal sealed class KeyKinds : IOperationSet
         PutResult put => new() { Put = KvTranslation.ToWire(put) },
         DeleteRangeResult deleted => new() { DeleteRange = KvTranslation.ToWire(deleted) },
         TxnResult txn => new() { Txn = KvTranslation.ToWire(txn) },
-        LeaseResult leases => new() { Leases = LeaseTranslation.ToWire(leases.Leases) },
+        LeaseResult leases => new() { Leases = KvTranslation.ToWire(leases.Leases) },
         AlarmResult alarm => new() { AlarmWasRaised = alarm.WasRaised },
         CompactResult => new() { Compact = new() },
         _ => null,

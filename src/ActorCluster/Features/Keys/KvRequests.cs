@@ -22,7 +22,7 @@ public static class KvRequests
         }
         catch (FormatException cause)
         {
-            return Malformed(cause.Message);
+            return Failures.Invalid($"etcdserver: malformed request: {cause.Message}").Failure;
         }
     }
 
@@ -43,12 +43,9 @@ public static class KvRequests
         catch (FormatException)
         {
             // What etcd says of an operation of no kind.
-            return new() { Code = Failure.Types.Code.Invalid, Message = "etcdserver: key not found" };
+            return Failures.Invalid("etcdserver: key not found").Failure;
         }
     }
 
     private static Failure? Check(KvOperation operation) => KvRules.Check(operation) is { } rejection ? Failures.Of(rejection) : null;
-
-    private static Failure Malformed(string message) =>
-        new() { Code = Failure.Types.Code.Invalid, Message = $"etcdserver: malformed request: {message}" };
 }

@@ -75,16 +75,7 @@ public static class KvTranslation
     public static Txn ToCore(TxnRequest wire) =>
         new([.. wire.Compare.Select(ToCore)], [.. wire.Success.Select(ToCore)], [.. wire.Failure.Select(ToCore)]);
 
-    public static PutResponse ToWire(PutResult result)
-    {
-        var wire = new PutResponse();
-        if (result.Previous is { } previous)
-        {
-            wire.PrevKv = ToWire(previous);
-        }
-
-        return wire;
-    }
+    public static PutResponse ToWire(PutResult result) => new() { PrevKv = result.Previous is { } previous ? ToWire(previous) : null };
 
     public static DeleteRangeResponse ToWire(DeleteRangeResult result) =>
         new() { Deleted = result.Deleted, PrevKvs = { result.Previous.Select(ToWire) } };
@@ -116,6 +107,20 @@ public static class KvTranslation
 
     internal static SetAlarm ToCore(AlarmRequest wire) =>
         new(new KeyAlarm(wire.MemberID, (int)wire.Alarm), wire.Action == AlarmRequest.Types.AlarmAction.Activate);
+
+    /// <exception cref="FormatException">The operation names no kind.</exception>
+    internal static LeaseOperation ToCore(ChangeLeases wire) => wire.KindCase switch
+    {
+        ChangeLeases.KindOneofCase.Grant => new GrantLease(wire.Grant.Id, wire.Grant.TtlSeconds),
+        ChangeLeases.KindOneofCase.Renew => new RenewLeases(wire.Renew.Ids),
+        ChangeLeases.KindOneofCase.Revoke => new RevokeLease(wire.Revoke),
+        ChangeLeases.KindOneofCase.Expire =>
+            new ExpireLeases([.. wire.Expire.Leases.Select(lease => new KeyLease(lease.Id, lease.TtlSeconds, lease.Stamp))]),
+        _ => throw new FormatException("an operation on leases names no kind"),
+    };
+
+    internal static LeaseRecords ToWire(IEnumerable<KeyLease> leases) =>
+        new() { Leases = { leases.Select(each => new LeaseRecord { Id = each.Id, TtlSeconds = each.TtlSeconds, Stamp = each.Stamp }) } };
 
     private static KvOperation ToCore(RequestOp wire) => wire.RequestCase switch
     {

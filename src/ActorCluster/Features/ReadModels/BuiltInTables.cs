@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.RegularExpressions;
 using ActorCluster.Contracts;
 using ActorCluster.Core.Auth;
@@ -9,6 +8,7 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Settings;
+using static ActorCluster.NamedPermissions;
 
 namespace ActorCluster.ReadModels;
 
@@ -139,18 +139,17 @@ internal readonly record struct QueryRights(Grants? Grants)
 
     public bool MayRead(KeyRange keys) => IsRoot || Grants!.Allow(KeyAccess.Read, keys);
 
-    public bool MayRead(string name) => MayRead(KeyRange.Single(Encoding.UTF8.GetBytes(name)));
+    public bool MayRead(string name) => MayRead(Named(name));
 
     public bool MayRead(ModelSource source) => IsRoot || MayRead(source switch
     {
-        (SourceKind.Keys, var prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix)),
-        (SourceKind.Sagas, ModelSource.AllSagas) => KeyRange.Prefix("+sagas/"u8.ToArray()),
-        (SourceKind.Sagas, var definition) => KeyRange.Single(Encoding.UTF8.GetBytes($"+sagas/{definition}")),
-        (_, var topic) => KeyRange.Single(Encoding.UTF8.GetBytes($"+topics/{topic}")),
+        (SourceKind.Keys, var prefix) => AllUnder(prefix),
+        (SourceKind.Sagas, ModelSource.AllSagas) => AllUnder("+sagas/"),
+        (SourceKind.Sagas, var definition) => Named($"+sagas/{definition}"),
+        (_, var topic) => Named($"+topics/{topic}"),
     });
 
-    public bool MayQuery(string table) => MayRead(KeyRange.Single("+queries"u8.ToArray()))
-        || MayRead(KeyRange.Single(Encoding.UTF8.GetBytes($"+queries/{table.ToLowerInvariant()}")));
+    public bool MayQuery(string table) => MayRead("+queries") || MayRead($"+queries/{table.ToLowerInvariant()}");
 
     /// <summary>The permission to query a table of a topic is enough for its rows.</summary>
     public bool MayQuery(ModelSource source) => source.Kind == SourceKind.Topic || MayRead(source);

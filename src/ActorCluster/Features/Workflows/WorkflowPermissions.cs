@@ -1,4 +1,3 @@
-using System.Text;
 using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
@@ -11,9 +10,9 @@ internal static class WorkflowPermissions
 {
     private const string Prefix = "+workflows/";
 
-    public static KeyRange All { get; } = KeyRange.Prefix(Encoding.UTF8.GetBytes(Prefix));
+    public static KeyRange All { get; } = NamedPermissions.AllUnder(Prefix);
 
-    public static KeyRange Of(string name) => KeyRange.Single(Encoding.UTF8.GetBytes(Prefix + name));
+    public static KeyRange Of(string name) => NamedPermissions.Named(Prefix + name);
 
     /// <summary>An instance that does not exist needs no permission.</summary>
     /// <param name="caller">The caller.</param>

@@ -90,26 +90,14 @@ public static class CommandBytes
             return default;
         }
 
-        var value = 0UL;
-        for (var i = command.Length - 1; i >= number; i--)
-        {
-            value = (value << 7) | (command[i] & 0x7FUL);
-        }
-
-        return new RequestName(BinaryPrimitives.ReadUInt64LittleEndian(command[origin..]), (long)value);
+        return new RequestName(BinaryPrimitives.ReadUInt64LittleEndian(command[origin..]), ValueOf(command[number..]));
     }
 
     /// <summary>The time at the beginning of a command, and the length of that field in bytes; 0 if there is none.</summary>
     internal static long TimeOf(ReadOnlySpan<byte> command, out int length)
     {
         length = command is [AtTag, .. var rest] && rest.IndexOfAnyInRange<byte>(0, 0x7F) is >= 0 and < 10 and var last ? last + 2 : 0;
-        var value = 0UL;
-        for (var i = length - 1; i > 0; i--)
-        {
-            value = (value << 7) | (command[i] & 0x7FUL);
-        }
-
-        return (long)value;
+        return length == 0 ? 0 : ValueOf(command[1..length]);
     }
 
     internal static ReadOnlyMemory<byte> WithTime(ReadOnlySpan<byte> command, long unixMs)
@@ -147,7 +135,7 @@ public static class CommandBytes
 
     private static ReadOnlyMemory<byte> Of(int kind, ReadOnlySpan<byte> request)
     {
-        var bytes = Begin((ulong)NowUnixMs(), kind, request.Length);
+        var bytes = Begin((ulong)DateTimeOffset.UtcNow.ToUnixTimeMilliseconds(), kind, request.Length);
         request.CopyTo(bytes.AsSpan(^request.Length));
         return bytes;
     }
@@ -171,18 +159,18 @@ public static class CommandBytes
     /// <summary>The request number is a varint: all its bytes but the last have the highest bit set, unlike the byte before it.</summary>
     private static int StartOfNumber(ReadOnlySpan<byte> entry) => entry.IsEmpty ? 0 : entry[..^1].LastIndexOfAnyInRange<byte>(0, 0x7F) + 1;
 
-    private static long NowUnixMs() => DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
-
-    private static int SizeOf(ulong value)
+    private static long ValueOf(ReadOnlySpan<byte> varint)
     {
-        var size = 1;
-        for (; value >= 0x80; value >>= 7)
+        var value = 0UL;
+        for (var i = varint.Length - 1; i >= 0; i--)
         {
-            size++;
+            value = (value << 7) | (varint[i] & 0x7FUL);
         }
 
-        return size;
+        return (long)value;
     }
+
+    private static int SizeOf(ulong value) => CodedOutputStream.ComputeUInt64Size(value);
 
     private static void Write(ref Span<byte> rest, ulong value)
     {

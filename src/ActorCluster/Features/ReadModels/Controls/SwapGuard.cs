@@ -24,7 +24,7 @@ internal static class SwapGuard
     private static async Task<string?> UnacceptedLossAsync(ReadModelParts parts, ModelRecord live, ModelRecord built)
     {
         var control = parts.Store.Use(database => ModelControl.Find(database, live.Name));
-        var own = parts.Progress.Models.FirstOrDefault(state => state.Model.Name == live.Name);
+        var own = parts.Progress.Find(live.Name);
 
         // With PostgreSQL the change may be another node's. This node's own may not be announced yet.
         Declaration?[] wishes = live.Name == built.Name ? [built.Declaration] : [control?.Declaration, own?.Declaration];

@@ -262,7 +262,7 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             Dispose();
 
             // The swap may have taken a table's name from another read model.
-            LookAtAll();
+            parts.Progress.LookAtAll();
         }
 
         Recover();
@@ -303,8 +303,6 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
             Math.Max(failure.Index, batch.Changes.TakeWhile(change => !ReferenceEquals(change.Event, failure.Change!.Event)).Count()));
     }
 
-    private void LookAtAll() => parts.Progress.Models.ToList().ForEach(each => each.Live.Look());
-
     private void Recover() => (State.Problem, _failure) = (null, default);
 
     private void Fail(Exception cause)
@@ -331,7 +329,7 @@ internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts
         if (cause is ProjectionException { InnerException: Microsoft.Data.Sqlite.SqliteException })
         {
             // The file was damaged and is gone, with the tables of all read models.
-            LookAtAll();
+            parts.Progress.LookAtAll();
         }
     }
 }

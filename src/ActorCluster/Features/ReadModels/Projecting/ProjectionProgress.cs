@@ -20,6 +20,8 @@ internal sealed class ProjectionProgress(IReadOnlyList<IReadModel> models, TimeS
 
     public ModelState? Find(string name) => Models.FirstOrDefault(state => state.Model.Name == name);
 
+    public void LookAtAll() => Models.ToList().ForEach(state => state.Live.Look());
+
     public IEnumerable<ReadModelStatus> Status() =>
         from state in Models
         let record = state.Live.Record

@@ -30,11 +30,7 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
         catch (ReadUnavailableException cause) when (cause.IsOfDisk)
         {
             // An idle read model would not touch its file, and so never replace it.
-            foreach (var state in _progress.Models)
-            {
-                state.Live.Look();
-            }
-
+            _progress.LookAtAll();
             throw;
         }
     }

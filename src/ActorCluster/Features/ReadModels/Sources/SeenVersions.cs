@@ -26,7 +26,7 @@ internal sealed class SeenVersions(string model, ModelDatabase database)
     public void Create() => database.Create(_table, []);
 
     /// <summary>To be called within a transaction.</summary>
-    public List<string> Keys() => database.Rows($"SELECT key FROM {_table.Name} WHERE type <> ''").ConvertAll(row => (string)row[0]!);
+    public List<string> Keys() => database.Names($"SELECT key FROM {_table.Name} WHERE type <> ''");
 
     public Dictionary<string, long> Stamps() => database.Read(() => database.Rows($"SELECT key, stamp FROM {_table.Name}"))
         .Where(row => (long)row[1]! != Gone).ToDictionary(row => (string)row[0]!, row => (long)row[1]!);

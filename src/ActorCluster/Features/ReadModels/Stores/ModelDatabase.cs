@@ -27,6 +27,9 @@ internal abstract class ModelDatabase : IDisposable
 
     public abstract List<object?[]> Rows(string sql, params ReadOnlySpan<object?> values);
 
+    /// <summary>The first column of a query's rows.</summary>
+    public List<string> Names(string sql, params ReadOnlySpan<object?> values) => Rows(sql, values).ConvertAll(row => (string)row[0]!);
+
     /// <summary>Hands the transaction to an application's class, which cannot commit it.</summary>
     public abstract void Lend(bool mayCreate, Action<ProjectionTables> work);
 
@@ -82,7 +85,7 @@ internal abstract class ModelDatabase : IDisposable
     /// <summary>The tables and views of a read model that exist, the oldest first.</summary>
     public List<(string Name, string Kind)> TablesOf(string model)
     {
-        var owned = Rows("SELECT name FROM _tables WHERE model = $0", model).Select(row => (string)row[0]!).ToHashSet();
+        var owned = Names("SELECT name FROM _tables WHERE model = $0", model).ToHashSet();
         return AllTables().FindAll(table => owned.Contains(table.Name));
     }
 

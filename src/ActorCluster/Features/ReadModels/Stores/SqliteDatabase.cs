@@ -128,7 +128,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         Execute("SAVEPOINT creation");
         try
         {
-            if (_guard.Create(() => work(Tables)).Intersect(Names("SELECT name, '' FROM _tables")).FirstOrDefault() is { } other)
+            if (_guard.Create(() => work(Tables)).Intersect(Names("SELECT name FROM _tables")).FirstOrDefault() is { } other)
             {
                 throw DropOfOther(other);
             }
@@ -178,9 +178,6 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         from.BackupDatabase(to);
     }
 
-    /// <summary>The name of a statement's parameter: $0, $1, ….</summary>
-    public static string Parameter(int index) => $"${index}";
-
     public override void Dispose()
     {
         lock (_gate)
@@ -222,7 +219,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
             command.CommandText = sql;
             for (var i = 0; i < values.Length; i++)
             {
-                command.Parameters.Add(new SqliteParameter { ParameterName = Parameter(i) });
+                command.Parameters.Add(new SqliteParameter { ParameterName = $"${i}" });
             }
         }
 
@@ -281,7 +278,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private bool DropUndeclared()
     {
         var before = AllTables().Count;
-        const string All = "SELECT name, '' FROM _projections UNION SELECT name, '' FROM _controls UNION SELECT model, '' FROM _tables";
+        const string All = "SELECT name FROM _projections UNION SELECT name FROM _controls UNION SELECT model FROM _tables";
         foreach (var name in Names(All).Except(declared.Select(model => model.Name)))
         {
             Drop(name);
@@ -289,9 +286,10 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
             DeleteFiles(NextFile(file, name));
         }
 
-        var tables = Names("SELECT name, sql FROM sqlite_master WHERE type = 'table'", TableOfProjection())
+        var tables = Rows("SELECT name, sql FROM sqlite_master WHERE type = 'table'")
+            .Where(row => TableOfProjection().IsMatch((string)row[1]!)).Select(row => (string)row[0]!)
             .Except(declared.OfType<ReadModelSettings>().Select(model => model.Table), StringComparer.OrdinalIgnoreCase)
-            .Except(Names("SELECT name, '' FROM _tables"))
+            .Except(Names("SELECT name FROM _tables"))
             .ToList();
         tables.ForEach(table => Execute($"DROP TABLE \"{table}\""));
         return AllTables().Count < before;
@@ -323,22 +321,6 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private void Attach(string other, string schema) => Run($"ATTACH '{UriOf(other)}?mode=ro' AS {schema}");
 
     private static string UriOf(string path) => $"file:{Uri.EscapeDataString(path)}";
-
-    /// <summary>The first column of the rows whose second one fits.</summary>
-    private List<string> Names(string sql, Regex? fits = null, params ReadOnlySpan<object?> values)
-    {
-        List<string> names = [];
-        using var reader = Prepared(sql, values).ExecuteReader();
-        while (reader.Read())
-        {
-            if (fits?.IsMatch(reader.GetString(1)) ?? true)
-            {
-                names.Add(reader.GetString(0));
-            }
-        }
-
-        return names;
-    }
 
     private void Close()
     {

@@ -99,7 +99,7 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
     private void Copy(string table, bool isOfClass, bool hasRowIds)
     {
         var name = ModelDatabase.Quote(table);
-        var names = _live.Rows("SELECT name FROM pragma_table_info($0, 'next')", table).Select(row => ModelDatabase.Quote((string)row[0]!));
+        var names = _live.Names("SELECT name FROM pragma_table_info($0, 'next')", table).Select(ModelDatabase.Quote);
         var columns = string.Join(", ", hasRowIds ? names.Prepend("_rowid_") : names);
         _live.Execute($"DELETE FROM main.{name}");
         _live.Execute($"INSERT INTO main.{name} {(isOfClass ? $"({columns}) SELECT {columns}" : "SELECT *")} FROM next.{name}");

@@ -48,7 +48,7 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
                 PeerManifest => EnvelopeCoding.Read(ref reader),
                 ChangeManifest => ChangeCoding.ReadRequest(ref reader),
                 ChangeReplyManifest => ChangeCoding.ReadReply(ref reader),
-                BootstrapManifest => new FounderMessage(Node(ref reader), BootstrapCoding.Read(ref reader)),
+                BootstrapManifest => new FounderMessage(new NodeId(reader.Text()), BootstrapCoding.Read(ref reader)),
                 ParcelManifest => Parcel.Read(ref reader),
                 _ => throw new FormatException("its kind is not known"),
             };
@@ -83,6 +83,4 @@ public sealed class RaftSerializer(ExtendedActorSystem system) : SerializerWithS
                 throw new ArgumentOutOfRangeException(nameof(message), message, "not a message between members");
         }
     }
-
-    private static NodeId Node(ref CompactReader reader) => new(reader.Text());
 }

@@ -182,35 +182,28 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
     }
 
     /// <summary>Describes a damaged event for an error message. The result is a guess, because the bytes cannot be trusted.</summary>
-    private static string Place(ReadOnlyMemory<byte> body, string manifest)
+    private static string Place(ReadOnlyMemory<byte> body, string manifest) => manifest switch
     {
-        var kind = manifest switch
-        {
-            EntriesManifest => "the event with the entries after",
-            CompactedManifest => "the compaction through",
-            InstalledManifest => "the snapshot through",
-            _ => null,
-        };
-        if (kind is null)
-        {
-            return manifest switch
-            {
-                JoinedManifest => "the first event of a member that was added",
-                StartedManifest => "the event of a start",
-                BelongsToManifest => "the event that names the cluster",
-                PeerStartedManifest => "the event of another member's start",
-                _ => "a change of the term or the vote",
-            };
-        }
+        EntriesManifest => $"the event with the entries after {FirstEntryIn(body)}",
+        CompactedManifest => $"the compaction through {FirstEntryIn(body)}",
+        InstalledManifest => $"the snapshot through {FirstEntryIn(body)}",
+        JoinedManifest => "the first event of a member that was added",
+        StartedManifest => "the event of a start",
+        BelongsToManifest => "the event that names the cluster",
+        PeerStartedManifest => "the event of another member's start",
+        _ => "a change of the term or the vote",
+    };
 
+    private static string FirstEntryIn(ReadOnlyMemory<byte> body)
+    {
         try
         {
             var reader = new CompactReader(body);
-            return $"{kind} {EntryCoding.ReadId(ref reader)}";
+            return $"{EntryCoding.ReadId(ref reader)}";
         }
         catch (FormatException)
         {
-            return $"{kind} an entry that cannot be read";
+            return "an entry that cannot be read";
         }
     }
 }
