@@ -6,7 +6,7 @@ namespace ActorCluster.Client;
 /// <summary>Half of a surrogate pair, such as <c>"\ud83d"</c>, is valid JSON, but .NET cannot read it as a string.</summary>
 internal static class JsonSurrogates
 {
-    private const int EscapeLength = 6;
+    public const int EscapeLength = 6;
 
     /// <summary>
     /// Turns each lone surrogate into the six literal characters of its escape, so that .NET can read all strings and names in the JSON.
@@ -21,29 +21,35 @@ internal static class JsonSurrogates
         }
 
         var escaped = new ArrayBufferWriter<byte>(json.Length + 16);
-        while (rest.IndexOf((byte)'\\') is >= 0 and var at)
+        while (IndexOfHalf(rest, 0) is >= 0 and var at)
         {
             escaped.Write(rest[..at]);
-            rest = rest[at..];
-            var length = Surrogate(rest) switch
-            {
-                null => Math.Min(2, rest.Length),
-                { } high when char.IsHighSurrogate(high) && Surrogate(rest[EscapeLength..]) is { } low && char.IsLowSurrogate(low) =>
-                    2 * EscapeLength,
-                _ => 0,
-            };
-            if (length == 0)
-            {
-                escaped.Write("\\"u8);
-                length = EscapeLength;
-            }
-
-            escaped.Write(rest[..length]);
-            rest = rest[length..];
+            escaped.Write("\\"u8);
+            escaped.Write(rest.Slice(at, EscapeLength));
+            rest = rest[(at + EscapeLength)..];
         }
 
         escaped.Write(rest);
         return escaped.WrittenMemory;
+    }
+
+    /// <summary>Returns the position of the next lone surrogate's escape, or -1. The start must not be inside an escape.</summary>
+    public static int IndexOfHalf(ReadOnlySpan<byte> json, int start)
+    {
+        while (start < json.Length && json[start..].IndexOf((byte)'\\') is >= 0 and var distance)
+        {
+            var at = start + distance;
+            var first = Surrogate(json[at..]);
+            if (first is { } half && !char.IsSurrogatePair(half, Surrogate(json[(at + EscapeLength)..]) ?? '\0'))
+            {
+                return at;
+            }
+
+            // The character after a backslash may be a backslash itself.
+            start = at + (first is null ? 2 : 2 * EscapeLength);
+        }
+
+        return -1;
     }
 
     /// <summary>Returns the surrogate if the text begins with the escape of one; otherwise null.</summary>

@@ -64,7 +64,7 @@ public sealed class SagaClient : ISagas
 
     /// <inheritdoc/>
     public Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default) =>
-        _refusals.WatchAsync(id, _service.StartLikeAsync(id, earlier, input, cancellationToken));
+        _refusals.WatchAsync(id, _service.StartLikeAsync(id, earlier, input, options: null, cancellationToken));
 
     /// <inheritdoc/>
     public Task<SagaState?> FindAsync(string id, ReadDemand level, CancellationToken cancellationToken = default) =>

@@ -34,8 +34,8 @@ internal sealed class HostedNode : IAsyncDisposable
         options.Json ??= overrides?.Json;
         options.ServesClients &= overrides is null && HostSettings.ServesClients(options.Configuration ?? host);
         var loggers = services.GetService<ILoggerFactory>();
-        Setup[] setups = loggers is null ? [new ApplicationEnd(services)] : [new ApplicationEnd(services), new HostLoggerSetup(loggers)];
-        setups = services.GetService<IHostApplicationLifetime>() is { } lifetime ? [.. setups, new ApplicationStart(lifetime)] : setups;
+        var lifetime = new ApplicationLifetime(services);
+        Setup[] setups = loggers is null ? [lifetime] : [lifetime, new HostLoggerSetup(loggers)];
         setups = overrides is null ? setups : [.. setups, new TimeSetup(overrides.Time)];
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];

@@ -41,7 +41,7 @@ internal sealed class MemberReports(Replica replica)
 
             // The overview has lines of its own for breakers, workflows and stuck sagas, with links.
             Warnings =
-                [.. status.Warnings.Except(linked).Where(text => !text.EndsWith(SagaMonitoring.StuckAdvice, StringComparison.Ordinal))],
+                [.. status.Warnings.Except(linked).Where(text => !text.EndsWith(SagasFeature.StuckAdvice, StringComparison.Ordinal))],
             Breakers = [.. breakers.Select(BreakerReport.Of)],
         };
     }

@@ -33,7 +33,7 @@ internal sealed class CommitApi(Replica replica)
         Operation[] operations =
         [
             LogFormat.OperationOf(LogFormat.RequireKeysKind, new TxnRequest { Compare = { conditions } }),
-            .. request.Delivery is { } delivery ? ConsumerKinds.Acknowledging(delivery) : [],
+            .. request.Delivery is { } delivery ? TopicKinds.Acknowledging(delivery) : [],
             new() { Txn = new() { Success = { writes } } },
             .. request.StreamConditions.Select(each => LogFormat.OperationOf(TopicKinds.StreamConditionKind, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),

@@ -1,8 +1,11 @@
 using ActorCluster.Breakers;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Machine;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Telemetry;
 using Akka.Event;
+using static ActorCluster.Telemetry.Metric;
 
 namespace ActorCluster.Events;
 
@@ -32,9 +35,31 @@ internal sealed class EventsFeature : ServedFeature
         replica.View.Member.LeaderRules is null ? [] : replica.TopicService.Calls.WebhookTroubles.Warnings();
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
-        GroupMonitoring.Concerns(replica.View.Counts?.GroupPositions() ?? []);
+        DeadLetterConcerns(replica.View.Counts?.GroupPositions() ?? []);
 
-    public override IEnumerable<Metric> Metrics(Replica replica) => GroupMonitoring.Metrics(replica);
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+    [
+        Gauges("consumer_group.lag", "{event}", "Events after a group's position, including those settled out of order.",
+            () => replica.View.Counts is { } counts ? Lags(counts) : [], "topic", "group"),
+        Gauges("consumer_group.dead_letters", "{event}", "Dead letters of a consumer group that can be redriven.",
+            () => replica.View.Counts?.GroupPositions().Select(each => Of(each.Topic, each.Group, each.DeadLetters)) ?? [],
+            "topic", "group"),
+    ];
+
+    public static IEnumerable<Concern> DeadLetterConcerns(IEnumerable<GroupPosition> groups) => Concern.FirstFew(
+        from each in groups
+        where each.DeadLetters > 0
+        orderby each.DeadLetters descending, each.Topic, each.Group
+        select new Concern(
+            $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}",
+            $"topic?name={each.Topic}"),
+        more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "topics"));
+
+    private static IEnumerable<Sample> Lags(StateCounts counts) => counts.GroupPositions()
+        .Select(each => Of(each.Topic, each.Group, Lag(counts.LastOffsetOf(each.Topic).Value, each.Position.Value)))
+        .Concat(counts.KafkaLags().Select(each => Of(each.Topic, each.Group, each.Lag)));
+
+    private static Sample Of(string topic, string group, double value) => new(value, new("topic", topic), new("group", group));
 }
 
 internal static class EventServices

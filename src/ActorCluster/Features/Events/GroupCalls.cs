@@ -37,9 +37,21 @@ internal sealed class GroupCalls(
 
     /// <summary>Whether the same call can succeed later: a leader was lost, or the cluster is overloaded.</summary>
     public static bool IsPassing(Exception failure) =>
-        failure is ReadUnavailableException || IsPassing((failure as CommandFailedException)?.Code);
+        failure is ReadUnavailableException
+            or CommandFailedException { Code: Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests };
 
-    public static bool IsPassing(Code? code) => code is Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests;
+    /// <summary>Runs a read that a change needs. If no leader confirms it, the change fails as unavailable.</summary>
+    public static async Task<T> ReadBeforeChangeAsync<T>(Func<Task<T>> read)
+    {
+        try
+        {
+            return await read();
+        }
+        catch (ReadUnavailableException alone)
+        {
+            throw new CommandFailedException(new() { Code = Code.Unavailable, Message = alone.Message });
+        }
+    }
 
     public async Task<T> AskAsync<T>(Query query, ReadDemand level, CancellationToken cancellationToken)
         where T : QueryResult
@@ -60,6 +72,28 @@ internal sealed class GroupCalls(
         }
 
         return TopicChangeTranslation.ToCore((await ExecuteAsync([change], cancellationToken)).TopicChanged);
+    }
+
+    /// <summary>
+    /// Refuses the events if the member holds each in the given delivery, and otherwise none. A refusal of 1 and 2 of one key counts no
+    /// delivery for 2, so only 1 shows that a request is a repetition.
+    /// </summary>
+    /// <remarks>The rules compare the deliveries. While a member of an earlier release runs, this node compares them instead.</remarks>
+    public async Task<TopicChanged> RefuseAsync(SettleEvents refusal, IReadOnlyList<int> deliveries, CancellationToken cancellationToken)
+    {
+        var named = Checked(refusal with { Deliveries = deliveries });
+        if (await ReadBeforeChangeAsync(() => replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, cancellationToken).AsTask()))
+        {
+            return await ChangeAsync(named, cancellationToken);
+        }
+
+        // This entry settles nothing. Unlike a linearizable read, it also waits for an earlier copy that is in the log but not committed.
+        var barrier = refusal with { Outcome = Settlement.Release, Offsets = [long.MaxValue], Reason = "" };
+        var unchanged = await ChangeAsync(barrier, cancellationToken);
+        var query = new HeldDeliveriesQuery(refusal.Topic, refusal.Group, refusal.Member, refusal.Offsets);
+        var held = await AskAsync<HeldDeliveries>(query, Consistency.Local, cancellationToken);
+        long[] notHeld = [.. refusal.Offsets.Where((_, i) => held.Deliveries[i] != deliveries[i])];
+        return notHeld.Length > 0 ? unchanged with { NotHeld = notHeld } : await ChangeAsync(refusal, cancellationToken);
     }
 
     /// <summary>Null means all dead letters, and an empty list none. The operation itself takes an empty list for all.</summary>
@@ -164,7 +198,7 @@ internal sealed class GroupCalls(
                 && await replica.CanUseFormatAsync(LogFormat.SafeDeployments, cancellationToken);
             if (isFrugal)
             {
-                var frugal = LogFormat.OperationOf(ConsumerKinds.FrugalReceive, TopicChangeTranslation.ToWire(receive));
+                var frugal = LogFormat.OperationOf(TopicKinds.FrugalReceiveKind, TopicChangeTranslation.ToWire(receive));
                 answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), frugal), cancellationToken);
             }
 

@@ -16,7 +16,9 @@ internal static class OptionResets
     public static async Task<(bool IsNew, List<string> Warnings)> ReplaceOptionsAsync(
         this GroupCalls calls, TopicChange change, ChangedOptions? given, CancellationToken cancellationToken)
     {
-        var stored = calls.Check(change) is null ? await ReadAsync(calls, change, cancellationToken) : null;
+        var query = new StoredOptionsQuery(change.Topic, (change as GroupChange)?.Group ?? "");
+        Task<StoredOptions> ReadAsync() => calls.AskAsync<StoredOptions>(query, Consistency.Linearizable, cancellationToken);
+        var stored = calls.Check(change) is null ? await GroupCalls.ReadBeforeChangeAsync(ReadAsync) : null;
         var isNew = (await calls.ChangeAsync(change, cancellationToken)).IsNew;
         List<string> warnings = (change, stored) switch
         {
@@ -35,19 +37,6 @@ internal static class OptionResets
     public static ChangedOptions NamedIn(JsonElement options) => options.EnumerateObject()
         .Where(option => option.Value.ValueKind != JsonValueKind.Null)
         .Aggregate(ChangedOptions.None, (all, option) => all | Enum.Parse<ChangedOptions>(option.Name, ignoreCase: true));
-
-    private static async Task<StoredOptions?> ReadAsync(GroupCalls calls, TopicChange change, CancellationToken cancellationToken)
-    {
-        try
-        {
-            var query = new StoredOptionsQuery(change.Topic, (change as GroupChange)?.Group ?? "");
-            return await calls.AskAsync<StoredOptions>(query, Consistency.Linearizable, cancellationToken);
-        }
-        catch (ReadUnavailableException alone)
-        {
-            throw new CommandFailedException(new() { Code = Machine.Wire.Failure.Types.Code.Unavailable, Message = alone.Message });
-        }
-    }
 
     private static List<string> Describe<T>(T before, T after, ChangedOptions? given)
         where T : new()

@@ -59,7 +59,7 @@ internal static class TopicChangeTranslation
         ConfigureTopic or ConfigureGroup when ChangeCoding.LaterOptionsOf(change) is { } later =>
             EventKinds.Qualified(ToWire(change), [], later),
         Core.IHandCoded coded => LogFormat.OperationOf(coded),
-        DeclareInterest declare => LogFormat.OperationOf(ConsumerKinds.DeclareInterest, ChangeCoding.Encode(declare).Span),
+        DeclareInterest declare => LogFormat.OperationOf(TopicKinds.DeclareInterestKind, ChangeCoding.Encode(declare).Span),
         ReceiveEvents { IsAscending: true } => EventKinds.Qualified(ToWire(change), []),
         SettleEvents { Deliveries: { } deliveries } => EventKinds.Qualified(ToWire(change), deliveries),
         _ => new() { TopicChange = ToWire(change) },

@@ -12,7 +12,12 @@ namespace ActorCluster.Events;
 /// <summary>Topics and consumer groups.</summary>
 internal sealed class TopicKinds : IOperationSet
 {
+    public const int RequireDeliveryKind = 1720;
+    public const int DeclareInterestKind = 1721;
     public const int StreamConditionKind = 1730;
+
+    /// <summary>A receive that a full heap does not refuse. It hands out unsettled events, and opens more only if there are few.</summary>
+    public const int FrugalReceiveKind = 1740;
 
     public IEnumerable<DeclaredKind> Kinds =>
     [
@@ -51,7 +56,7 @@ internal sealed class TopicKinds : IOperationSet
             Cost = CostOf,
         },
         new ProtobufKind<Proto.TopicChange, ReceiveEvents>(
-            ConsumerKinds.FrugalReceive, wire => ShortScan(wire) with { StandsIn = true, IsAscending = true, MaxOpen = 4 })
+            FrugalReceiveKind, wire => ShortScan(wire) with { StandsIn = true, IsAscending = true, MaxOpen = 4 })
         {
             Format = LogFormat.SafeDeployments,
             Cost = receive => CostOf(receive) with { Heap = null },
@@ -66,8 +71,15 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<RequireStreamVersion>(
             StreamConditionKind, LogFormat.SafeDeployments, RequireStreamVersion.Decode, _ => StoresNothing),
         new HandCodedKind<RequireDelivery>(
-            ConsumerKinds.RequireDelivery, LogFormat.SafeDeployments, ChangeCoding.DecodeDelivery, _ => StoresNothing),
-        new HandCodedKind<DeclareInterest>(ConsumerKinds.DeclareInterest, LogFormat.SafeDeployments, ChangeCoding.DecodeInterest, CostOf),
+            RequireDeliveryKind, LogFormat.SafeDeployments, ChangeCoding.DecodeDelivery, _ => StoresNothing),
+        new HandCodedKind<DeclareInterest>(DeclareInterestKind, LogFormat.SafeDeployments, ChangeCoding.DecodeInterest, CostOf),
+    ];
+
+    /// <summary>The operations that tie a command to one delivery, and acknowledge its event.</summary>
+    public static Machine.Wire.Operation[] Acknowledging(RequireDelivery delivery) =>
+    [
+        LogFormat.OperationOf(RequireDeliveryKind, ChangeCoding.Encode(delivery).Span),
+        TopicChangeTranslation.OperationOf(delivery.Acknowledgement),
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

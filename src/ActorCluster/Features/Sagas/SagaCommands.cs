@@ -1,4 +1,3 @@
-using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -22,10 +21,6 @@ internal static class SagaCommands
         : LogFormat.OperationOf(
             LogFormat.StartWithBaselineKind,
             new Wire.StartWithBaseline { Start = SagasTranslation.ToWire(start), Baseline = ByteString.CopyFrom(start.Baseline.Span) });
-
-    /// <summary>Starts a saga that must be new, and tells of it.</summary>
-    public static ReadOnlyMemory<byte> StartAndTell(DateTimeOffset at, StartSaga start, string topic) =>
-        CommandBytes.Of(at, StartNew(start, topic));
 
     /// <summary>The operations that start a saga that must be new, and tell of it if there is a topic.</summary>
     public static Operation[] StartNew(StartSaga start, string? topic, EventDetail detail = EventDetail.All)
@@ -66,24 +61,20 @@ internal static class SagaCommands
             : CommandBytes.Of(at, [.. operations, Event(end.Topic, $"saga.{SagaJson.StatusWord(end.Saga.Status)}", end.Saga, detail)]);
     }
 
-    private static Operation Event(string topic, string type, SagaState saga, EventDetail detail) => new()
+    /// <summary>Publishes one event.</summary>
+    public static Operation Publish(string topic, string type, string key, string data, Core.TraceContext? trace) => new()
     {
         Publish = new Events.Wire.Publish
         {
             Topic = topic,
-            Traceparent = saga.Trace?.Parent ?? "",
-            Tracestate = saga.Trace?.State ?? "",
-            Events =
-            {
-                new Events.Wire.NewEvent
-                {
-                    Type = type,
-                    Key = saga.Id,
-                    Data = UnsafeByteOperations.UnsafeWrap(Encoding.UTF8.GetBytes(JsonText.Of(SagaJson.Summary(saga, detail)))),
-                },
-            },
+            Traceparent = trace?.Parent ?? "",
+            Tracestate = trace?.State ?? "",
+            Events = { new Events.Wire.NewEvent { Type = type, Key = key, Data = ByteString.CopyFromUtf8(data) } },
         },
     };
+
+    private static Operation Event(string topic, string type, SagaState saga, EventDetail detail) =>
+        Publish(topic, type, saga.Id, JsonText.Of(SagaJson.Summary(saga, detail)), saga.Trace);
 }
 
 /// <summary>The topic and the content of the event of a saga's end.</summary>

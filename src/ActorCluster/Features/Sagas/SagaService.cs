@@ -105,9 +105,6 @@ internal sealed class SagaService
             : await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), SagaCommands.Delete(id)), cancellationToken);
     }
 
-    public Task<Answer> StartLikeAsync(string id, string earlier, string? input = null, CancellationToken cancellationToken = default) =>
-        StartLikeAsync(id, earlier, input, null, cancellationToken);
-
     /// <summary>A child of an ended saga, or a child of that, which has not ended itself.</summary>
     private async Task<SagaState?> OpenDescendantAsync(string id, Consistency level, CancellationToken cancellationToken)
     {
@@ -124,7 +121,7 @@ internal sealed class SagaService
     }
 
     internal async Task<Answer> StartLikeAsync(
-        string id, string earlier, string? input, SagaStartOptions? options, CancellationToken cancellationToken)
+        string id, string earlier, string? input = null, SagaStartOptions? options = null, CancellationToken cancellationToken = default)
     {
         if (await FindAsync(earlier, Consistency.Linearizable, cancellationToken) is not { } saga)
         {

@@ -13,6 +13,11 @@ namespace ActorCluster.Sagas;
 /// <summary>Sagas. All replicas of a node have the same definitions, and share the memory and connections for their calls.</summary>
 internal sealed class SagasFeature : ServedFeature
 {
+    public const string StuckAdvice = "'actorcluster saga list --status stuck' lists them";
+
+    private const int MaxSteps = 5;
+    private const int MinFailuresShown = 3;
+
     public override IEnumerable<IOperationSet> Operations => [new SagaKinds()];
 
     /// <exception cref="SettingsException">A saga file is not a valid definition.</exception>
@@ -70,14 +75,48 @@ internal sealed class SagasFeature : ServedFeature
 
     public override void Declare(RouteTable routes) => Http.SagaRoutes.Declare(routes);
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => SagaMonitoring.Warnings(replica, withCauses);
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses)
+    {
+        var sagas = replica.SagaService;
+        string[] stuck = Stuck(replica) is { } text ? [$"{text}: {StuckAdvice}"] : [];
+        string[] waiting = replica.IsDefault && sagas.Connections is { IsAwaited: true }
+            ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
+            : [];
+        return [.. stuck, .. waiting, .. sagas.Stranded.Warnings(withCauses), .. sagas.Warnings?.Current(withCauses) ?? []];
+    }
 
-    public override IEnumerable<Concern> Concerns(Replica replica) => SagaMonitoring.Concerns(replica);
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+    [
+        Metric.Gauges("sagas", "{saga}", "Sagas by status.",
+            () => replica.View.Counts is { } counts ? Metric.ByWord<Core.Sagas.SagaStatus>("status", each => counts.SagasOf(each)) : [],
+            "status"),
+        Metric.Gauges("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.",
+            () => Failing(replica).Select(step => new Sample(step.Failures, new("definition", step.Definition), new("step", step.Step))),
+            "definition", "step"),
+    ];
 
-    public override IEnumerable<Metric> Metrics(Replica replica) => SagaMonitoring.Metrics(replica);
+    public override IEnumerable<Concern> Concerns(Replica replica) => (
+        from step in Failing(replica)
+        where step.Failures >= MinFailuresShown
+        orderby step.Failures descending
+        let cause = replica.ShowsCauses ? $": {step.Error}" : ""
+        select new Concern(
+            $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{cause}",
+            $"sagas?definition={Uri.EscapeDataString(step.Definition)}")).Take(MaxSteps);
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
-        SagaMonitoring.Stuck(replica) is { } stuck ? [new(stuck, "sagas?status=stuck", IsSevere: true)] : [];
+        Stuck(replica) is { } stuck ? [new(stuck, "sagas?status=stuck", IsSevere: true)] : [];
+
+    /// <summary>Says how many sagas are stuck; null if none is.</summary>
+    private static string? Stuck(Replica replica) =>
+        replica.View.Counts?.SagasOf(Core.Sagas.SagaStatus.Stuck) is > 0 and var stuck
+            ? $"{PlainText.Count(stuck, "saga is", "sagas are")} stuck"
+            : null;
+
+    /// <summary>Empty if this node is not the leader, because it would not learn of a step's next success.</summary>
+    private static IEnumerable<FailingStep> Failing(Replica replica) => replica.View.Member.LeaderRules is null
+        ? []
+        : replica.SagaService.Registry.Failing.At(replica.System.Scheduler.Now.ToUnixTimeMilliseconds());
 
     private static void AddTasks(Replica replica, TimeProvider time)
     {
@@ -105,8 +144,7 @@ internal sealed class SagasFeature : ServedFeature
             KeyPrefix = replica.Scope.KeyPrefix,
             AskMembers = () => ActionsQuestion.AskAsync(replica.PeerCalls),
             Fatal = replica.IsSimulated ? null : new FatalCalls(DataDirectory.SagaCallsFile(replica.Settings), warnings, time, log),
-            Start = setup.Get<ApplicationStart>() is { HasValue: true } start ? start.Value : null,
-            End = setup.Get<ApplicationEnd>() is { HasValue: true } end ? end.Value : null,
+            Application = setup.Get<ApplicationLifetime>() is { HasValue: true } application ? application.Value : null,
         };
         replica.Scope.OnStop(() => calls.Fatal?.Close());
         return calls;

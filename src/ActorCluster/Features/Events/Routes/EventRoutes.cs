@@ -89,17 +89,9 @@ internal static class EventRoutes
         web.Strict("GET", Topic, api => api.TopicAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("getTopic", "Shows a topic", typeof(TopicStatus)) { IsRead = true });
         web.Strict("PUT", Topic, api => api.ConfigureAsync, Root,
-            new("configureTopic", "Creates a topic or replaces its options", typeof(ConfiguredReply), typeof(TopicOptions))
-            {
-                IsBodyOptional = true,
-                Statuses = [200, 201],
-            });
+            Configuring("configureTopic", "Creates a topic or replaces its options", typeof(TopicOptions)));
         web.Strict("PATCH", Topic, api => api.ConfigureAsync, Root,
-            new("updateTopic", "Creates a topic or changes some of its options", typeof(ConfiguredReply), typeof(Client.TopicSettings))
-            {
-                IsBodyOptional = true,
-                Statuses = [200, 201],
-            });
+            Configuring("updateTopic", "Creates a topic or changes some of its options", typeof(Client.TopicSettings)));
         web.Strict("DELETE", Topic, api => api.DeleteAsync, Root,
             new("deleteTopic", "Deletes a topic with its events and groups", typeof(DeletedReply)));
         web.Strict("GET", Topic + "/offset", api => api.OffsetAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
@@ -144,19 +136,9 @@ internal static class EventRoutes
         web.Route("GET", Group, api => api.ShowAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("getGroup", "Shows a consumer group", typeof(GroupReply)) { IsRead = true });
         web.Strict("PUT", Group, api => api.ConfigureAsync, Root,
-            new("configureGroup", "Creates a group or replaces its options", typeof(ConfiguredReply), typeof(GroupOptions))
-            {
-                IsBodyOptional = true,
-                Query = [From],
-                Statuses = [200, 201],
-            });
+            Configuring("configureGroup", "Creates a group or replaces its options", typeof(GroupOptions), From));
         web.Strict("PATCH", Group, api => api.ConfigureAsync, Root,
-            new("updateGroup", "Creates a group or changes some of its options", typeof(ConfiguredReply), typeof(Client.GroupSettings))
-            {
-                IsBodyOptional = true,
-                Query = [From],
-                Statuses = [200, 201],
-            });
+            Configuring("updateGroup", "Creates a group or changes some of its options", typeof(Client.GroupSettings), From));
         web.Strict("DELETE", Group, api => api.DeleteAsync, Root,
             new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
         web.Strict("POST", Group + "/receive", api => api.ReceiveAsync, OfGroup with { MayWait = true },
@@ -187,6 +169,9 @@ internal static class EventRoutes
         web.Route("POST", Group + "/ack", api => api.AcknowledgeAsync, OfGroup,
             new("acknowledgeExclusive", "Acknowledges all fetched events up to an offset", typeof(PositionReply), typeof(AckBody)));
     }
+
+    private static RouteDescription Configuring(string id, string summary, Type options, params QueryParameter[] query) =>
+        new(id, summary, typeof(ConfiguredReply), options) { IsBodyOptional = true, Query = query, Statuses = [200, 201] };
 
     private static async ValueTask CheckBatchesAsync(Caller caller, HttpContext context)
     {

@@ -96,7 +96,7 @@ internal sealed class GroupsApi(Replica replica)
         {
             MayCreate = body.Create,
         };
-        var isPossible = await replica.TopicService.Calls.Replica.CanUseFormatAsync(LogFormat.SafeDeployments, context.RequestAborted);
+        var isPossible = await replica.CanUseFormatAsync(LogFormat.SafeDeployments, context.RequestAborted);
         if (isPossible)
         {
             await ChangeAsync(context, declare);

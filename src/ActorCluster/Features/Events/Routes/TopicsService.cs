@@ -18,8 +18,6 @@ namespace ActorCluster.Grpc;
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
 internal class TopicsService(Replica replica)
 {
-    private const long LongestWaitMs = 60_000;
-
     /// <summary>Publish is missing here: <see cref="GrpcEndpoint"/> serves it without parsing it into a message.</summary>
     public static void Bind(ServiceBinderBase binder, TopicsService? service)
     {
@@ -82,7 +80,7 @@ internal class TopicsService(Replica replica)
         var authChanged = http.Features.Get<Auth.Caller>()?.WhenOutdated ?? replica.View.Auth.Current.WhenReplaced;
         var target = RequestTarget.Of(http);
         using var ended = target.LinkToStop(context.CancellationToken);
-        var wait = AskedWait.Note(http, TimeSpan.FromMilliseconds(Math.Clamp(request.WaitMs, 0, LongestWaitMs)));
+        var wait = http.WaitOf(request.WaitMs);
         var receiving = replica.TopicService.Calls.ReceiveAsync(receive, wait, ended.Token);
         if (await Task.WhenAny(receiving, authChanged) != receiving)
         {

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Calls;
 using Akka.Actor;
 
 namespace ActorCluster.Sagas;
@@ -61,7 +62,7 @@ internal sealed class CallRoom(SagaLeader leader, IActorRef self, CancellationTo
 
     private async ValueTask<IDisposable?> ClaimAsync(MemoryBudget? budget, long amount) => budget is null
         ? null
-        : new Held(budget.TryTake(amount, abort: null) ?? await budget.TakeAsync(amount, abort: null, stopping), stopping);
+        : new Cleanup((budget.TryTake(amount, abort: null) ?? await budget.TakeAsync(amount, abort: null, stopping)).Dispose, stopping);
 
     internal sealed class Granted(IDisposable? memory, IDisposable? connection) : IDisposable, INoSerializationVerificationNeeded
     {
@@ -69,17 +70,6 @@ internal sealed class CallRoom(SagaLeader leader, IActorRef self, CancellationTo
         {
             memory?.Dispose();
             connection?.Dispose();
-        }
-    }
-
-    private sealed class Held(MemoryBudget.Claim claim, CancellationToken stopping) : IDisposable
-    {
-        private readonly CancellationTokenRegistration _atStop = stopping.Register(claim.Dispose);
-
-        public void Dispose()
-        {
-            _atStop.Unregister();
-            claim.Dispose();
         }
     }
 }

@@ -16,10 +16,7 @@ internal sealed class CodeCalls(ILoggingAdapter log)
     public string KeyPrefix { get; init; } = "";
 
     /// <summary>Null without a host.</summary>
-    public ApplicationStart? Start { get; init; }
-
-    /// <summary>Null without a host.</summary>
-    public ApplicationEnd? End { get; init; }
+    public ApplicationLifetime? Application { get; init; }
 
     /// <summary>Null without a data folder.</summary>
     public FatalCalls? Fatal { get; init; }
@@ -48,7 +45,7 @@ internal sealed class CodeCalls(ILoggingAdapter log)
 
             return output;
         }
-        catch (Exception cause) when (End?.Explains(cause) == true)
+        catch (Exception cause) when (Application?.Explains(cause) == true)
         {
             // The node is about to cancel the step, and the next leader repeats it.
             await Task.Delay(Timeout.Infinite, cancellation);

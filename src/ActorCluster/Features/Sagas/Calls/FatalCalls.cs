@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Calls;
 using Akka.Event;
 
 namespace ActorCluster.Sagas;
@@ -38,7 +39,7 @@ internal sealed class FatalCalls(string file, SagaWarnings warnings, TimeProvide
 
     public void Close() => _notes?.Close();
 
-    private Mark Begin(SagaState saga, string key, CancellationToken cancellation)
+    private Cleanup Begin(SagaState saga, string key, CancellationToken cancellation)
     {
         var id = StableId.Of(Encoding.UTF8.GetBytes($"{key}@{saga.StartedUnixMs}"));
         var notes = LazyInitializer.EnsureInitialized(ref _notes, ref _opening, () => new CallNotes(file, time, WarnOnce));
@@ -49,7 +50,7 @@ internal sealed class FatalCalls(string file, SagaWarnings warnings, TimeProvide
         }
 
         var slot = notes.Add(id);
-        return new Mark(() => notes.Remove(slot), cancellation);
+        return new Cleanup(() => notes.Remove(slot), cancellation);
     }
 
     private DateTimeOffset Pause(SagaState saga, long ends)
@@ -71,23 +72,6 @@ internal sealed class FatalCalls(string file, SagaWarnings warnings, TimeProvide
         if (!Interlocked.Exchange(ref _hasWarned, true))
         {
             log.Warning("A saga step that ends this process may go unnoticed: {0}", cause.Message);
-        }
-    }
-
-    /// <summary>It is removed once: a canceled call that runs on must not remove the note of another call.</summary>
-    private sealed class Mark : IDisposable
-    {
-        private readonly CancellationTokenRegistration _cancellation;
-        private readonly Action _remove;
-
-        public Mark(Action remove, CancellationToken cancellation) => (_remove, _cancellation) = (remove, cancellation.Register(remove));
-
-        public void Dispose()
-        {
-            if (_cancellation.Unregister())
-            {
-                _remove();
-            }
         }
     }
 }

@@ -48,13 +48,9 @@ internal static class JsonSagaDefinition
     /// <summary>Reads the definition of a saga that has begun: what it calls is not checked any more.</summary>
     /// <param name="json">The text; kept.</param>
     /// <param name="http">Makes its calls.</param>
-    /// <exception cref="FormatException">It is no definition; the message says where and why.</exception>
-    public static SagaDefinition ParseRunning(ReadOnlyMemory<byte> json, HttpSteps http) => Read(json, http, counts: null);
-
-    /// <param name="json">The text; kept.</param>
-    /// <param name="http">Makes its calls.</param>
     /// <param name="counts">The lengths of the lists of its loops; null before an input is known.</param>
-    private static SagaDefinition Read(ReadOnlyMemory<byte> json, HttpSteps http, int[]? counts)
+    /// <exception cref="FormatException">It is no definition; the message says where and why.</exception>
+    public static SagaDefinition ParseRunning(ReadOnlyMemory<byte> json, HttpSteps http, int[]? counts = null)
     {
         try
         {
@@ -173,7 +169,7 @@ internal static class JsonSagaDefinition
                     unrolled.Clear();
                 }
 
-                return Read(json, http, counts);
+                return ParseRunning(json, http, counts);
             });
         };
     }

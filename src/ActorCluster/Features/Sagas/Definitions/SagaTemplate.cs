@@ -163,12 +163,10 @@ internal static partial class SagaTemplate
             return JsonSerializer.SerializeToElement(name == OpenBrace ? "{" : "}");
         if (IsInput(name))
             return Find(context.Input, name["input".Length..], name);
-        var rest = name["outputs.".Length..];
-        var end = rest.IndexOfAny(['.', '[']);
-        var step = end < 0 ? rest : rest[..end];
+        var step = StepOf(match)!;
         var output = context.Outputs.GetValueOrDefault(step)
             ?? throw SagaStepFailedException.Uncallable($"there is no value for {{{name}}}: no output of step '{step}' is known");
-        return Find(output, rest[step.Length..], name);
+        return Find(output, name[("outputs.".Length + step.Length)..], name);
     }
 
     private static JsonElement Find(string json, string path, string name)

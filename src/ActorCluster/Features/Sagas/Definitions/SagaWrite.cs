@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorCluster.Events.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
@@ -17,7 +16,7 @@ internal sealed class SagaWrite
     private readonly List<Func<SagaStepContext, Compare>> _conditions = [];
     private readonly List<Func<SagaStepContext, RequestOp>> _changes = [];
     private readonly List<string> _keys = [];
-    private readonly Func<SagaStepContext, Publish>? _publish;
+    private readonly Func<SagaStepContext, Operation>? _publish;
 
     /// <exception cref="FormatException">It is no such action.</exception>
     public SagaWrite(JsonNode node, string place)
@@ -65,7 +64,7 @@ internal sealed class SagaWrite
 
         if (_publish is not null)
         {
-            operations.Add(new Operation { Publish = _publish(context) });
+            operations.Add(_publish(context));
         }
 
         return operations;
@@ -110,7 +109,7 @@ internal sealed class SagaWrite
         return _keys[^1];
     }
 
-    private static Func<SagaStepContext, Publish> ReadPublish(JsonNode? node, string place)
+    private static Func<SagaStepContext, Operation> ReadPublish(JsonNode? node, string place)
     {
         var fields = Object(node, place, ["topic", "type", "key", "data"]);
         var (topic, type, key) = (Text(fields, "topic", place), OptionalText(fields, "type", place), OptionalText(fields, "key", place));
@@ -119,22 +118,12 @@ internal sealed class SagaWrite
             throw new FormatException($"{place}: {rejection.Message}");
         }
 
-        return context => new Publish
-        {
-            Topic = topic,
-            Traceparent = context.Trace?.Parent ?? "",
-            Tracestate = context.Trace?.State ?? "",
-            Events =
-            {
-                new NewEvent
-                {
-                    Type = SagaTemplate.FillText(type ?? "", context),
-                    Key = key is null ? context.SagaId : SagaTemplate.FillText(key, context),
-                    Data = ByteString.CopyFromUtf8(
-                        fields["data"] is { } data ? JsonText.Of(SagaTemplate.FillJson(data, context)) : "{}"),
-                },
-            },
-        };
+        return context => SagaCommands.Publish(
+            topic,
+            SagaTemplate.FillText(type ?? "", context),
+            key is null ? context.SagaId : SagaTemplate.FillText(key, context),
+            fields["data"] is { } data ? JsonText.Of(SagaTemplate.FillJson(data, context)) : "{}",
+            context.Trace);
     }
 
     private static ByteString Key(string template, SagaStepContext context) =>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
+using System.Text.Unicode;
 
 namespace ActorCluster.Sagas;
 
@@ -10,8 +11,6 @@ internal static class HttpAnswer
 {
     private const int MaxBytes = 256 << 10;
     private const int MaxCutLength = 1000;
-
-    private static readonly UTF8Encoding s_strictUtf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>The output that a successful answer gives; the report says what could not be kept.</summary>
     public static async Task<string> OutputAsync(
@@ -136,14 +135,8 @@ internal static class HttpAnswer
             return named.GetString(bytes);
         }
 
-        try
-        {
-            return s_strictUtf8.GetString(bytes);
-        }
-        catch (DecoderFallbackException)
-        {
-            return (named is null or UTF8Encoding ? Encoding.Latin1 : named).GetString(bytes);
-        }
+        var fallback = named is null or UTF8Encoding ? Encoding.Latin1 : named;
+        return Utf8.IsValid(bytes) ? Encoding.UTF8.GetString(bytes) : fallback.GetString(bytes);
     }
 
     private static Encoding? Find(string? name)

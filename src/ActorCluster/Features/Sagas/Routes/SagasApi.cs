@@ -151,12 +151,7 @@ internal sealed class SagasApi(Replica replica)
     {
         QueryParameters.AllowOnly(context, "step", "action");
         var isOfAction = QueryParameters.Flag(context.Request, "action");
-        var step = context.Request.Query["step"].ToString();
-        if (step.Length == 0)
-        {
-            throw new BadRequestException("name the step: ?step=NAME");
-        }
-
+        var step = RequiredName(context, "step", "step");
         var output = (await JsonBodies.TextAsync(context)).Trim();
         await MovedAsync(context, await Interventions.SkipAsync(IdOf(context), step, output, isOfAction, context.RequestAborted));
     }
@@ -173,12 +168,7 @@ internal sealed class SagasApi(Replica replica)
     public async Task SignalAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context, "name");
-        var name = context.Request.Query["name"].ToString();
-        if (name.Length == 0)
-        {
-            throw new BadRequestException("name the signal: ?name=NAME");
-        }
-
+        var name = RequiredName(context, "name", "signal");
         var data = await JsonBodies.TextAsync(context);
         await MovedAsync(context, await Interventions.SignalAsync(IdOf(context), name, data, context.RequestAborted));
     }
@@ -229,6 +219,11 @@ internal sealed class SagasApi(Replica replica)
     }
 
     private static string IdOf(HttpContext context) => context.NameInPath("id");
+
+    private static string RequiredName(HttpContext context, string parameter, string what) =>
+        context.Request.Query[parameter].ToString() is { Length: > 0 } name
+            ? name
+            : throw new BadRequestException($"name the {what}: ?{parameter}=NAME");
 
     private static Task MovedAsync(HttpContext context, Answer answer, params IEnumerable<string> warnings)
     {

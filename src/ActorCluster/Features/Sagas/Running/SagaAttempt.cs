@@ -57,9 +57,9 @@ internal sealed class SagaAttempt(
         if (action is null)
             return new StepOutcome.Succeeded(default) { IsSkipped = true };
 
-        if (definition.Json.IsEmpty && calls?.Start is { } start)
+        if (definition.Json.IsEmpty && calls?.Application is { } application)
         {
-            await start.WhenReadyForAsync(saga.StartedUnixMs, cancellationToken);
+            await application.WhenReadyForAsync(saga.StartedUnixMs, cancellationToken);
         }
 
         // What this thread did before belongs to other traces.

@@ -133,7 +133,8 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         if (definition.Topic is { } topic)
         {
             // Told of once, however often it is started: with the entry that finds it new, and with no other.
-            var first = await replica.ExecuteAsync(SagaCommands.StartAndTell(time.GetUtcNow(), start, topic), cancellationToken);
+            var command = CommandBytes.Of(time.GetUtcNow(), SagaCommands.StartNew(start, topic));
+            var first = await replica.ExecuteAsync(command, cancellationToken);
             if (first.Failure?.Code != Failure.Types.Code.Conflict)
                 return first;
         }
