@@ -58,7 +58,7 @@ public sealed partial class KeysClient : IKeysClient
     public async Task<long> PutWithLeaseAsync(Bytes key, Bytes value, long lease, CancellationToken cancellationToken = default)
     {
         var request = new PutRequest { Key = Wire(key), Value = Wire(value), Lease = lease };
-        return (await WriteAsync("Put", request, PutResponse.Parser, cancellationToken).ConfigureAwait(false)).Header.Revision;
+        return (await WriteAsync("Put", request, HeaderResponse.Parser, cancellationToken).ConfigureAwait(false)).Header.Revision;
     }
 
     internal async Task<bool> PutIfHeldAsync(IHeldLock held, Bytes key, Bytes value, CancellationToken cancellationToken)

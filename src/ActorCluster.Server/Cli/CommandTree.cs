@@ -15,7 +15,7 @@ internal static class CommandTree
         ["kv"] = KvCommand.Create,
         ["lease"] = LeaseCommand.Create,
         ["lock"] = LockCommand.Create,
-        ["elect"] = ElectCommand.Create,
+        ["elect"] = LockCommand.Elect,
         ["register"] = RegisterCommand.Create,
         ["status"] = StatusCommand.Create,
         ["leader"] = LeaderCommand.Create,
@@ -42,7 +42,7 @@ internal static class CommandTree
         ["shared"] = SharedCommand.Create,
         ["check"] = CheckCommand.Create,
         ["demo"] = DemoCommand.Create,
-        ["demo-service"] = DemoServiceCommand.Create,
+        ["demo-service"] = DemoCommand.Service,
     };
 
     /// <summary>Runs a command line with the streams of <see cref="Stdio"/>, and returns its exit code.</summary>

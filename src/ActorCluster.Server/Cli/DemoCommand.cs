@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using ActorCluster.Server.Demo;
 using ActorCluster.Server.Demo.Cap;
 
@@ -20,5 +21,17 @@ internal static class DemoCommand
         var cap = new Command("cap", "Writes of three kinds while a node is cut off and another is killed: what each side of a partition can do") { verbose };
         cap.SetAction((parsed, _) => Interruption.AllowCleanupAsync(stop => CapDemo.RunAsync(parsed.GetValue(verbose), stop)));
         return new Command("demo", "Runs a demonstration, on free ports and in a temporary folder") { command, cap };
+    }
+
+    /// <summary><c>actorcluster demo-service</c>: runs one of the demo's three services.</summary>
+    public static Command Service()
+    {
+        var name = new Argument<string>("name");
+        name.AcceptOnlyFromAmong(DemoService.Stock, DemoService.Payment, DemoService.Shipping);
+        var port = new Option<int>("--port") { Required = true }.Between(1, IPEndPoint.MaxPort);
+        var file = new Option<string>("--file") { Required = true };
+        var command = new Command("demo-service", "One of the services that 'demo orders' calls") { name, port, file };
+        command.Hidden = true;
+        return command.Running((parsed, _) => DemoService.RunAsync(parsed.GetValue(name)!, parsed.GetValue(port), parsed.GetValue(file)!));
     }
 }

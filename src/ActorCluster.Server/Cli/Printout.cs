@@ -24,6 +24,8 @@ internal sealed record Printout(object Json, Action Print)
 
     public static Printout Of(JsonElement json, Action<JsonElement> print) => new(json, () => print(json));
 
+    public static Printout OfList(string name, IEnumerable<string> lines) => new(new Dictionary<string, object> { [name] = lines }, lines);
+
     /// <summary>The answer of a change that has no result.</summary>
     public static Printout Done(string message) => new(new { message }, message);
 

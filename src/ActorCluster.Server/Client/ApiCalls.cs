@@ -3,7 +3,6 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
-using Google.Protobuf;
 
 namespace ActorCluster.Server.Client;
 
@@ -34,8 +33,8 @@ internal static class ApiCalls
     }
 
     /// <summary>Makes a call of a node that may be away.</summary>
-    /// <returns>Null if the call has failed.</returns>
-    public static async Task<JsonElement?> TryAsync(this ClusterCalls calls, Func<ClusterCalls, Task<JsonElement>> call)
+    /// <returns>Null if the call has failed. For a struct, make <typeparamref name="T"/> nullable.</returns>
+    public static async Task<T?> TryAsync<T>(this ClusterCalls calls, Func<ClusterCalls, Task<T>> call)
     {
         try
         {
@@ -43,7 +42,7 @@ internal static class ApiCalls
         }
         catch (ActorClusterException)
         {
-            return null;
+            return default;
         }
     }
 
@@ -56,22 +55,4 @@ internal static class ApiCalls
         var repetition = method == HttpMethod.Get ? Repetition.Read : Repetition.OnlyIfNotDone;
         return calls.SendAsync(json is null ? request : request with { Body = Encoding.UTF8.GetBytes(json) }, repetition, cancellation);
     }
-
-    /// <summary>Calls a gRPC method that changes something.</summary>
-    /// <exception cref="ActorClusterException">It has failed.</exception>
-    public static Task<T> WriteAsync<T>(
-        this ClusterCalls calls, string method, IMessage request, MessageParser<T> parser, CancellationToken cancellation)
-        where T : IMessage<T> => calls.CallAsync(method, request, parser, Repetition.OnlyIfNotDone, cancellation);
-
-    /// <summary>Calls a gRPC method that only reads. The metadata gets the response's headers.</summary>
-    /// <exception cref="ActorClusterException">It has failed.</exception>
-    public static Task<T> ReadAsync<T>(
-        this ClusterCalls calls,
-        string method,
-        IMessage request,
-        MessageParser<T> parser,
-        CancellationToken cancellation,
-        GrpcMetadata? metadata = null)
-        where T : IMessage<T> => new Attempts(calls, Repetition.Read)
-            .RunAsync(node => node.CallWithMetadataAsync(method, request, parser, metadata, cancellation), cancellation);
 }

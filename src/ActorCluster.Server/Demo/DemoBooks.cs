@@ -79,7 +79,8 @@ internal sealed class DemoBooks(int orders, ClusterProcesses cluster, ClusterCal
         using var own = ClusterCalls.Probing([node.Client]);
 
         // The node that was killed may not be back yet, or may not have made its table.
-        var answer = await own.TryAsync(calls => calls.ResponseOfAsync(client => client.QueryAsync(sql, cancellationToken: cancellation)));
+        var answer = await own.TryAsync<JsonElement?>(
+            async calls => await calls.ResponseOfAsync(client => client.QueryAsync(sql, cancellationToken: cancellation)));
         return answer?.GetProperty("rows");
     }
 

@@ -137,7 +137,9 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
     private static async Task<JsonElement?> StatusAsync(RunningNode node, CancellationToken cancellation)
     {
         using var own = ClusterCalls.Probing([node.Client]);
-        return await own.TryAsync(calls => calls.GetAsync("/status", cancellation)); // Null while it is being killed or comes back.
+
+        // Null while it is being killed or comes back.
+        return await own.TryAsync<JsonElement?>(async calls => await calls.GetAsync("/status", cancellation));
     }
 
     private async Task<bool> HasNoneAsync(SagaStatus status, CancellationToken cancellation) =>

@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Client;
 using ActorCluster.Settings;
 
 namespace ActorCluster.Server.Nodes;
@@ -62,14 +63,9 @@ internal static class MemberRepair
     private static async Task<bool> IsRunningAsync(
         ClusterCalls cluster, NodeSettings settings, ClusterMember member, CancellationToken cancellation)
     {
-        var node = new MembersClient(cluster.OnceAt(settings.Self.Client.ToString()).WithTimeout(AnswersWithin));
-        try
-        {
-            return (await node.NodeStatusAsync(cancellation)).Header.MemberId == member.Id;
-        }
-        catch (ActorClusterException)
-        {
-            return false; // The address is free, silent, or that of another program.
-        }
+        // There is no status if the address is free, silent, or that of another program.
+        var node = cluster.OnceAt(settings.Self.Client.ToString()).WithTimeout(AnswersWithin);
+        var status = await node.TryAsync(calls => new MembersClient(calls).NodeStatusAsync(cancellation));
+        return status?.Header.MemberId == member.Id;
     }
 }

@@ -13,9 +13,6 @@ public static class OwnProcess
     {
         var assembly = AppContext.GetData(ProgramKey) as string ?? typeof(OwnProcess).Assembly.Location;
         var host = Path.ChangeExtension(assembly, OperatingSystem.IsWindows() ? ".exe" : null);
-        var start = new ProcessStartInfo(File.Exists(host) ? host : "dotnet") { UseShellExecute = false };
-        if (start.FileName == "dotnet") start.ArgumentList.Add(assembly);
-        foreach (var argument in arguments) start.ArgumentList.Add(argument);
-        return start;
+        return File.Exists(host) ? new ProcessStartInfo(host, arguments) : new ProcessStartInfo("dotnet", arguments.Prepend(assembly));
     }
 }

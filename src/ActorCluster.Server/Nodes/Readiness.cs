@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
+using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Nodes;
 
@@ -82,13 +82,6 @@ public static class Readiness
     private static async Task<MemberStatusResponse?> StatusAsync(ClusterProcesses cluster, RunningNode node)
     {
         using var client = ClusterCalls.Probing([node.Client], credentials: cluster.CredentialsOf(node));
-        try
-        {
-            return await new MembersClient(client).NodeStatusAsync(CancellationToken.None);
-        }
-        catch (ActorClusterException)
-        {
-            return null;
-        }
+        return await client.TryAsync(calls => new MembersClient(calls).NodeStatusAsync(CancellationToken.None));
     }
 }

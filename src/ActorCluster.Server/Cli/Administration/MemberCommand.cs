@@ -6,9 +6,22 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster member list|add|promote|drain|remove|update|repair</c>.</summary>
 internal static class MemberCommand
 {
+    private static readonly Option<string?> Client = EventOptions.Text("--client", "Its client address, host:port");
+    private static readonly Option<string?> Http = EventOptions.Text("--http", "Its HTTP address, host:port");
+
+    private delegate Task<IReadOnlyList<ClusterMember>> Change(MembersClient members, string name, CancellationToken cancellation);
+
     public static Command Create() => new("member", "Shows and changes the members of the cluster")
     {
-        List(), Add(), Promote(), DrainCommand.Create(), Remove(), Update(), RepairCommand.Create(),
+        List(),
+        Add(),
+        Changing(new("promote", "Gives a learner a vote"), "A learner that has caught up",
+            (members, name, stop) => members.PromoteAsync(name, stop)),
+        DrainCommand.Create(),
+        Changing(new("remove", "Removes a member; its node stops for good"), "The member that goes, whether it runs or not",
+            (members, name, stop) => members.RemoveAsync(name, stop)),
+        Update(),
+        RepairCommand.Create(),
     };
 
     private static Command List() => new Command("list", "Shows the members, as a majority knows them")
@@ -18,13 +31,11 @@ internal static class MemberCommand
     {
         var name = NameArgument("The new member");
         var remoting = new Option<string>("--remoting") { Description = "Where the other members reach it, host:port", Required = true };
-        var client = new Option<string?>("--client") { Description = "Its client address, host:port" };
-        var http = new Option<string?>("--http") { Description = "Its HTTP address, host:port" };
         var learner = new Option<bool>("--learner") { Description = "It only learns until it is promoted; otherwise it votes as soon as it has caught up" };
-        var command = new Command("add", "Adds a member, before its node is started with --join") { name, remoting, client, http, learner };
+        var command = new Command("add", "Adds a member, before its node is started with --join") { name, remoting, Client, Http, learner };
         return command.Printing(async (cluster, parsed, cancellation) =>
         {
-            var addresses = new MemberEndpoints(parsed.GetValue(remoting), parsed.GetValue(client), parsed.GetValue(http));
+            var addresses = new MemberEndpoints(parsed.GetValue(remoting), parsed.GetValue(Client), parsed.GetValue(Http));
             var (added, staysLearner) = (parsed.GetValue(name)!, parsed.GetValue(learner));
             var members = await new MembersClient(cluster).AddAsync(added, addresses, staysLearner, cancellation);
             var join = members.Where(member => member.Name != added).Select(member => member.Client).Where(host => host.Length > 0);
@@ -36,37 +47,27 @@ internal static class MemberCommand
         });
     }
 
-    private static Command Promote()
+    private static Command Changing(Command command, string nameDescription, Change change)
     {
-        var name = NameArgument("A learner that has caught up");
-        var command = new Command("promote", "Gives a learner a vote") { name };
+        var name = NameArgument(nameDescription);
+        command.Add(name);
         return command.Printing(async (client, parsed, cancellation) =>
-            PrintoutOf(await new MembersClient(client).PromoteAsync(parsed.GetValue(name)!, cancellation)));
-    }
-
-    private static Command Remove()
-    {
-        var name = NameArgument("The member that goes, whether it runs or not");
-        var command = new Command("remove", "Removes a member; its node stops for good") { name };
-        return command.Printing(async (client, parsed, cancellation) =>
-            PrintoutOf(await new MembersClient(client).RemoveAsync(parsed.GetValue(name)!, cancellation)));
+            PrintoutOf(await change(new MembersClient(client), parsed.GetValue(name)!, cancellation)));
     }
 
     private static Command Update()
     {
         var name = NameArgument("The member whose addresses change");
         var remoting = new Option<string?>("--remoting") { Description = "Where the other members reach it, host:port" };
-        var address = new Option<string?>("--client") { Description = "Its client address, host:port" };
-        var http = new Option<string?>("--http") { Description = "Its HTTP address, host:port" };
-        var command = new Command("update", "Changes a member's addresses in the log; a node that starts at others does it by itself") { name, remoting, address, http };
+        var command = new Command("update", "Changes a member's addresses in the log; a node that starts at others does it by itself") { name, remoting, Client, Http };
         return command.Printing(async (client, parsed, cancellation) =>
         {
-            if ((parsed.GetValue(remoting) ?? parsed.GetValue(address) ?? parsed.GetValue(http)) is null)
+            if ((parsed.GetValue(remoting) ?? parsed.GetValue(Client) ?? parsed.GetValue(Http)) is null)
             {
                 throw new FormatException("give at least one of --remoting, --client and --http");
             }
 
-            var addresses = new MemberEndpoints(parsed.GetValue(remoting), parsed.GetValue(address), parsed.GetValue(http));
+            var addresses = new MemberEndpoints(parsed.GetValue(remoting), parsed.GetValue(Client), parsed.GetValue(Http));
             return PrintoutOf(await new MembersClient(client).UpdateAsync(parsed.GetValue(name)!, addresses, cancellation));
         });
     }

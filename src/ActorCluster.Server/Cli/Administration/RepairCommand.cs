@@ -1,7 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
 using Akka.Configuration;

@@ -18,24 +18,16 @@ internal static class RoleCommand
         Description = "A key, or +topics/TOPIC, +groups/TOPIC/GROUP, +sagas/DEFINITION, +registers/KEY, +shared/NAME, +queries",
     };
 
-    private static readonly Argument<string?> End =
-        new("end") { Description = "The first key after the range", Arity = ArgumentArity.ZeroOrOne };
-
+    private static readonly Argument<string?> End = EventOptions.OptionalArgument("end", "The first key after the range");
     private static readonly Option<bool> Prefix = new("--prefix") { Description = "All that begin with the key" };
     private static readonly Option<bool> FromKey = new("--from-key") { Description = "The key and all after it" };
 
     public static Command Create() => new("role", "Shows and changes roles and their permissions")
     {
-        new Command("add", "Adds a role without permissions") { Name }.Changes(async (auth, parsed) =>
-        {
-            await auth.AddRoleAsync(parsed.GetValue(Name)!);
-            return $"role {parsed.GetValue(Name)} added";
-        }),
-        new Command("delete", "Deletes a role, and takes it from its users") { Name }.Changes(async (auth, parsed) =>
-        {
-            await auth.DeleteRoleAsync(parsed.GetValue(Name)!);
-            return $"role {parsed.GetValue(Name)} deleted";
-        }),
+        new Command("add", "Adds a role without permissions") { Name }
+            .Changes((auth, parsed) => auth.AddRoleAsync(parsed.GetValue(Name)!), parsed => $"role {parsed.GetValue(Name)} added"),
+        new Command("delete", "Deletes a role, and takes it from its users") { Name }
+            .Changes((auth, parsed) => auth.DeleteRoleAsync(parsed.GetValue(Name)!), parsed => $"role {parsed.GetValue(Name)} deleted"),
         new Command("get", "Lists a role's permissions") { Name }.Shows(async (auth, parsed) =>
         {
             var held = await auth.GetPermissionsAsync(parsed.GetValue(Name)!);
@@ -43,29 +35,25 @@ internal static class RoleCommand
                 one => new { access = Word(one), key = one.Key.ToString(), end = one.End.ToString() });
             return new Printout(new { permissions }, held.Select(one => $"{Word(one)} {Shown(one.Key, one.End)}"));
         }),
-        new Command("list", "Lists the roles").Shows(async (auth, _) =>
-        {
-            var roles = await auth.ListRolesAsync();
-            return new Printout(new { roles }, roles);
-        }),
-        new Command("grant-permission", "Lets a role read or write") { Name, Kind, Key, End, Prefix, FromKey }.Changes(GrantAsync),
+        new Command("list", "Lists the roles").Lists("roles", (auth, _) => auth.ListRolesAsync()),
+        new Command("grant-permission", "Lets a role read or write") { Name, Kind, Key, End, Prefix, FromKey }.Shows(GrantAsync),
         new Command("revoke-permission", "Takes back the permission for this very range") { Name, Key, End, Prefix, FromKey }
-            .Changes(RevokeAsync),
+            .Shows(RevokeAsync),
     };
 
-    private static async Task<string> GrantAsync(IAuthClient auth, ParseResult parsed)
+    private static async Task<Printout> GrantAsync(IAuthClient auth, ParseResult parsed)
     {
         var (role, keys) = (parsed.GetValue(Name)!, RangeOf(parsed));
         var permission = new RolePermission(Enum.Parse<PermittedAccess>(parsed.GetValue(Kind)!, ignoreCase: true), keys.Key, keys.End);
         await auth.GrantPermissionAsync(role, permission);
-        return $"granted to role {role}: {Word(permission)} {Shown(keys.Key, keys.End)}";
+        return Printout.Done($"granted to role {role}: {Word(permission)} {Shown(keys.Key, keys.End)}");
     }
 
-    private static async Task<string> RevokeAsync(IAuthClient auth, ParseResult parsed)
+    private static async Task<Printout> RevokeAsync(IAuthClient auth, ParseResult parsed)
     {
         var (role, keys) = (parsed.GetValue(Name)!, RangeOf(parsed));
         await auth.RevokePermissionAsync(role, keys.Key, keys.End);
-        return $"revoked from role {role}: {Shown(keys.Key, keys.End)}";
+        return Printout.Done($"revoked from role {role}: {Shown(keys.Key, keys.End)}");
     }
 
     private static KeyRange RangeOf(ParseResult parsed)

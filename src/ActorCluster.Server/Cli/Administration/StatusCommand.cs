@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client.Administration;
-using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Server.Cli;
 

@@ -24,42 +24,30 @@ internal static class UserCommand
 
     public static Command Create() => new("user", "Shows and changes users")
     {
-        new Command("add", "Adds a user without roles") { Name, PasswordFile, NoPassword }.Changes(AddAsync),
-        new Command("passwd", "Changes a user's password, which voids the user's tokens") { Name, PasswordFile }.Changes(PasswdAsync),
-        new Command("delete", "Deletes a user") { Name }.Changes(async (auth, parsed) =>
-        {
-            await auth.DeleteUserAsync(parsed.GetValue(Name)!);
-            return $"user {parsed.GetValue(Name)} deleted";
-        }),
-        new Command("get", "Lists a user's roles") { Name }.Shows(async (auth, parsed) =>
-        {
-            var roles = await auth.GetRolesAsync(parsed.GetValue(Name)!);
-            return new Printout(new { roles }, roles);
-        }),
-        new Command("list", "Lists the users").Shows(async (auth, _) =>
-        {
-            var users = await auth.ListUsersAsync();
-            return new Printout(new { users }, users);
-        }),
-        new Command("grant-role", "Gives a user a role") { Name, Role }.Changes(async (auth, parsed) =>
-        {
-            var (user, role) = (parsed.GetValue(Name)!, parsed.GetValue(Role)!);
-            await auth.GrantRoleAsync(user, role);
-            return $"role {role} granted to user {user}";
-        }),
-        new Command("revoke-role", "Takes a role from a user") { Name, Role }.Changes(async (auth, parsed) =>
-        {
-            var (user, role) = (parsed.GetValue(Name)!, parsed.GetValue(Role)!);
-            await auth.RevokeRoleAsync(user, role);
-            return $"role {role} revoked from user {user}";
-        }),
-        new Command("default-space", "Sends a user's requests to a space unless they name one") { Name, SpaceName }.Changes(SetSpaceAsync),
+        new Command("add", "Adds a user without roles") { Name, PasswordFile, NoPassword }
+            .Changes(AddAsync, parsed => $"user {UserOf(parsed)} added"),
+        new Command("passwd", "Changes a user's password, which voids the user's tokens") { Name, PasswordFile }
+            .Changes(PasswdAsync, parsed => $"password of user {UserOf(parsed)} changed"),
+        new Command("delete", "Deletes a user") { Name }
+            .Changes((auth, parsed) => auth.DeleteUserAsync(UserOf(parsed)), parsed => $"user {UserOf(parsed)} deleted"),
+        new Command("get", "Lists a user's roles") { Name }.Lists("roles", (auth, parsed) => auth.GetRolesAsync(UserOf(parsed))),
+        new Command("list", "Lists the users").Lists("users", (auth, _) => auth.ListUsersAsync()),
+        new Command("grant-role", "Gives a user a role") { Name, Role }.Changes(
+            (auth, parsed) => auth.GrantRoleAsync(UserOf(parsed), parsed.GetValue(Role)!),
+            parsed => $"role {parsed.GetValue(Role)} granted to user {UserOf(parsed)}"),
+        new Command("revoke-role", "Takes a role from a user") { Name, Role }.Changes(
+            (auth, parsed) => auth.RevokeRoleAsync(UserOf(parsed), parsed.GetValue(Role)!),
+            parsed => $"role {parsed.GetValue(Role)} revoked from user {UserOf(parsed)}"),
+        new Command("default-space", "Sends a user's requests to a space unless they name one") { Name, SpaceName }
+            .Changes(SetSpaceAsync, parsed => $"user {UserOf(parsed)} has the default space {parsed.GetValue(SpaceName)}"),
     };
 
+    private static string UserOf(ParseResult parsed) => parsed.GetValue(Name)!;
+
     /// <summary>The new role comes before the old one goes, so that no request reaches the cluster's default space meanwhile.</summary>
-    private static async Task<string> SetSpaceAsync(IAuthClient auth, ParseResult parsed)
+    private static async Task SetSpaceAsync(IAuthClient auth, ParseResult parsed)
     {
-        var (user, space) = (parsed.GetValue(Name)!, parsed.GetValue(SpaceName)!);
+        var (user, space) = (UserOf(parsed), parsed.GetValue(SpaceName)!);
         var role = SpaceRoles.DefaultSpacePrefix + SpaceHeader.Checked(space);
         var earlier = (await auth.GetRolesAsync(user)).Where(held => SpaceRoles.NamesDefaultSpace(held) && held != role).ToList();
         if (space != Space.Default)
@@ -72,13 +60,11 @@ internal static class UserCommand
         {
             await auth.RevokeRoleAsync(user, held);
         }
-
-        return $"user {user} has the default space {space}";
     }
 
-    private static async Task<string> AddAsync(IAuthClient auth, ParseResult parsed)
+    private static async Task AddAsync(IAuthClient auth, ParseResult parsed)
     {
-        var name = NewPassword.NameAlone(parsed.GetValue(Name)!);
+        var name = NewPassword.NameAlone(UserOf(parsed));
         var (file, hasNone) = (parsed.GetValue(PasswordFile), parsed.GetValue(NoPassword));
         if (hasNone && file is not null)
         {
@@ -86,13 +72,11 @@ internal static class UserCommand
         }
 
         await auth.AddUserAsync(name, hasNone ? null : NewPassword.Read(name, file));
-        return $"user {name} added";
     }
 
-    private static async Task<string> PasswdAsync(IAuthClient auth, ParseResult parsed)
+    private static async Task PasswdAsync(IAuthClient auth, ParseResult parsed)
     {
-        var name = NewPassword.NameAlone(parsed.GetValue(Name)!);
+        var name = NewPassword.NameAlone(UserOf(parsed));
         await auth.ChangePasswordAsync(name, NewPassword.Read(name, parsed.GetValue(PasswordFile)));
-        return $"password of user {name} changed";
     }
 }

@@ -9,6 +9,9 @@ internal static class ArgumentTexts
     private const string OwnBytes = "/proc/self/cmdline"; // On Linux.
     private const int LongestShown = 40;
 
+    /// <summary>The beginning of a user's text, for an error message.</summary>
+    public static string Shown(string text) => PlainText.OneLine(text.Length > LongestShown ? $"{text[..LongestShown]}…" : text);
+
     /// <exception cref="FormatException">An argument has lost letters; says which, and the way out.</exception>
     public static void Check(IReadOnlyList<string> arguments)
     {
@@ -20,9 +23,8 @@ internal static class ArgumentTexts
             return;
         }
 
-        var shown = PlainText.OneLine(broken.Length > LongestShown ? $"{broken[..LongestShown]}…" : broken);
         throw new FormatException(
-            $"the argument '{shown}' is not UTF-8: it seems to be in an older encoding, such as Latin-1. Convert it, for example with 'iconv -f latin1 -t utf-8 FILE', "
+            $"the argument '{Shown(broken)}' is not UTF-8: it seems to be in an older encoding, such as Latin-1. Convert it, for example with 'iconv -f latin1 -t utf-8 FILE', "
             + "and hand it over on standard input or in a file where the command takes one");
     }
 }

@@ -29,6 +29,9 @@ internal static partial class EventOptions
 
     public static Option<string?> Text(string name, string description) => new(name) { Description = description };
 
+    public static Argument<string?> OptionalArgument(string name, string description) =>
+        new(name) { Description = description, Arity = ArgumentArity.ZeroOrOne };
+
     public static long? Milliseconds(this ParseResult parsed, Option<string?> option) => Amount(
         parsed, option, text => (long?)DurationText.Parse(text)?.TotalMilliseconds, "a time like 500ms, 30s, 15m, 12h or 7d");
 

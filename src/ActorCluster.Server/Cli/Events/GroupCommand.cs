@@ -17,7 +17,13 @@ internal static class GroupCommand
     private static readonly string[] Fields = ["group", "position", "lag", "deadLetters", "missed"];
     private static readonly Argument<string> Group = new("group") { Description = "The consumer group" };
     private static readonly Argument<string> To = new("to") { Description = $"The next event: {Starts}" };
-    private static readonly Argument<string?> AnyTopic = new("topic") { Description = "Default: all", Arity = ArgumentArity.ZeroOrOne };
+    private static readonly Argument<string?> AnyTopic = OptionalArgument("topic", "Default: all");
+    private static readonly Option<string?> KeyPrefix = Text("--key-prefix", "Filter: events whose keys begin with this");
+    private static readonly Option<bool> NoFilter = new("--no-filter") { Description = "Remove the filter" };
+    private static readonly Option<string[]> Types =
+        new("--type") { Description = "Filter: events of this type; * is a wildcard; repeatable" };
+    private static readonly Option<string[]> Where =
+        new("--where") { Description = "Filter: a condition like '$.total >= 100'; repeatable" };
 
     public static Command Create() => new("group", "Shows and moves consumer groups, and sets how they treat failures")
     {
@@ -53,8 +59,8 @@ internal static class GroupCommand
         var command = new Command(name, description)
         {
             Topic, Group, from, hold, session, attempts.AtLeast(0), backoff, longest, dead, block, url, secret, cloud,
+            Types, KeyPrefix, Where, NoFilter,
         };
-        var filter = new FilterOptions(command);
         return command.Calling(ConfigureAsync, replaces ? PrintConfigured : PrintUpdated);
 
         Task ConfigureAsync(ActorClusterClient cluster, ParseResult parsed)
@@ -71,12 +77,23 @@ internal static class GroupCommand
                 DeadLetterTopic = parsed.GetValue(dead),
                 BlockKey = parsed.GetValue(block),
                 Webhook = WebhookOf(parsed.GetValue(url), parsed.GetValue(secret), parsed.GetValue(cloud)),
-                Filter = filter.Read(parsed),
+                Filter = FilterOf(parsed),
             };
             return replaces
                 ? cluster.Topics.ConfigureGroupAsync(topic, group, settings, start)
                 : cluster.Topics.UpdateGroupAsync(topic, group, settings, start);
         }
+    }
+
+    /// <summary>Together the options replace the whole filter. Null if none of them is given.</summary>
+    private static TopicFilter? FilterOf(ParseResult parsed)
+    {
+        var (types, where) = (parsed.GetValue(Types), parsed.GetValue(Where));
+        var filter = new TopicFilter { Types = types, KeyPrefix = parsed.GetValue(KeyPrefix), Where = where };
+        var isGiven = filter is { Types.Count: > 0 } or { KeyPrefix: not null } or { Where.Count: > 0 };
+        return isGiven && parsed.GetValue(NoFilter)
+            ? throw new FormatException("--no-filter cannot be combined with --type, --key-prefix or --where")
+            : isGiven || parsed.GetValue(NoFilter) ? filter : null;
     }
 
     private static WebhookSettings? WebhookOf(string? url, string? secret, bool cloudEvents)
@@ -150,22 +167,21 @@ internal static class GroupCommand
         PrintTable(answer.GetProperty("groups"), ["topic", .. Fields, "members"]);
         foreach (var group in answer.GetProperty("groups").EnumerateArray())
         {
+            var warning = $"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}'";
             if (group.TryGetProperty("paused", out _))
             {
-                Stdio.Error.WriteLine($"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}' is paused");
+                Stdio.Error.WriteLine($"{warning} is paused");
             }
 
             if (group.TryGetProperty("filterProblem", out var problem))
             {
-                Stdio.Error.WriteLine(PlainText.OneLine(
-                    $"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}' skips events: {problem}"));
+                Stdio.Error.WriteLine(PlainText.OneLine($"{warning} skips events: {problem}"));
             }
 
             if (group.TryGetProperty("failing", out var failing))
             {
-                Stdio.Error.WriteLine(PlainText.OneLine(
-                    $"warning: group '{group.GetProperty("group")}' of topic '{group.GetProperty("topic")}' "
-                    + $"has failed at offset {failing.GetProperty("offset")}: see 'group show'"));
+                var offset = failing.GetProperty("offset");
+                Stdio.Error.WriteLine(PlainText.OneLine($"{warning} has failed at offset {offset}: see 'group show'"));
             }
         }
     }

@@ -16,8 +16,6 @@ namespace ActorCluster.Server.Cli;
 /// </summary>
 internal static class MultilineJson
 {
-    private const int LongestShown = 40;
-
     /// <exception cref="FormatException">JSON that is spread over lines is broken or ends too early; says which, and why.</exception>
     public static async IAsyncEnumerable<string> JoinAsync(Stream input, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -34,11 +32,9 @@ internal static class MultilineJson
 
         if (open is not null)
         {
-            throw new FormatException($"the input ends inside the JSON that begins with {Shown(open.Text)}{open.Before}");
+            throw new FormatException($"the input ends inside the JSON that begins with {ArgumentTexts.Shown(open.Text)}{open.Before}");
         }
     }
-
-    private static string Shown(string text) => PlainText.OneLine(text.Length > LongestShown ? $"{text[..LongestShown]}…" : text);
 
     private sealed class OpenJson
     {
@@ -77,7 +73,7 @@ internal static class MultilineJson
             catch (JsonException e)
             {
                 var problem = JsonText.ProblemIn(Encoding.UTF8.GetBytes(InPlace()), JsonText.MaxDepth) ?? JsonText.ProblemOf(e);
-                throw new FormatException($"the JSON that begins with {Shown(Text)} is broken: {problem}{Before}", e);
+                throw new FormatException($"the JSON that begins with {ArgumentTexts.Shown(Text)} is broken: {problem}{Before}", e);
             }
         }
 

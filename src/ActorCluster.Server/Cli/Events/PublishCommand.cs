@@ -11,11 +11,8 @@ namespace ActorCluster.Server.Cli;
 /// <summary><c>actorcluster publish TOPIC [DATA]</c>.</summary>
 internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
 {
-    private static readonly Argument<string?> Data = new("data")
-    {
-        Description = "The event's data, JSON or text; without it or with -, each line of standard input that is not blank is an event",
-        Arity = ArgumentArity.ZeroOrOne,
-    };
+    private static readonly Argument<string?> Data = OptionalArgument(
+        "data", "The event's data, JSON or text; without it or with -, each line of standard input that is not blank is an event");
 
     private static readonly Option<string?> Type = Text("--type", "What kind of event it is");
     private static readonly Option<string?> Key = Text("--key", "What the event is about; a group keeps the order of each key");

@@ -18,10 +18,7 @@ internal static class SubscribeCommand
         var from = EventOptions.Text("--from", $"Where to begin, also for a new shared group: {EventOptions.Starts}; default: first");
         var exclusive = new Option<bool>("--exclusive") { Description = "With --group: one member at a time gets all events, in order" };
         var shared = new Option<bool>("--shared") { Description = "With --group: members work at the same time, each key in order" };
-        var group = new Option<string?>("--group")
-        {
-            Description = "Read in this consumer group: what was read from the output is acknowledged",
-        };
+        var group = EventOptions.Text("--group", "Read in this consumer group: what was read from the output is acknowledged");
         var member = new Option<string?>("--member") { Description = "This member's name in the group; default: machine and process" };
         var count = new Option<long>("--count") { Description = "Events to print; 0: no limit", DefaultValueFactory = _ => 0 }.AtLeast(0);
         var command = new Command("subscribe", "Prints a topic's events as they come, until Ctrl-C")

@@ -3,14 +3,15 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Unicode;
+using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
 using Google.Protobuf;
+using KeyChange = ActorCluster.Client.KeyChange;
 using KeysClient = ActorCluster.Client.KeysClient;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster kv put|get|del|compact</c>.</summary>
+/// <summary><c>actorcluster kv put|get|del|watch|compact</c>.</summary>
 internal static class KvCommand
 {
     public static readonly JsonSerializerOptions WithoutNulls = new() { DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull };
@@ -19,7 +20,7 @@ internal static class KvCommand
     private static readonly Option<bool> Prefix = new("--prefix") { Description = "Every key that begins with this one" };
 
     public static Command Create() =>
-        new("kv", "Reads and writes keys") { Put(), Get(), Delete(), TxnCommand.Create(), WatchCommand.Create(), Compact() };
+        new("kv", "Reads and writes keys") { Put(), Get(), Delete(), TxnCommand.Create(), Watch(), Compact() };
 
     private static Command Put()
     {
@@ -51,7 +52,9 @@ internal static class KvCommand
             var (key, end) = Range(parsed);
             var metadata = read.Metadata(parsed);
             var request = new RangeRequest { Key = key, RangeEnd = end, Serializable = parsed.GetValue(local) };
-            var response = await client.ReadAsync("/etcdserverpb.KV/Range", request, RangeResponse.Parser, cancellation, metadata);
+            var response = await new Attempts(client, Repetition.Read).RunAsync(
+                node => node.CallWithMetadataAsync("/etcdserverpb.KV/Range", request, RangeResponse.Parser, metadata, cancellation),
+                cancellation);
             if (parsed.GetValue(Output) == "json")
             {
                 var rows = response.Kvs.Select(JsonOf);
@@ -75,17 +78,66 @@ internal static class KvCommand
         {
             var (key, end) = Range(parsed);
             var request = new DeleteRangeRequest { Key = key, RangeEnd = end };
-            var response = await client.WriteAsync("/etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.Parser, cancellation);
+            var response = await client.CallAsync(
+                "/etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.Parser, Repetition.OnlyIfNotDone, cancellation);
             return new Printout(new { revision = response.Header.Revision, deleted = response.Deleted }, $"{response.Deleted}");
         });
+
+    private static Command Watch()
+    {
+        var from = new Option<long?>("--from") { Description = "The first revision. Default: the next one" }.AtLeast(1);
+        var existing = new Option<bool>("--existing") { Description = "Begin with the keys that are there" };
+        var count = new Option<long?>("--count") { Description = "Stop after this many changes" }.AtLeast(1);
+        var command = new Command("watch", "Prints the changes of a key as they happen") { Key, Prefix, from, existing, count, Output };
+        return command.OnCluster(async (client, parsed, cancellation) =>
+        {
+            var calls = client.WithRetries();
+            using var pipe = new OutputPipe();
+            var (left, isJson) = (parsed.GetValue(count), parsed.GetValue(Output) == "json");
+            var options = new ActorCluster.Client.WatchOptions
+            {
+                IsPrefix = parsed.GetValue(Prefix),
+                From = parsed.GetValue(from) ?? 0,
+                WithExisting = parsed.GetValue(existing),
+            };
+            await await Task.WhenAny(PrintAsync(), pipe.WhenClosedAsync(cancellation));
+            return ExitCodes.Ok;
+
+            async Task PrintAsync()
+            {
+                await foreach (var change in new KeysClient(calls).WatchAsync(parsed.GetValue(Key)!, options, cancellation))
+                {
+                    if (!pipe.WriteLine(isJson ? JsonLineOf(change) : LineOf(change)) || --left == 0)
+                    {
+                        return;
+                    }
+                }
+            }
+        });
+    }
+
+    private static string LineOf(KeyChange change) => change.Current is { } put
+        ? $"{change.Revision}\tput\t{PlainText.OneLine($"{change.Key}")}\t{PlainText.OneLine($"{put.Value}")}"
+        : $"{change.Revision}\tdelete\t{PlainText.OneLine($"{change.Key}")}";
+
+    private static string JsonLineOf(KeyChange change) => JsonSerializer.Serialize(
+        new
+        {
+            revision = change.Revision,
+            type = change.Current is null ? "delete" : "put",
+            key = change.Key.ToString(),
+            value = change.Current?.Value.ToString(),
+            keyBase64 = Base64UnlessText(change.Key.Span),
+            valueBase64 = change.Current is { } put ? Base64UnlessText(put.Value.Span) : null,
+        },
+        WithoutNulls);
 
     private static Command Compact()
     {
         var revision = new Argument<long>("revision") { Description = "The oldest revision that stays readable" }.AtLeast(1);
         return new Command("compact", "Forgets old versions of keys") { revision }.Printing(async (client, parsed, cancellation) =>
         {
-            var request = new CompactionRequest { Revision = parsed.GetValue(revision) };
-            await client.WriteAsync("/etcdserverpb.KV/Compact", request, CompactionResponse.Parser, cancellation);
+            await new KeysClient(client).CompactAsync(parsed.GetValue(revision), cancellation);
             return Printout.Done("OK");
         });
     }
@@ -122,7 +174,7 @@ internal static class KvCommand
     }
 
     /// <summary>Bytes that JSON cannot hold as text; null where it can.</summary>
-    public static string? Base64UnlessText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? null : Convert.ToBase64String(bytes);
+    private static string? Base64UnlessText(ReadOnlySpan<byte> bytes) => Utf8.IsValid(bytes) ? null : Convert.ToBase64String(bytes);
 
     private static (ByteString Key, ByteString End) Range(ParseResult parsed)
     {

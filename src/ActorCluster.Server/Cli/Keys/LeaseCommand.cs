@@ -3,7 +3,6 @@ using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Grpc.Wire;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -50,11 +49,8 @@ internal static class LeaseCommand
         });
     }
 
-    private static async Task<Printout> ListAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
-    {
-        var leases = (await new LeasesClient(client).ListAsync(cancellation)).Select(id => $"{id:x16}");
-        return new Printout(new { leases }, leases);
-    }
+    private static async Task<Printout> ListAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation) =>
+        Printout.OfList("leases", (await new LeasesClient(client).ListAsync(cancellation)).Select(id => $"{id:x16}"));
 
     private static async Task<Printout> ShowAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
@@ -84,7 +80,8 @@ internal static class LeaseCommand
     {
         // Unlike the typed API, this command fails if the lease has ended.
         var request = new LeaseRevokeRequest { ID = ParseId(parsed.GetValue(Id)!) };
-        await client.WriteAsync("/etcdserverpb.Lease/LeaseRevoke", request, LeaseRevokeResponse.Parser, cancellation);
+        await client.CallAsync(
+            "/etcdserverpb.Lease/LeaseRevoke", request, LeaseRevokeResponse.Parser, Repetition.OnlyIfNotDone, cancellation);
         return Printout.Done("OK");
     }
 }

@@ -4,16 +4,19 @@ using System.Diagnostics;
 using System.Runtime.InteropServices;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Grpc.Wire;
 using ActorCluster.Server.Nodes;
+using Google.Protobuf;
 
 namespace ActorCluster.Server.Cli;
 
-/// <summary><c>actorcluster lock</c>.</summary>
+/// <summary><c>actorcluster lock</c> and <c>elect</c>: a leader holds a lock whose key has a value.</summary>
 internal static class LockCommand
 {
     public const string ProgramArgument = "command";
 
     private const int SigPipe = 13;
+    private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     /// <summary>After a signal the program has so long to end by itself.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
@@ -32,7 +35,29 @@ internal static class LockCommand
             HoldAsync(client, parsed.GetValue(name)!, "", parsed.GetValue(ttl), parsed.GetValue(program) ?? []));
     }
 
-    public static Option<TimeSpan> TtlOption() => new("--ttl")
+    public static Command Elect()
+    {
+        var name = new Argument<string>("name") { Description = "The election" };
+        var value = EventOptions.OptionalArgument(
+            "value", "What others see of this candidate. Without it the current leader's value is printed");
+        var ttl = TtlOption();
+        var command = new Command("elect", "Waits to be elected among your own processes, and leads until Ctrl-C") { name, value, ttl };
+        return command.OnCluster(async (client, parsed, cancellation) =>
+        {
+            if (parsed.GetValue(value) is { } candidate)
+            {
+                return await HoldAsync(client, parsed.GetValue(name)!, candidate, parsed.GetValue(ttl), program: []);
+            }
+
+            var request = new LeaderRequest { Name = ByteString.CopyFromUtf8(parsed.GetValue(name)) };
+            var leader = await client.CallAsync(
+                "/v3electionpb.Election/Leader", request, LeaderResponse.Parser, Repetition.Read, cancellation);
+            KvCommand.Print([leader.Kv], withKeys: false);
+            return ExitCodes.Ok;
+        });
+    }
+
+    private static Option<TimeSpan> TtlOption() => new("--ttl")
     {
         Description = $"If this process dies, the next one waits for this time. Default: {DefaultTtl.TotalSeconds}s",
         HelpName = "TIME",
@@ -40,7 +65,7 @@ internal static class LockCommand
     };
 
     /// <summary>Takes a lock and holds it until the program ends, or without one until a signal comes.</summary>
-    public static async Task<int> HoldAsync(ClusterCalls client, string name, string value, TimeSpan ttl, string[] program)
+    private static async Task<int> HoldAsync(ClusterCalls client, string name, string value, TimeSpan ttl, string[] program)
     {
         if (name.Length == 0)
         {
@@ -76,7 +101,7 @@ internal static class LockCommand
     /// <returns>The program's exit code; null if the lock was lost first.</returns>
     private static async Task<int?> RunAsync(string[] program, HeldLock held, Task lost, StopSignal stop)
     {
-        using var process = Start(new ProcessStartInfo(ProgramPath.Of(program[0]), program[1..])
+        using var process = Start(new ProcessStartInfo(PathOf(program[0]), program[1..])
         {
             Environment = { ["ACTORCLUSTER_LOCK_KEY"] = $"{held.Key}", ["ACTORCLUSTER_LOCK_TOKEN"] = $"{held.Token}" },
         });
@@ -98,6 +123,18 @@ internal static class LockCommand
         await ended;
         return first == lost ? null : process.ExitCode;
     }
+
+    /// <summary>Finds a program as a shell does. .NET would first look beside this program, and then in the working directory.</summary>
+    /// <returns>The name itself if a shell would not find it.</returns>
+    private static string PathOf(string name)
+    {
+        var folders = name.Contains('/') ? [""] : Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator) ?? [];
+        return folders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(IsProgram) is { } found ? Path.GetFullPath(found) : name;
+    }
+
+    private static bool IsProgram(string file) =>
+        !OperatingSystem.IsWindows() && File.Exists(file) && (File.ResolveLinkTarget(Path.GetFullPath(file), true)?.Exists ?? true)
+        && (File.GetUnixFileMode(file) & Executable) != 0;
 
     private static Process Start(ProcessStartInfo start)
     {

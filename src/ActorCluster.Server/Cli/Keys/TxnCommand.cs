@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
+using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Server.Client;
 
 namespace ActorCluster.Server.Cli;
 
@@ -36,7 +36,8 @@ internal static class TxnCommand
                 throw new FormatException("give at least one of --if, --then and --else");
             }
 
-            var response = await client.WriteAsync("/etcdserverpb.KV/Txn", txn, TxnResponse.Parser, cancellation);
+            var response = await client.CallAsync(
+                "/etcdserverpb.KV/Txn", txn, TxnResponse.Parser, Repetition.OnlyIfNotDone, cancellation);
             var found = response.Responses.SelectMany(result => result.ResponseRange?.Kvs ?? []);
             var json = new { succeeded = response.Succeeded, revision = response.Header.Revision, kvs = found.Select(KvCommand.JsonOf) };
             return new Printout(JsonSerializer.SerializeToElement(json, KvCommand.WithoutNulls), Print)

@@ -12,11 +12,8 @@ internal static class WorkflowChangeCommands
 {
     private const int InstancesPerRequest = 500;
 
-    private static readonly Argument<string?> IdOrFilter = new("id")
-    {
-        Description = "The instance. Leave it out to change all that the filters match",
-        Arity = ArgumentArity.ZeroOrOne,
-    };
+    private static readonly Argument<string?> IdOrFilter =
+        EventOptions.OptionalArgument("id", "The instance. Leave it out to change all that the filters match");
 
     private static readonly Option<string?> Reason = new("--reason") { Description = "Why; it is kept in the history" };
     private static readonly Option<bool> Recursive = new("--recursive") { Description = "Its children too" };

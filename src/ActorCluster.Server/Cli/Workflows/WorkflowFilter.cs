@@ -5,10 +5,8 @@ namespace ActorCluster.Server.Cli;
 /// <summary>The options that choose instances, for lists, exports and changes of many.</summary>
 internal static class WorkflowFilter
 {
-    public static readonly Option<string?> Activity = new("--activity")
-    {
-        Description = "Only those that wait for this activity, or for its retry",
-    };
+    public static readonly Option<string?> Activity =
+        EventOptions.Text("--activity", "Only those that wait for this activity, or for its retry");
 
     private static readonly Option<string?>[] Options =
     [

@@ -1,22 +1,22 @@
 using System.CommandLine;
 using ActorCluster.Client;
+using static ActorCluster.Server.Cli.EventOptions;
 
 namespace ActorCluster.Server.Cli;
 
 /// <summary>The subcommands of <c>actorcluster workflow</c> that connect topics to workflows.</summary>
 internal static class WorkflowSubscriptionCommands
 {
-    private static readonly Argument<string> Topic = new("topic") { Description = "The topic" };
     private static readonly Argument<string> Group = new("group") { Description = "The subscription's consumer group" };
 
     public static Command Subscribe()
     {
         var workflow = new Argument<string>("workflow") { Description = "The workflow" };
         var signal = new Option<bool>("--signal") { Description = "Signal the instance whose ID is the event's key, instead of a start" };
-        var type = new Option<string?>("--type") { Description = "Only events of this type" };
-        var eventName = new Option<string?>("--event-name") { Description = "The signal's name. Default: the event's type" };
+        var type = Text("--type", "Only events of this type");
+        var eventName = Text("--event-name", "The signal's name. Default: the event's type");
         var keyed = new Option<bool>("--id-from-key") { Description = "A new instance's ID is the event's key" };
-        var version = new Option<string?>("--workflow-version") { Description = "The version to start" };
+        var version = Text("--workflow-version", "The version to start");
         var first = new Option<bool>("--from-first") { Description = "A new subscription begins with the topic's first event" };
         var command = new Command("subscribe", "Starts or signals a workflow for each event of a topic")
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
@@ -106,7 +107,7 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
         {
             foreach (var (name, client) in nodes)
             {
-                var status = await client.TryAsync(node => node.GetAsync("/status", cancellation));
+                var status = await client.TryAsync<JsonElement?>(async node => await node.GetAsync("/status", cancellation));
                 if (status?.GetProperty("role").GetString() == "leader")
                 {
                     return name;
