@@ -28,7 +28,7 @@ public sealed class DiskErrorsSpec : IDisposable
         await using var cluster = await StartOneAsync("");
         var file = new EventFile(new DiskFolder(_folder.FullName), [1], 8);
         File.WriteAllText(Path.Combine(_folder.FullName, exists ? file.Name : "other"), "12345678");
-        var fault = new NodeFault(cluster.Nodes[0].System);
+        var fault = new NodeFault(LogScope.Of(cluster.Nodes[0].System));
 
         fault.Report("an actor failed", Record.Exception(() => file.Read(0, 4)));
 

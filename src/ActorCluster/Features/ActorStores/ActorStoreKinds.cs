@@ -16,18 +16,11 @@ internal sealed class ActorStoreKinds : IOperationSet
 
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.Changes, ChangeActors>(Field.ActorsFieldNumber, ActorTranslation.ToCore)
-        {
-            Format = LogFormat.Actors,
-            Cost = CostOf,
-        },
+        new ProtobufKind<Proto.Changes, ChangeActors>(Field.ActorsFieldNumber, LogFormat.Actors, ActorTranslation.ToCore, CostOf),
     ];
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
-    {
-        ActorsChanged changed => new() { Actors = ActorTranslation.ToWire(changed) },
-        _ => null,
-    };
+    public Machine.Wire.OperationResult? Encode(OperationResult result) =>
+        result is ActorsChanged changed ? new() { Actors = ActorTranslation.ToWire(changed) } : null;
 
     private static OperationCost CostOf(ChangeActors operation) =>
         operation.Limits.QuotaBytes == NoRoom || operation.Changes.All(change => change is DeleteEvents or DeleteSnapshots)

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Storage;
+using ActorCluster.Machine;
 using static ActorCluster.Core.Auth.AuthOperation;
 using static ActorCluster.OperationCost;
 using Field = ActorCluster.Machine.Wire.Operation;
@@ -13,14 +14,11 @@ internal sealed class AuthKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.ChangeAuth, AuthOperation>(Field.AuthFieldNumber, AuthTranslation.ToCore) { Cost = CostOf },
+        new ProtobufKind<Proto.ChangeAuth, AuthOperation>(Field.AuthFieldNumber, LogFormat.First, AuthTranslation.ToCore, CostOf),
     ];
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
-    {
-        AuthChanged changed => new() { AuthRevision = changed.Revision },
-        _ => null,
-    };
+    public Machine.Wire.OperationResult? Encode(OperationResult result) =>
+        result is AuthChanged changed ? new() { AuthRevision = changed.Revision } : null;
 
     private static HeapGrowth GrowthBy(AuthOperation operation) => new(HeapKind.UsersAndRoles, AuthWeights.GrowthBy(operation));
 

@@ -21,46 +21,40 @@ internal sealed class TopicKinds : IOperationSet
 
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.Publish, Publish>(Field.PublishFieldNumber, EventsTranslation.ToCore)
+        new ProtobufKind<Proto.Publish, Publish>(Field.PublishFieldNumber, LogFormat.First, EventsTranslation.ToCore, CostOf)
         {
             FastDecoder = EventsTranslation.DecodePublish,
             Permission = (caller, publish) => CheckWriteAsync(caller, Named($"+topics/{publish.Topic}")),
-            Cost = CostOf,
             RevisedIn = LogFormat.CheckedOutcomes,
             Revised = (publish, isAlone) => !isAlone || publish.ExpectedLast is not null,
         },
-        new ProtobufKind<Proto.FetchGroup, FetchGroup>(Field.FetchFieldNumber, EventsTranslation.ToCore)
+        new ProtobufKind<Proto.FetchGroup, FetchGroup>(
+            Field.FetchFieldNumber,
+            LogFormat.First,
+            EventsTranslation.ToCore,
+            fetch => ContinuesWork with { Group = (fetch.Topic, fetch.Group) })
         {
             Permission = (caller, fetch) => CheckGroupAsync(caller, fetch.Topic, fetch.Group),
-            Cost = fetch => ContinuesWork with { Group = (fetch.Topic, fetch.Group) },
         },
-        new ProtobufKind<Proto.AcknowledgeGroup, AcknowledgeGroup>(Field.AcknowledgeFieldNumber, EventsTranslation.ToCore)
+        new ProtobufKind<Proto.AcknowledgeGroup, AcknowledgeGroup>(
+            Field.AcknowledgeFieldNumber, LogFormat.First, EventsTranslation.ToCore, _ => FreesSpace)
         {
             Permission = (caller, acknowledge) => CheckGroupAsync(caller, acknowledge.Topic, acknowledge.Group),
-            Cost = _ => FreesSpace,
         },
-        new ProtobufKind<Proto.TopicChange, TopicChange>(Field.TopicChangeFieldNumber, TopicChangeTranslation.ToCore)
+        new ProtobufKind<Proto.TopicChange, TopicChange>(
+            Field.TopicChangeFieldNumber, LogFormat.First, TopicChangeTranslation.ToCore, CostOf)
         {
-            Cost = CostOf,
             RevisedIn = LogFormat.CheckedOutcomes,
             Revised = (change, _) => change is RedriveGroup or ConfigureTopic { Options.RemoveConsumed: true },
         },
-        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(LogFormat.ShortScanKind, ShortScan)
-        {
-            Format = LogFormat.ShortScans,
-            Cost = CostOf,
-        },
-        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(LogFormat.RevisedReceiveKind, wire => ShortScan(wire) with { StandsIn = true })
-        {
-            Format = LogFormat.RevisedReceives,
-            Cost = CostOf,
-        },
+        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(LogFormat.ShortScanKind, LogFormat.ShortScans, ShortScan, CostOf),
         new ProtobufKind<Proto.TopicChange, ReceiveEvents>(
-            FrugalReceiveKind, wire => ShortScan(wire) with { StandsIn = true, IsAscending = true, MaxOpen = 4 })
-        {
-            Format = LogFormat.SafeDeployments,
-            Cost = receive => CostOf(receive) with { Heap = null },
-        },
+            LogFormat.RevisedReceiveKind, LogFormat.RevisedReceives, wire => ShortScan(wire) with { StandsIn = true }, CostOf),
+        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(
+            FrugalReceiveKind,
+            LogFormat.SafeDeployments,
+            wire => ShortScan(wire) with { StandsIn = true, IsAscending = true, MaxOpen = 4 },
+            receive => CostOf(receive) with { Heap = null }),
         new HandCodedKind<TopicChange>(
             LogFormat.QualifiedChangeKind, LogFormat.CheckedOutcomes, TopicChangeTranslation.ReadQualified, CostOf),
         new HandCodedKind<ReportProjections>(

@@ -14,46 +14,36 @@ internal sealed class KeyKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.PutRequest, Put>(Field.PutFieldNumber, KvTranslation.ToCore)
+        new ProtobufKind<Proto.PutRequest, Put>(Field.PutFieldNumber, LogFormat.First, KvTranslation.ToCore, _ => KeyData)
         {
             FastDecoder = KvTranslation.DecodePut,
             Permission = KeyPermissions.CheckPutAsync,
-            Cost = _ => KeyData,
         },
-        new ProtobufKind<Proto.DeleteRangeRequest, DeleteRange>(Field.DeleteRangeFieldNumber, KvTranslation.ToCore)
+        new ProtobufKind<Proto.DeleteRangeRequest, DeleteRange>(
+            Field.DeleteRangeFieldNumber, LogFormat.First, KvTranslation.ToCore, _ => FreesSpace)
         {
             Permission = (caller, delete) =>
             {
                 KeyPermissions.CheckDelete(caller, delete);
                 return default;
             },
-            Cost = _ => FreesSpace,
         },
-        new ProtobufKind<Proto.TxnRequest, Txn>(Field.TxnFieldNumber, KvTranslation.ToCore)
+        new ProtobufKind<Proto.TxnRequest, Txn>(Field.TxnFieldNumber, LogFormat.First, KvTranslation.ToCore, CostOf)
         {
             Permission = KeyPermissions.CheckTxnAsync,
-            Cost = CostOf,
         },
         new ProtobufKind<Proto.TxnRequest, Txn>(
-            LogFormat.LongTxnKind, txn => KvTranslation.ToCore(txn) with { MaxOperations = int.MaxValue })
-        {
-            Format = LogFormat.LongTxns,
-            Cost = CostOf,
-        },
-        new ProtobufKind<Proto.TxnRequest, RequireKeys>(LogFormat.RequireKeysKind, txn => new(KvTranslation.ToCore(txn).Compares))
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = _ => StoresNothing,
-        },
-        new ProtobufKind<Proto.CompactionRequest, Compact>(Field.CompactFieldNumber, KvTranslation.ToCore) { Cost = _ => FreesSpace },
-        new ProtobufKind<Proto.AlarmRequest, SetAlarm>(Field.AlarmFieldNumber, KvTranslation.ToCore)
-        {
-            Cost = set => SteersWork with { Heap = set.IsRaised ? new(HeapKind.Alarms, Core.Machine.ReplicatedState.AlarmBytes) : null },
-        },
-        new ProtobufKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, KvTranslation.ToCore)
-        {
-            Cost = CostOf,
-        },
+            LogFormat.LongTxnKind, LogFormat.LongTxns, txn => KvTranslation.ToCore(txn) with { MaxOperations = int.MaxValue }, CostOf),
+        new ProtobufKind<Proto.TxnRequest, RequireKeys>(
+            LogFormat.RequireKeysKind, LogFormat.CheckedOutcomes, txn => new(KvTranslation.ToCore(txn).Compares), _ => StoresNothing),
+        new ProtobufKind<Proto.CompactionRequest, Compact>(
+            Field.CompactFieldNumber, LogFormat.First, KvTranslation.ToCore, _ => FreesSpace),
+        new ProtobufKind<Proto.AlarmRequest, SetAlarm>(
+            Field.AlarmFieldNumber,
+            LogFormat.First,
+            KvTranslation.ToCore,
+            set => SteersWork with { Heap = set.IsRaised ? new(HeapKind.Alarms, Core.Machine.ReplicatedState.AlarmBytes) : null }),
+        new ProtobufKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, LogFormat.First, KvTranslation.ToCore, CostOf),
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

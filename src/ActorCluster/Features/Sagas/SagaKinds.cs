@@ -14,37 +14,27 @@ internal sealed class SagaKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.StartSaga, StartSaga>(Field.StartSagaFieldNumber, SagasTranslation.ToCore)
+        new ProtobufKind<Proto.StartSaga, StartSaga>(Field.StartSagaFieldNumber, LogFormat.First, SagasTranslation.ToCore, CostOf)
         {
             Permission = CheckStartAsync,
-            Cost = CostOf,
         },
-        new ProtobufKind<Proto.StartWithBaseline, StartSaga>(LogFormat.StartWithBaselineKind, SagasTranslation.ToCore)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = CostOf,
-        },
+        new ProtobufKind<Proto.StartWithBaseline, StartSaga>(
+            LogFormat.StartWithBaselineKind, LogFormat.CheckedOutcomes, SagasTranslation.ToCore, CostOf),
         new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(
             Field.AdvanceSagaFieldNumber,
-            wire => SagasTranslation.ToCore(wire) ?? throw new FormatException("a saga's step without an outcome"))
+            LogFormat.First,
+            wire => SagasTranslation.ToCore(wire) ?? throw new FormatException("a saga's step without an outcome"),
+            _ => SteersWork)
         {
-            Cost = _ => SteersWork,
             UnknownValue = advance =>
                 advance.Outcome is StepOutcome.Waiting wait && !Enum.IsDefined(wait.For) ? $"Waiting.kind has no value {wait.For}" : null,
         },
-        new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(LogFormat.OvertakenKind, SagaCommands.ReadOvertaken)
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = _ => SteersWork,
-        },
-        new ProtobufKind<Proto.SignalSaga, SignalSaga>(Field.SignalSagaFieldNumber, wire => new(wire.Id, wire.Name, wire.Data.Memory))
-        {
-            Cost = _ => ContinuesWork,
-        },
-        new ProtobufKind<Proto.DeleteSaga, DeleteSaga>(Field.DeleteSagaFieldNumber, wire => new(wire.Id, wire.EndedBeforeUnixMs))
-        {
-            Cost = _ => FreesSpace,
-        },
+        new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(
+            LogFormat.OvertakenKind, LogFormat.CheckedOutcomes, SagaCommands.ReadOvertaken, _ => SteersWork),
+        new ProtobufKind<Proto.SignalSaga, SignalSaga>(
+            Field.SignalSagaFieldNumber, LogFormat.First, wire => new(wire.Id, wire.Name, wire.Data.Memory), _ => ContinuesWork),
+        new ProtobufKind<Proto.DeleteSaga, DeleteSaga>(
+            Field.DeleteSagaFieldNumber, LogFormat.First, wire => new(wire.Id, wire.EndedBeforeUnixMs), _ => FreesSpace),
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

@@ -8,17 +8,17 @@ namespace ActorCluster;
 /// <summary>Declares one kind of operation in the log. The store of the decoded operation's feature applies it.</summary>
 /// <param name="number">The field number in machine.proto's Operation.</param>
 /// <param name="format">The first <see cref="LogFormat"/> that has this kind.</param>
-internal abstract class DeclaredKind(int number, int format = LogFormat.First)
+internal abstract class DeclaredKind(int number, int format)
 {
     public int Number => number;
 
-    public int Format { get; init; } = format;
+    public int Format => format;
 
     /// <summary>The latest format that has changed the rules of this kind. The members try to agree on it first. 0 for none.</summary>
     public int RevisedIn { get; init; }
 
     /// <summary>The content's schema; null if no .proto file has it.</summary>
-    public abstract MessageParser? Parser { get; }
+    public virtual MessageParser? Parser => null;
 
     /// <param name="content">The operation's bytes.</param>
     /// <param name="isStrict">Whether to look for fields and enum values that this release does not know.</param>
@@ -27,17 +27,23 @@ internal abstract class DeclaredKind(int number, int format = LogFormat.First)
     /// <exception cref="InvalidProtocolBufferException">The bytes are not protobuf.</exception>
     public abstract Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown);
 
+    /// <summary>Decides which limits refuse the operation.</summary>
     public abstract OperationCost CostOf(Operation operation);
 
     /// <summary>Whether <see cref="RevisedIn"/> changes this operation's rules.</summary>
-    public abstract bool IsRevised(Operation operation, bool isAlone);
+    public virtual bool IsRevised(Operation operation, bool isAlone) => true;
 
     /// <exception cref="AccessRefusedException">The caller may not send the operation.</exception>
-    public abstract ValueTask AuthorizeAsync(Caller caller, IMessage content);
+    public virtual ValueTask AuthorizeAsync(Caller caller, IMessage content)
+    {
+        caller.RequireRoot();
+        return default;
+    }
 }
 
 /// <summary>A kind whose content is a message of a .proto file.</summary>
-internal sealed class ProtobufKind<TWire, TOperation>(int number, Func<TWire, TOperation> toCore) : DeclaredKind(number)
+internal sealed class ProtobufKind<TWire, TOperation>(
+    int number, int format, Func<TWire, TOperation> toCore, Func<TOperation, OperationCost> cost) : DeclaredKind(number, format)
     where TWire : IMessage<TWire>, new()
     where TOperation : Operation
 {
@@ -57,9 +63,6 @@ internal sealed class ProtobufKind<TWire, TOperation>(int number, Func<TWire, TO
     /// <summary>Checks a caller's permissions. If null, only root may send the operation.</summary>
     public Func<Caller, TWire, ValueTask>? Permission { get; init; }
 
-    /// <summary>Decides which limits refuse the operation.</summary>
-    public required Func<TOperation, OperationCost> Cost { get; init; }
-
     /// <summary>Narrows <see cref="DeclaredKind.RevisedIn"/> to some operations. Its second argument: whether one is alone.</summary>
     public Func<TOperation, bool, bool>? Revised { get; init; }
 
@@ -78,15 +81,12 @@ internal sealed class ProtobufKind<TWire, TOperation>(int number, Func<TWire, TO
         return operation;
     }
 
-    public override OperationCost CostOf(Operation operation) => Cost((TOperation)operation);
+    public override OperationCost CostOf(Operation operation) => cost((TOperation)operation);
 
     public override bool IsRevised(Operation operation, bool isAlone) => Revised?.Invoke((TOperation)operation, isAlone) ?? true;
 
-    public override ValueTask AuthorizeAsync(Caller caller, IMessage content)
-    {
-        caller.RequireRoot(unless: Permission is not null);
-        return Permission?.Invoke(caller, (TWire)content) ?? default;
-    }
+    public override ValueTask AuthorizeAsync(Caller caller, IMessage content) =>
+        Permission?.Invoke(caller, (TWire)content) ?? base.AuthorizeAsync(caller, content);
 }
 
 /// <summary>A kind that only nodes write, with a codec of its own. The decoder must throw on anything that it does not know.</summary>
@@ -95,8 +95,6 @@ internal sealed class HandCodedKind<TOperation>(
     : DeclaredKind(number, format)
     where TOperation : Operation
 {
-    public override MessageParser? Parser => null;
-
     public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
     {
         unknown = null;
@@ -104,12 +102,4 @@ internal sealed class HandCodedKind<TOperation>(
     }
 
     public override OperationCost CostOf(Operation operation) => cost((TOperation)operation);
-
-    public override bool IsRevised(Operation operation, bool isAlone) => true;
-
-    public override ValueTask AuthorizeAsync(Caller caller, IMessage content)
-    {
-        caller.RequireRoot();
-        return default;
-    }
 }

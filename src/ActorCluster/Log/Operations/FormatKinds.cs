@@ -10,21 +10,12 @@ internal sealed class FormatKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.Nothing, AgreeOnFormat>(LogFormat.AgreementKind, _ => new(LogFormat.CheckedOutcomes))
-        {
-            Format = LogFormat.CheckedOutcomes,
-            Cost = _ => OperationCost.StoresNothing,
-        },
-        new ProtobufKind<Proto.Nothing, AgreeOnFormat>(LogFormat.SecondAgreementKind, _ => new(LogFormat.SafeDeployments))
-        {
-            Format = LogFormat.SafeDeployments,
-            Cost = _ => OperationCost.StoresNothing,
-        },
+        Agreement(LogFormat.AgreementKind, LogFormat.CheckedOutcomes),
+        Agreement(LogFormat.SecondAgreementKind, LogFormat.SafeDeployments),
     ];
 
-    public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
-    {
-        FormatAgreed => new(),
-        _ => null,
-    };
+    public Machine.Wire.OperationResult? Encode(OperationResult result) => result is FormatAgreed ? new() : null;
+
+    private static ProtobufKind<Proto.Nothing, AgreeOnFormat> Agreement(int kind, int format) =>
+        new(kind, format, _ => new(format), _ => OperationCost.StoresNothing);
 }

@@ -30,7 +30,7 @@ internal sealed class ReplicatedLog : IReplica
         View = new NodeView(settings.Name)
         {
             KeyCacheBytes = settings.Store.HeapBytes,
-            Auth = replica.IsDefault ? new() : new(replica.Node.Default.View.Auth, scope.Space!),
+            Auth = replica.IsDefault ? new() : new((replica.Node.Default.View.Auth, scope.Space!)),
             Damage = new() { IsRepairable = settings.Repair.IsAutomatic },
         };
         Requests = new InFlightRequests(settings, View, System.Scheduler, replica.Setup.Wake);

@@ -33,11 +33,6 @@ internal sealed class BatchNotifier(EventStream stream)
             stream.Publish(notice);
         }
 
-        if (_topics.Count == 0 && _sagas.Count == 0)
-        {
-            return;
-        }
-
         foreach (var (topic, last) in _topics)
         {
             stream.Publish(new TopicAdvanced(topic, last));

@@ -35,7 +35,6 @@ internal sealed class StateMachineActor(
     private Term _term;
     private bool _hasState;
     private bool _isPaused;
-    private bool _hasBegun;
 
     /// <summary>The last entry that was taken from the mailbox. After damage, it may not be applied.</summary>
     private LogIndex _taken;
@@ -149,7 +148,6 @@ internal sealed class StateMachineActor(
 
         if (_hasState)
         {
-            _hasBegun = true;
             view.Auth.Recovered(isNewest: begin.Unapplied is { } unapplied && !unapplied.Any(EntryCodec.MayChangeAuth));
             GoOn();
         }
@@ -178,12 +176,7 @@ internal sealed class StateMachineActor(
                 _taken = state.Applied.Index;
                 Replace(state, info.Size);
                 _pump.Rewind(info.Last.Index);
-                if (!_hasBegun)
-                {
-                    _hasBegun = true;
-                    view.Auth.Recovered(isNewest: false);
-                }
-
+                view.Auth.Recovered(isNewest: false);
                 requests.FailAfterSnapshot();
                 GoOn();
                 break;
@@ -306,11 +299,8 @@ internal sealed class StateMachineActor(
                 }
 
                 break;
-            case EntryKind.NoOp:
-                _state.ApplyNothing(entry.Id);
-                break;
-            case EntryKind.Configuration:
-                _state.ApplyConfiguration(entry.Id, Configuration.Decode(entry.Payload.Span));
+            case EntryKind.NoOp or EntryKind.Configuration:
+                operations.Replay(entry, _state);
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(entry), entry.Kind, "an entry of a kind that the state machine does not know");

@@ -5,27 +5,21 @@ using ActorCluster.Core.Spaces;
 namespace ActorCluster;
 
 /// <summary>The users and roles that this node has applied. Written by the state machine's actor, read by any thread.</summary>
-internal sealed class AuthView
+/// <param name="source">For a named space, which follows the default log instead of its own: that log's view, and the space's name.</param>
+internal sealed class AuthView((AuthView View, string Space)? source = null)
 {
     private readonly TaskCompletionSource<bool> _recovered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile AppliedAuth _current = new(AuthState.Empty);
-    private readonly (AuthView View, string Space)? _source;
 
-    public AuthView()
-    {
-    }
-
-    /// <summary>A space's view, which follows the default log instead of its own.</summary>
-    public AuthView(AuthView source, string space) => _source = (source, space);
-
-    public AppliedAuth Current => _source is var (source, space) ? source.Current.Within(space) : _current;
+    public AppliedAuth Current => source is var (view, space) ? view.Current.Within(space) : _current;
 
     /// <summary>
     /// Ends when the node has read its disk. True: the users and roles are the newest that it has ever heard of. False: only a leader can
     /// say, because the node does not know whether the end of its log is committed.
     /// </summary>
-    public Task<bool> WhenRecovered => _source?.View.WhenRecovered ?? _recovered.Task;
+    public Task<bool> WhenRecovered => source?.View.WhenRecovered ?? _recovered.Task;
 
+    /// <summary>Only the first call counts.</summary>
     public void Recovered(bool isNewest) => _recovered.TrySetResult(isNewest);
 
     public void Show(AuthState state)

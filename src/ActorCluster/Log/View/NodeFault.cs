@@ -1,6 +1,5 @@
 using System.Text.Json.Serialization;
 using ActorCluster.Settings;
-using Akka.Actor;
 using Akka.Event;
 
 namespace ActorCluster;
@@ -55,11 +54,6 @@ public sealed record NodeFailure(string What, [property: JsonIgnore] Exception? 
 internal sealed class NodeFault(LogScope scope)
 {
     private NodeFailure? _failure;
-
-    public NodeFault(ActorSystem system)
-        : this(LogScope.Of(system))
-    {
-    }
 
     public NodeFailure? Failure => Volatile.Read(ref _failure);
 

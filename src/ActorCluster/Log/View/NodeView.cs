@@ -20,14 +20,9 @@ internal sealed class NodeView(NodeId name)
 
     private volatile MemberPart _member =
         new("recovering", Term.Zero, null, LogIndex.Zero, LogIndex.Zero, Configuration.None, LogIndex.Zero, LogIndex.Zero);
-    private volatile StalenessTracker? _staleness;
     private volatile Warning? _warning;
     private volatile IReadOnlyList<Era> _eras = [];
     private volatile Configuration? _committedMembers;
-    private ulong _clusterId;
-    private ulong _memberId;
-    private volatile MachinePart _machine = new(EntryId.Zero, 0);
-    private volatile StateCounts? _counts;
     private long _committedAt = -1;
     private long _leaderLostAt = Stopwatch.GetTimestamp();
     private Term _lastTermWithLeader;
@@ -45,16 +40,16 @@ internal sealed class NodeView(NodeId name)
     /// <summary>
     /// Proves a bound on the age of this node's state; null until the journal is read. Replaced each time the rules start.
     /// </summary>
-    public StalenessTracker? Staleness { get => _staleness; set => _staleness = value; }
+    public StalenessTracker? Staleness { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>
     /// The cluster's ID from the journal; 0 until the journal is read, or if it comes from a release that did not record the ID. Written by
     /// the member's actor.
     /// </summary>
-    public ulong ClusterId { get => Volatile.Read(ref _clusterId); set => Volatile.Write(ref _clusterId, value); }
+    public ulong ClusterId { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>This member's ID from the journal; 0 until the journal is read. Written by the member's actor.</summary>
-    public ulong MemberId { get => Volatile.Read(ref _memberId); set => Volatile.Write(ref _memberId, value); }
+    public ulong MemberId { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The most recent committed configurations that are not joint, oldest first. Written by the role's actor.</summary>
     public IReadOnlyList<Era> Eras => _eras;
@@ -81,12 +76,12 @@ internal sealed class NodeView(NodeId name)
     public TimeSpan WithoutLeader => _member.Leader is null ? Stopwatch.GetElapsedTime(Volatile.Read(ref _leaderLostAt)) : TimeSpan.Zero;
 
     /// <summary>Written by the state machine's actor.</summary>
-    public MachinePart Machine { get => _machine; set => _machine = value; }
+    public MachinePart Machine { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); } = new(EntryId.Zero, 0);
 
     /// <summary>
     /// The counts of the state machine's current state; null until there is a state. Written by the state machine's actor.
     /// </summary>
-    public StateCounts? Counts { get => _counts; set => _counts = value; }
+    public StateCounts? Counts { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
     /// <summary>The changes of keys, for watches. Written by the state machine's actor.</summary>
     public KeyFeed KeyFeed { get; } = new();
@@ -205,7 +200,7 @@ internal sealed class NodeView(NodeId name)
     /// <param name="now">The current time, by the scheduler's clock.</param>
     public NodeStatus Status(TimeSpan now)
     {
-        var (member, machine) = (_member, _machine);
+        var (member, machine) = (_member, Machine);
         return new NodeStatus(
             name,
             member.Role == "follower" && member.Configuration.IsLearner(name) ? "learner" : member.Role,
@@ -221,7 +216,7 @@ internal sealed class NodeView(NodeId name)
             member.Base,
             member.Snapshot)
         {
-            Warnings = [.. Warnings(now)],
+            Warnings = [.. Warnings(now).OfType<string>()],
         };
     }
 
@@ -232,34 +227,19 @@ internal sealed class NodeView(NodeId name)
     public static LogIndex Committed(MemberPart member, MachinePart machine) =>
         member.Commit > machine.Applied.Index ? member.Commit : machine.Applied.Index;
 
-    private IEnumerable<string> Warnings(TimeSpan now)
-    {
-        if (_warning is { } warning && now < warning.Until)
-        {
-            yield return warning.Text;
-        }
-
-        if (BootstrapObstacle is { } obstacle)
-        {
-            yield return obstacle;
-        }
-
-        if (JournalLoss is { } loss)
-        {
-            yield return loss;
-        }
-
-        if (_member.Missing is { } missing)
-        {
-            yield return $"the journal lacks entry {missing}, which this node had applied, so it elects only a member that has it. "
-                + "If none has, stop all nodes and restore the fullest backup that 'actorcluster snapshot salvage --force' makes of them";
-        }
-
-        if (HasSnapshotFailed)
-        {
-            yield return "the last snapshot could not be written, so the log grows in memory and on disk: the node's log says why";
-        }
-    }
+    private string?[] Warnings(TimeSpan now) =>
+    [
+        _warning is { } warning && now < warning.Until ? warning.Text : null,
+        BootstrapObstacle,
+        JournalLoss,
+        _member.Missing is { } missing
+            ? $"the journal lacks entry {missing}, which this node had applied, so it elects only a member that has it. "
+                + "If none has, stop all nodes and restore the fullest backup that 'actorcluster snapshot salvage --force' makes of them"
+            : null,
+        HasSnapshotFailed
+            ? "the last snapshot could not be written, so the log grows in memory and on disk: the node's log says why"
+            : null,
+    ];
 
     internal sealed record MemberPart(
         string Role,

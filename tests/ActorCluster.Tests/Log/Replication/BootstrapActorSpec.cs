@@ -32,7 +32,7 @@ public sealed class BootstrapActorSpec : FolderTestKit
     {
         _time = (TestScheduler)Sys.Scheduler;
         (_n2, _n3, _member, _journal) = (CreateTestProbe(), CreateTestProbe(), CreateTestProbe(), CreateTestProbe());
-        _fault = new NodeFault(Sys);
+        _fault = new NodeFault(LogScope.Of(Sys));
     }
 
     [Fact]

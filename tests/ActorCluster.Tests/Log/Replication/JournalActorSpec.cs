@@ -26,7 +26,7 @@ public sealed class JournalActorSpec : PatientTestKit
             akka.persistence.journal.plugin = "akka.persistence.journal.gated"
             akka.persistence.journal.gated.class = "ActorCluster.Tests.Replication.JournalActorSpec+GatedJournal, ActorCluster.Tests"
             akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.inmem"
-            """) => _fault = new NodeFault(Sys);
+            """) => _fault = new NodeFault(LogScope.Of(Sys));
 
     [Fact]
     public void A_new_journal_begins_with_the_founders()

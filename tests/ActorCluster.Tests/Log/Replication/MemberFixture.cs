@@ -20,7 +20,7 @@ internal sealed class MemberFixture
     {
         _kit = kit;
         (Journal, StateMachine, N2, N3) = (kit.CreateTestProbe(), kit.CreateTestProbe(), kit.CreateTestProbe(), kit.CreateTestProbe());
-        Fault = new NodeFault(kit.Sys);
+        Fault = new NodeFault(LogScope.Of(kit.Sys));
         Settings = Given.Settings(N1);
         Requests = new InFlightRequests(Settings, View, kit.Sys.Scheduler);
     }

@@ -21,7 +21,7 @@ public sealed class QuarantinedMemberSpec : PatientTestKit
 
     public QuarantinedMemberSpec()
         : base("akka.scheduler.implementation = \"Akka.TestKit.TestScheduler, Akka.TestKit\", akka.test.single-expect-default = 30s") =>
-        _fault = new NodeFault(Sys);
+        _fault = new NodeFault(LogScope.Of(Sys));
 
     [Fact]
     public async Task One_that_the_cluster_does_not_know_was_removed_and_says_so()

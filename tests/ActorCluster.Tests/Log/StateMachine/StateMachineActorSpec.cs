@@ -28,7 +28,7 @@ public sealed class StateMachineActorSpec : PatientTestKit
 
     public StateMachineActorSpec()
     {
-        var (view, fault, files) = (_view, new NodeFault(Sys), _files = CreateTestProbe());
+        var (view, fault, files) = (_view, new NodeFault(LogScope.Of(Sys)), _files = CreateTestProbe());
         var requests = _requests = new InFlightRequests(Given.Settings(N1), _view, Sys.Scheduler);
         _machine = ActorOfAsTestActorRef<StateMachineActor>(
             Props.Create(() => new StateMachineActor(Admitted.Operations, view, requests, fault, new SnapshotSettings(5, 1 << 20), files)),

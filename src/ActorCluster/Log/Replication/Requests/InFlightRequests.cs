@@ -106,7 +106,7 @@ internal sealed class InFlightRequests
         var bytes = CommandBytes.Named(command, new RequestName(_origin, number), isStrict);
         var pending = new PendingCommand(number, bytes, command.Length, _scheduler.HighResMonotonicClock);
         _commands[number] = pending;
-        pending.CancelWith(cancellationToken, Forget);
+        pending.CancelWith(cancellationToken, ended => Forget(ended.Number));
         if (_closed is { } reason || !_timeouts.TryWatch(pending))
         {
             Complete(pending, _closed ?? Failures.Stopped());
@@ -169,16 +169,7 @@ internal sealed class InFlightRequests
     public bool Awaits(RequestName name) => name.Origin == _origin && _commands.ContainsKey(name.Number);
 
     /// <summary>Removes and returns the command that the state machine has applied; null if no client of this node waits for it.</summary>
-    public PendingCommand? Applied(RequestName name)
-    {
-        if (name.Origin != _origin || !_commands.TryRemove(name.Number, out var pending))
-        {
-            return null;
-        }
-
-        Leave(pending.Size);
-        return pending;
-    }
+    public PendingCommand? Applied(RequestName name) => name.Origin == _origin ? Forget(name.Number) : null;
 
     /// <summary>
     /// Called before the first entry of a term is applied. Queues again the commands that earlier leaders were handed and that are not
@@ -223,7 +214,7 @@ internal sealed class InFlightRequests
     {
         if (pending.TryComplete(answer))
         {
-            Forget(pending);
+            Forget(pending.Number);
         }
     }
 
@@ -294,12 +285,14 @@ internal sealed class InFlightRequests
         }
     }
 
-    private void Forget(PendingCommand pending)
+    private PendingCommand? Forget(long number)
     {
-        if (_commands.TryRemove(pending.Number, out _))
+        if (_commands.TryRemove(number, out var pending))
         {
             Leave(pending.Size);
         }
+
+        return pending;
     }
 
     private void Leave(int bytes)

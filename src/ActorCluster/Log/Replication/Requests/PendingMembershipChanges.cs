@@ -81,14 +81,8 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
     }
 
     /// <summary>Ends the requests sent to a member that will not answer: it is lost, or it is this node and its role has ended.</summary>
-    public void Lost(NodeId asked, Configuration configuration)
-    {
-        foreach (var (id, pending) in _asked.Where(one => one.Value.AskedOf == asked).ToList())
-        {
-            _asked.Remove(id);
-            pending.Request.Complete(Unknown(configuration, $"{asked}, which led, was lost before it said how the change ended"));
-        }
-    }
+    public void Lost(NodeId asked, Configuration configuration) =>
+        GiveUp(pending => pending.AskedOf == asked, configuration, $"{asked}, which led, was lost before it said how the change ended");
 
     /// <summary>Answers the requests that have timed out.</summary>
     public void Sweep(TimeSpan now, Configuration configuration)
@@ -104,15 +98,8 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
         }
 
         _waiting.RemoveAll(pending => HasWaitedEnough(pending, now));
-        foreach (var (id, pending) in _asked.Where(one => one.Value.Deadline <= now).ToList())
-        {
-            _asked.Remove(id);
-            pending.Request.Complete(Unknown(configuration, $"the change was not over after {patience.TotalSeconds:0.###} s"));
-        }
+        GiveUp(pending => pending.Deadline <= now, configuration, $"the change was not over after {patience.TotalSeconds:0.###} s");
     }
-
-    private static MembershipAnswer Unknown(Configuration configuration, string what) =>
-        new(ChangeOutcome.Unknown, null, $"{what}: it may yet happen; look at the members before repeating it", configuration);
 
     /// <summary>Whether the change was not started and may soon be possible, so that the request waits for another try.</summary>
     private static bool IsForNow(MembershipAnswer answer) => answer.Outcome == ChangeOutcome.NotLeader
@@ -142,6 +129,16 @@ internal sealed class PendingMembershipChanges(NodeId self, RequestIds ids, Time
         else
         {
             pending.Request.Complete(answer);
+        }
+    }
+
+    private void GiveUp(Func<Pending, bool> isLost, Configuration configuration, string what)
+    {
+        foreach (var (id, pending) in _asked.Where(one => isLost(one.Value)).ToList())
+        {
+            _asked.Remove(id);
+            var text = $"{what}: it may yet happen; look at the members before repeating it";
+            pending.Request.Complete(new MembershipAnswer(ChangeOutcome.Unknown, null, text, configuration));
         }
     }
 

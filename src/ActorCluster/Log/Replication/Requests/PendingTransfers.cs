@@ -55,11 +55,8 @@ internal sealed class PendingTransfers(NodeId self, TimeSpan patience)
     /// <summary>Answers requests that have timed out: there was no member to hand over to, or no leader is known.</summary>
     public void Sweep(RoleReport shown, TimeSpan now)
     {
-        if (_waiting.Count > 0)
-        {
-            Answer(_waiting.Where(waiting => waiting.Deadline <= now), shown);
-            _waiting.RemoveAll(waiting => waiting.Deadline <= now);
-        }
+        Answer(_waiting.Where(waiting => waiting.Deadline <= now), shown);
+        _waiting.RemoveAll(waiting => waiting.Deadline <= now);
     }
 
     private void Answer(IEnumerable<Waiting> ended, RoleReport shown)

@@ -17,7 +17,6 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
 {
     private readonly TaskCompletionSource<ReadAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private CancellationTokenRegistration _cancellation;
-    private volatile bool _waitsForState;
     private volatile ReadStage _stage;
 
     public ReadStage Stage { get => _stage; set => _stage = value; }
@@ -39,20 +38,11 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
     /// <summary>
     /// Whether the read needs no further confirmation, and waits only for the state machine to reach its index or revision.
     /// </summary>
-    public bool WaitsForState
-    {
-        get => _waitsForState;
-        set => _waitsForState = value;
-    }
+    public bool WaitsForState { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    public void CancelWith(CancellationToken cancellationToken)
-    {
-        if (cancellationToken.CanBeCanceled)
-        {
-            _cancellation = cancellationToken.UnsafeRegister(
-                static (state, token) => ((ReadRequest)state!)._answer.TrySetCanceled(token), this);
-        }
-    }
+    public void CancelWith(CancellationToken cancellationToken) =>
+        _cancellation = cancellationToken.UnsafeRegister(
+            static (state, token) => ((ReadRequest)state!)._answer.TrySetCanceled(token), this);
 
     public void Complete(ReadAnswer answer)
     {

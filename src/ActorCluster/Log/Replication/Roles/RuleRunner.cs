@@ -1,3 +1,4 @@
+using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
@@ -69,12 +70,7 @@ internal sealed class RuleRunner(RoleParts parts)
         Role = Core.Raft.Raft.Start(settings.Name, begin.State, newest, options, begin.Seed, begin.IsNew);
         _earlierWrites += _gate.Disk.IssuedWrites;
         _gate = new PersistGate(Role.Disk);
-        parts.View.Member = new NodeView.MemberPart(
-            NameOf(Role), Role.Term, null, log.Last.Index, Role.Committed, log.Configuration, log.Base.Index, _ledger.Newest)
-        {
-            LogBytes = log.Weight,
-            Missing = Role.Missing,
-        };
+        ShowMember(Role, leader: null, Role.Committed, log.Configuration);
     }
 
     /// <summary>The journal has failed. Drops the messages that waited for it, and takes no step until it has been read again.</summary>
@@ -276,20 +272,7 @@ internal sealed class RuleRunner(RoleParts parts)
             || output.Next.Term != before.Term
             || output.Configuration != before.Configuration || log.Base.Index != before.Base || NameOf(output.Next) != before.Role)
         {
-            parts.View.Member = new NodeView.MemberPart(
-                NameOf(output.Next),
-                output.Next.Term,
-                output.Leader,
-                log.Last.Index,
-                output.Committed,
-                output.Configuration,
-                log.Base.Index,
-                _ledger.Newest)
-            {
-                LeaderRules = output.Next as Leader,
-                LogBytes = log.Weight,
-                Missing = output.Next.Missing,
-            };
+            ShowMember(output.Next, output.Leader, output.Committed, output.Configuration);
             if (output.Committed > before.Commit)
             {
                 parts.View.CommittedAt = parts.Scheduler.HighResMonotonicClock;
@@ -298,6 +281,15 @@ internal sealed class RuleRunner(RoleParts parts)
 
         Report(output);
     }
+
+    private void ShowMember(Role role, NodeId? leader, LogIndex committed, Configuration configuration) =>
+        parts.View.Member = new(
+            NameOf(role), role.Term, leader, role.Log.Last.Index, committed, configuration, role.Log.Base.Index, _ledger.Newest)
+        {
+            LeaderRules = role as Leader,
+            LogBytes = role.Log.Weight,
+            Missing = role.Missing,
+        };
 
     /// <summary>Reports changes of leader, term and members to the member's actor. An ordinary write causes none.</summary>
     private void Report(Output output)
