@@ -29,7 +29,7 @@ internal sealed class ClientPipeline
     private readonly RouteTable _routes;
     private readonly CrossSiteGuard _crossSite;
     private readonly SpaceRouter _router;
-    private readonly GrpcGuard _grpc;
+    private readonly RequestGuard _guard;
     private readonly RequestDelegate _http;
 
     public ClientPipeline(LocalNode node)
@@ -41,7 +41,7 @@ internal sealed class ClientPipeline
         var services = CreateServices();
         var direct = new GrpcEndpoint(node);
         var bound = new GrpcServices(services);
-        _grpc = new GrpcGuard((call, method, target) =>
+        _guard = new RequestGuard((call, method, target) =>
             method.Service is null ? direct.AnswerAsync(call, method, target) : bound.AnswerAsync(call, method, target));
         _http = new ApplicationBuilder(services).UseRouting().Use(HttpEndpoint.ExplainMissingRouteAsync).UseEndpoints(MapOwn).Build();
         ReleaseAsync(services).Observe("the release of the request pipeline", node.System.Log);
@@ -116,13 +116,13 @@ internal sealed class ClientPipeline
 
     private Task AnswerHereAsync(HttpContext context, Route route, RequestTarget target) => route switch
     {
-        GrpcRoute method => _grpc.PassAsync(context, method, target),
+        GrpcRoute method => _guard.PassGrpcAsync(context, method, target),
         GatewayRoute gateway => AnswerJsonAsync(context, gateway.Method, target),
         _ => HttpEndpoint.AnswerAsync(context, (HttpRoute)route, target),
     };
 
     private Task AnswerJsonAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
-        JsonGateway.AnswerAsync(context, method, call => _grpc.PassAsync(call, method, target));
+        JsonGateway.AnswerAsync(context, method, call => _guard.PassGrpcAsync(call, method, target));
 
     private ServiceProvider CreateServices()
     {

@@ -1,4 +1,4 @@
-using System.Text;
+using System.Text.RegularExpressions;
 using ActorCluster.Core;
 using ActorCluster.Hocon;
 using ActorCluster.Settings;
@@ -125,18 +125,8 @@ internal static class HostSettings
 
     private static string AsInHocon(string key)
     {
-        var text = new StringBuilder(key.Length + 4);
-        for (var i = 0; i < key.Length; i++)
-        {
-            if (char.IsUpper(key[i]) && i > 0 && char.IsLower(key[i - 1]))
-            {
-                text.Append('-');
-            }
-
-            text.Append(key[i] == '_' ? '-' : char.ToLowerInvariant(key[i]));
-        }
-
-        return text.ToString();
+        var hyphenated = Regex.Replace(key, @"(?<=\p{Ll})\p{Lu}", "-$0").Replace('_', '-');
+        return string.Concat(hyphenated.Select(char.ToLowerInvariant));
     }
 
     /// <param name="Key">As the host has it.</param>

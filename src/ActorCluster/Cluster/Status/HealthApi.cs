@@ -6,6 +6,7 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.ReadModels;
+using ActorCluster.Telemetry;
 using Google.Protobuf;
 using Grpc.Health.V1;
 using Microsoft.AspNetCore.Http;
@@ -28,8 +29,7 @@ internal sealed class HealthApi(Replica replica)
             new("isReady", "Returns 200 if a linearizable read works through this node", typeof(string)));
         ofNode.Probe("/status", api => api.StatusAsync, Local(AnyUser) with { IsDiagnosis = true },
             new("getStatus", "Shows this node's own view", typeof(RouteShapes.StatusReply)));
-        routes.Http(RouteScope.NodeUnlessNamed, replica => new MetricsApi(replica))
-            .Probe("/metrics", api => api.ReadAsync, Anyone, new("getMetrics", "Metrics for Prometheus", typeof(string)));
+        ofNode.Probe("/metrics", api => api.MetricsAsync, Anyone, new("getMetrics", "Metrics for Prometheus", typeof(string)));
         (ofNode with { Place = RoutePlace.OwnServer }).Probe("/health", api => api.HealthAsync, Anyone,
             new("getHealth", "Health, as etcd reports it", typeof(RouteShapes.HealthReply))
             {
@@ -79,6 +79,19 @@ internal sealed class HealthApi(Replica replica)
             : query["serializable"] == "true" ? null : await ProblemAsync(replica, context.RequestAborted);
         var status = reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         await HttpReplies.WriteAsync(context, new RouteShapes.HealthReply(reason is null ? "true" : "false", reason ?? ""), status);
+    }
+
+    /// <summary><c>GET /metrics</c>: this node's metrics in Prometheus' text format, whatever the request accepts.</summary>
+    public async Task MetricsAsync(HttpContext context)
+    {
+        context.Response.ContentType = PrometheusText.ContentType;
+        foreach (var piece in replica.Metrics.ToPrometheus().Append(PrometheusText.OfProcess()))
+        {
+            await context.Response.WriteAsync(piece, context.RequestAborted);
+
+            // A fast reader never makes the write wait, and must not keep a thread from the node's clients.
+            await Task.Yield();
+        }
     }
 
     /// <summary><c>GET /version</c>: etcd's clients choose their paths and features by it.</summary>

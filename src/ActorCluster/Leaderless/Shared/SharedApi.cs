@@ -130,13 +130,8 @@ internal sealed class SharedApi(Replica replica)
         QueryParameters.AllowOnly(context, "level", "within");
         var (level, within) = (context.Request.Query["level"].ToString(), context.Request.Query["within"].ToString());
         return new SharedDemand(
-            level switch
-            {
-                "" or "one" => SharedLevel.One,
-                "majority" => SharedLevel.Majority,
-                "all" => SharedLevel.All,
-                _ => throw new BadRequestException($"level={level}: it must be one, majority or all"),
-            },
+            level.Length == 0 ? SharedLevel.One
+                : Words.Find<SharedLevel>(level) ?? throw new BadRequestException($"level={level}: it must be one, majority or all"),
             within.Length == 0 ? null : ReadHeaders.Duration(within) ?? throw new BadRequestException($"within={within}: it must be a time such as 500ms or 2s"));
     }
 

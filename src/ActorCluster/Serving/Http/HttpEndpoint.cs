@@ -31,7 +31,7 @@ internal static class HttpEndpoint
         using var span = RequestSpans.BeginHttp(context);
         try
         {
-            await HttpGuard.PassAsync(context, route, target, admitted => HandleAsync(admitted, route, target));
+            await RequestGuard.PassHttpAsync(context, route, target, admitted => HandleAsync(admitted, route, target));
         }
         catch (Exception e) when (context.RequestAborted.IsCancellationRequested || e.GetBaseException() is ConnectionAbortedException)
         {

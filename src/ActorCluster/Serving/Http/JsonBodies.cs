@@ -28,16 +28,20 @@ internal static class JsonBodies
     public static async Task<JsonElement> ReadObjectAsync(HttpContext context, params string[] fields)
     {
         var body = await ReadAsync(context);
-        if (body.ValueKind != JsonValueKind.Object) throw new BadRequestException("the body must be a JSON object");
-        foreach (var property in body.EnumerateObject())
+        return ProblemOfObject(body, "the body", fields) is { } problem ? throw new BadRequestException(problem) : body;
+    }
+
+    /// <summary>Why a value is not an object with only known fields; null if it is one.</summary>
+    public static string? ProblemOfObject(JsonElement json, string what, IReadOnlyList<string> known)
+    {
+        if (json.ValueKind != JsonValueKind.Object)
         {
-            if (NameOf(property) is var name && !fields.Contains(name))
-            {
-                throw new BadRequestException($"the body has \"{PlainText.OneLine(name)}\", which is not known; there are {string.Join(", ", fields)}");
-            }
+            return $"{what} must be a JSON object";
         }
 
-        return body;
+        return json.EnumerateObject().Select(NameOf).FirstOrDefault(name => !known.Contains(name)) is { } unknown
+            ? $"{what} has \"{PlainText.OneLine(unknown)}\", which is not known; there are {string.Join(", ", known)}"
+            : null;
     }
 
     /// <summary>The body as a text.</summary>

@@ -75,18 +75,7 @@ internal static class TypedBodies
             return ExpectedInsteadOf(json, info.Type) is { } expected ? $"{what} must be {expected}" : null;
         }
 
-        if (json.ValueKind != JsonValueKind.Object)
-        {
-            return $"{what} must be a JSON object";
-        }
-
-        var known = info.Properties.Select(property => property.Name).ToList();
-        if (json.EnumerateObject().Select(JsonBodies.NameOf).Except(known).FirstOrDefault() is { } unknown)
-        {
-            return $"{what} has \"{PlainText.OneLine(unknown)}\", which is not known; there are {string.Join(", ", known)}";
-        }
-
-        return info.Properties
+        return JsonBodies.ProblemOfObject(json, what, [.. info.Properties.Select(property => property.Name)]) ?? info.Properties
             .Select(property => JsonBodies.Optional(json, property.Name) is { } value
                 ? ProblemIn(value, property.PropertyType, $"\"{property.Name}\"")
                 : property.IsRequired ? $"{what} needs \"{property.Name}\"" : null)

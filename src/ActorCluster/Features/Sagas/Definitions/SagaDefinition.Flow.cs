@@ -18,7 +18,7 @@ public sealed partial record SagaDefinition
     internal double Jitter { get; private init; }
 
     /// <summary>The application's services; null outside a host.</summary>
-    internal ISagaServices? Services { get; init; }
+    internal SagaServices? Services { get; init; }
 
     /// <summary>Makes the typed state of the input and the outputs; null if it has none.</summary>
     internal Func<SagaStepContext, object>? State { get; init; }

@@ -12,17 +12,6 @@ public delegate Task<TState> SagaAction<TState>(TState state, SagaStepContext co
 /// <summary>A step's compensation. The state has the changes of all actions that are known to have succeeded.</summary>
 public delegate Task SagaCompensation<in TState>(TState state, SagaStepContext context, CancellationToken cancellationToken);
 
-/// <summary>Makes instances of an application's classes for steps.</summary>
-internal interface ISagaServices
-{
-    /// <exception cref="InvalidOperationException">A service that the class needs is not registered.</exception>
-    void Ensure<T>()
-        where T : class;
-
-    Task<TResult> UseAsync<T, TResult>(Func<T, Task<TResult>> use)
-        where T : class;
-}
-
 /// <summary>
 /// A definition whose steps work on typed state. The saga's input is the first state. An action's output is the properties that it has
 /// changed, so the changes of parallel steps are merged. If two change the same property, the saga reports a conflict.
@@ -41,7 +30,7 @@ public sealed class SagaDefinition<TState>
 
     /// <summary>The steps whose outputs come from outside, with the types that read them.</summary>
     private IReadOnlyList<(string Step, Type Data)> _received = [];
-    private Action<ISagaServices>? _ensure;
+    private Action<SagaServices>? _ensure;
     private SagaDefinition _definition;
 
     internal SagaDefinition(SagaDefinition definition, JsonSerializerOptions? json) =>
@@ -163,7 +152,7 @@ public sealed class SagaDefinition<TState>
         return next;
     }
 
-    internal SagaDefinition Build(ISagaServices? services)
+    internal SagaDefinition Build(SagaServices? services)
     {
         _ensure?.Invoke(services!);
         var fold = NewFold();

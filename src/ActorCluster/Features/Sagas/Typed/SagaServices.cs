@@ -1,13 +1,14 @@
-using ActorCluster.Sagas;
+using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster.Sagas;
 
-/// <summary>The host's services, for the steps of sagas with typed state.</summary>
-internal sealed class SagaServices(IServiceProvider services) : ISagaServices
+/// <summary>Makes instances of an application's classes for steps, from the host's services.</summary>
+internal sealed class SagaServices(IServiceProvider services)
 {
     private readonly IServiceScopeFactory _scopes = services.GetRequiredService<IServiceScopeFactory>();
 
+    /// <exception cref="InvalidOperationException">A service that the class needs is not registered.</exception>
     public void Ensure<T>()
         where T : class => ScopedInstance.EnsureServicesOf<T>(services);
 

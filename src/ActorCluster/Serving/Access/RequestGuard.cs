@@ -2,8 +2,10 @@ using System.Buffers;
 using System.Diagnostics;
 using System.IO.Pipelines;
 using ActorCluster.Auth;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Grpc;
+using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -11,10 +13,40 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Access;
 
-/// <summary>Checks every gRPC call against its method's <see cref="AccessRule"/>, before <paramref name="next"/> sees it.</summary>
-internal sealed class GrpcGuard(Func<HttpContext, GrpcRoute, RequestTarget, Task> next)
+/// <summary>Checks every HTTP request and gRPC call against its route's <see cref="AccessRule"/>, before a handler sees it.</summary>
+internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, Task> answerGrpc)
 {
-    public Task PassAsync(HttpContext context, GrpcRoute method, RequestTarget target)
+    public static async Task PassHttpAsync(HttpContext context, HttpRoute route, RequestTarget target, RequestDelegate next)
+    {
+        var rule = route.Access;
+        var replica = target.Replica;
+
+        // Taken before the check, which may wait: a change meanwhile must start the guard, too.
+        var auth = replica.View.Auth.Current;
+        var isStream = rule.IsStream?.Invoke(context.Request) == true;
+        if (rule.NeedsLoginAt(replica) && !replica.Gate.IsOpenTo(context) && (auth.State.IsEnabled || !rule.IsDiagnosis))
+        {
+            var isRead = route.About is { IsRead: true } || HttpMethods.IsGet(route.Method);
+            var level = rule.IsLocal || isStream ? Consistency.Local
+                : isRead ? AccessRule.LevelOfRead(context, Consistency.Linearizable)
+                : Consistency.Linearizable;
+            try
+            {
+                await AdmitAsync(context, rule, target, level, message: null);
+            }
+            catch (AccessRefusedException refusal)
+            {
+                await RefuseAsync(context, refusal);
+                return;
+            }
+
+            Caller.RequestUser.Value = context.Features.Get<Caller>()?.Login.User;
+        }
+
+        await (rule.MayWait || isStream ? LongRequests.AnswerAsync(context, rule, auth.WhenReplaced, next) : next(context));
+    }
+
+    public Task PassGrpcAsync(HttpContext context, GrpcRoute method, RequestTarget target)
     {
         if (LeaderLoss.RefusalOf(target.Replica, context.Request) is { } refusal)
         {
@@ -22,7 +54,30 @@ internal sealed class GrpcGuard(Func<HttpContext, GrpcRoute, RequestTarget, Task
             return Task.CompletedTask;
         }
 
-        return target.Replica.Gate.IsOpenTo(context) ? next(context, method, target) : CheckAsync(context, method, target);
+        return target.Replica.Gate.IsOpenTo(context) ? answerGrpc(context, method, target) : CheckAsync(context, method, target);
+    }
+
+    private static ValueTask AdmitAsync(HttpContext context, AccessRule rule, RequestTarget target, ReadDemand level, IMessage? message) =>
+        target.Replica.Gate.AdmitAsync(
+            context, target.CertificateOf(context), level, caller => rule.Check(caller, context, message), rule.IsDiagnosis);
+
+    private static Task RefuseAsync(HttpContext context, AccessRefusedException refusal)
+    {
+        if (refusal.Code == GrpcStatusCode.PermissionDenied)
+        {
+            return HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, ErrorCodes.PermissionDenied, refusal.Detail!);
+        }
+
+        if (refusal.Code == GrpcStatusCode.NotFound)
+        {
+            return HttpReplies.FailAsync(context, StatusCodes.Status404NotFound, ErrorCodes.NotFound, refusal.Detail!);
+        }
+
+        // A script has a login form of its own, which the browser's dialog for Basic would cover.
+        context.Response.Headers.WWWAuthenticate = context.Request.Headers.XRequestedWith.Count > 0
+            ? "Bearer realm=\"actorcluster\""
+            : "Basic realm=\"actorcluster\", charset=\"UTF-8\"";
+        return HttpReplies.FailAsync(context, StatusCodes.Status401Unauthorized, ErrorCodes.Unauthenticated, refusal.Detail!);
     }
 
     private static void Refuse(HttpContext context, GrpcException refusal, Replica replica, TimeSpan after)
@@ -50,23 +105,22 @@ internal sealed class GrpcGuard(Func<HttpContext, GrpcRoute, RequestTarget, Task
                 break;
         }
 
-        await next(context, method, target);
+        await answerGrpc(context, method, target);
     }
 
     private static async ValueTask<GrpcException?> RefusalAsync(HttpContext context, AccessRule rule, RequestTarget target)
     {
         try
         {
-            var certificate = target.CertificateOf(context);
             if (rule.Parser is not null && context.Request.Headers.GrpcEncoding == "gzip")
             {
                 // A few bytes can unpack to megabytes: only for a caller who is logged in.
-                await target.Replica.Gate.AdmitAsync(context, certificate, Consistency.Local, _ => default);
+                await AdmitAsync(context, AccessRule.AnyUser, target, Consistency.Local, message: null);
             }
 
             var message = rule.Parser is null ? null : await PeekAsync(context, rule.Parser, target);
             var level = rule.Level?.Invoke(context, message!) ?? (rule.IsLocal ? Consistency.Local : Consistency.Linearizable);
-            await target.Replica.Gate.AdmitAsync(context, certificate, level, caller => rule.Check(caller, context, message));
+            await AdmitAsync(context, rule, target, level, message);
             return null;
         }
         catch (ReadUnavailableException e)
