@@ -5,6 +5,13 @@ internal delegate T FieldReader<T>(ref CompactReader reader);
 /// <summary>Optional values, lists and maps in the format of <see cref="CompactReader"/>.</summary>
 internal static class FieldCoding
 {
+    /// <summary>Reads a value from the beginning of the bytes, and ignores any that follow it.</summary>
+    public static T Decode<T>(ReadOnlyMemory<byte> bytes, FieldReader<T> read)
+    {
+        var reader = new CompactReader(bytes);
+        return read(ref reader);
+    }
+
     public static void Optional<T>(this RecordWriter writer, T? value, Action<RecordWriter, T> write)
         where T : class
     {

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace ActorCluster.Core.Storage;
 
-/// <summary>Rows that hold one number. A missing row counts as zero.</summary>
+/// <summary>Rows that hold numbers. A count is one number, and a missing row counts as zero.</summary>
 internal static class StoreCounts
 {
     public static long Count(this IStoreReader store, Table table, ReadOnlySpan<byte> key) =>
@@ -32,5 +32,13 @@ internal static class StoreCounts
         }
 
         return count;
+    }
+
+    /// <summary>Writes varints, which a <see cref="CompactReader"/> reads. Such a row is no count.</summary>
+    public static void PutNumbers(this IStore store, Table table, ReadOnlySpan<byte> key, params ReadOnlySpan<long> numbers)
+    {
+        var row = new RecordWriter();
+        row.Numbers(numbers);
+        store.Put(table, key, row.Written.Span);
     }
 }

@@ -28,17 +28,13 @@ internal static class ChangeCoding
         return writer.Length > 0 ? writer.Written.ToArray() : null;
     }
 
-    public static TopicChange WithLaterOptions(TopicChange change, ReadOnlyMemory<byte> bytes)
+    public static TopicChange WithLaterOptions(TopicChange change, ReadOnlyMemory<byte> bytes) => Whole(bytes, (ref from) => change switch
     {
-        var reader = new CompactReader(bytes);
-        return Whole(change switch
-        {
-            _ when bytes.IsEmpty => change,
-            ConfigureTopic topic => topic with { Options = topic.Options with { IndexByKey = reader.Flag() } },
-            ConfigureGroup group => group with { Options = group.Options with { Filter = GroupFilter.Read(ref reader) } },
-            _ => change,
-        }, reader);
-    }
+        _ when bytes.IsEmpty => change,
+        ConfigureTopic topic => topic with { Options = topic.Options with { IndexByKey = from.Flag() } },
+        ConfigureGroup group => group with { Options = group.Options with { Filter = GroupFilter.Read(ref from) } },
+        _ => change,
+    });
 
     public static ReadOnlyMemory<byte> Encode(RequireDelivery required)
     {
@@ -48,13 +44,8 @@ internal static class ChangeCoding
         return writer.Written;
     }
 
-    public static RequireDelivery DecodeDelivery(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new CompactReader(bytes);
-        return Whole(
-            new RequireDelivery(reader.Text(), reader.Text(), reader.Text(), reader.Number(), reader.Number(), (int)reader.Number()),
-            reader);
-    }
+    public static RequireDelivery DecodeDelivery(ReadOnlyMemory<byte> bytes) => Whole(bytes, (ref from) =>
+        new RequireDelivery(from.Text(), from.Text(), from.Text(), from.Number(), from.Number(), (int)from.Number()));
 
     public static ReadOnlyMemory<byte> Encode(DeclareInterest declare)
     {
@@ -66,13 +57,8 @@ internal static class ChangeCoding
         return writer.Written;
     }
 
-    public static DeclareInterest DecodeInterest(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new CompactReader(bytes);
-        var declare = new DeclareInterest(
-            reader.Text(), reader.Text(), reader.Text(), GroupFilter.ReadOptional(ref reader), reader.Texts());
-        return Whole(declare with { MayCreate = reader.Flag() }, reader);
-    }
+    public static DeclareInterest DecodeInterest(ReadOnlyMemory<byte> bytes) => Whole<DeclareInterest>(bytes, (ref from) =>
+        new(from.Text(), from.Text(), from.Text(), GroupFilter.ReadOptional(ref from), from.Texts()) { MayCreate = from.Flag() });
 
     public static ReadOnlyMemory<byte> Encode(StreamOperation operation)
     {
@@ -91,18 +77,21 @@ internal static class ChangeCoding
         return writer.Written;
     }
 
-    public static StreamOperation DecodeStream(ReadOnlyMemory<byte> bytes)
+    public static StreamOperation DecodeStream(ReadOnlyMemory<byte> bytes) => Whole<StreamOperation>(bytes, (ref from) =>
     {
-        var reader = new CompactReader(bytes);
-        var (topic, key) = (reader.Text(), reader.Text());
-        return Whole<StreamOperation>(reader.Number() switch
+        var (topic, key) = (from.Text(), from.Text());
+        return from.Number() switch
         {
             0 => new EraseStream(topic, key),
-            1 => new SaveStreamSnapshot(topic, key, reader.Number(), new(reader.Text(), reader.Number(), reader.Text(), reader.Bytes())),
+            1 => new SaveStreamSnapshot(topic, key, from.Number(), new(from.Text(), from.Number(), from.Text(), from.Bytes())),
             var verb => throw new FormatException($"a change of a stream has no verb {verb}"),
-        }, reader);
-    }
+        };
+    });
 
-    public static T Whole<T>(T decoded, CompactReader rest) =>
-        rest.IsAtEnd ? decoded : throw new FormatException($"a {typeof(T).Name} has an unknown part");
+    public static T Whole<T>(ReadOnlyMemory<byte> bytes, FieldReader<T> read)
+    {
+        var reader = new CompactReader(bytes);
+        var decoded = read(ref reader);
+        return reader.IsAtEnd ? decoded : throw new FormatException($"a {typeof(T).Name} has an unknown part");
+    }
 }

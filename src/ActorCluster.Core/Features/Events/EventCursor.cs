@@ -186,12 +186,6 @@ internal sealed class EventCursor : IRecordSource
         };
     }
 
-    private static void WriteNumbers(RecordWriter block, EventRecord kind, params ReadOnlySpan<long> numbers)
-    {
-        block.Octet((byte)kind);
-        block.Numbers(numbers);
-    }
-
     private void Capture(Topic topic)
     {
         var (log, options) = (topic.Log, topic.Options);
@@ -209,7 +203,7 @@ internal sealed class EventCursor : IRecordSource
             options.MaxAgeMs, options.MaxBytes, options.MaxEvents, options.RemoveConsumed ? 1 : 0, options.DuplicateWindowMs,
         ];
         _runs.Enqueue((isPlain ? 0 : 1, (block, _) => WriteNamed(block, EventRecord.Topic, topic.Name, head)));
-        _runs.Enqueue((hasExtras ? 1 : 0, (block, _) => WriteNumbers(block, EventRecord.TopicExtras, extras)));
+        _runs.Enqueue((hasExtras ? 1 : 0, (block, _) => block.Numbers([(byte)EventRecord.TopicExtras, .. extras])));
         _runs.Enqueue((chunks.Length, (block, i) => WriteChunk(block, chunks[i])));
         _runs.Enqueue((tail.Length, (block, i) => WriteEvent(block, topic.Name, tail[i], beginsTopic: isPlain && i == 0)));
     }
@@ -245,7 +239,7 @@ internal sealed class EventCursor : IRecordSource
             block.Numbers(_fileNumbers![place.File], place.Position, place.Length);
             if (chunk.Erased.Count > 0)
             {
-                WriteNumbers(block, EventRecord.Erased, [chunk.Erased.Count, .. chunk.Erased]);
+                block.Numbers([(byte)EventRecord.Erased, chunk.Erased.Count, .. chunk.Erased]);
             }
         }
         else

@@ -114,16 +114,9 @@ internal sealed class KeyIndex(Topic topic)
         return low;
     }
 
-    public StreamSnapshot? FindSnapshot(string key, string name)
-    {
-        if (Store.Get(EventTables.Snapshots, KeyOf(key).Text(name)) is not { } row)
-        {
-            return null;
-        }
-
-        var reader = new CompactReader(row);
-        return new(name, reader.Number(), reader.Text(), reader.Bytes());
-    }
+    public StreamSnapshot? FindSnapshot(string key, string name) => Store.Get(EventTables.Snapshots, KeyOf(key).Text(name)) is { } row
+        ? FieldCoding.Decode(row, (ref from) => new StreamSnapshot(name, from.Number(), from.Text(), from.Bytes()))
+        : null;
 
     public void Save(string key, StreamSnapshot snapshot)
     {
@@ -141,7 +134,7 @@ internal sealed class KeyIndex(Topic topic)
         long[] offsets = [.. Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)).Select(row => new CompactReader(row.Value).Number())];
         if (offsets.Length > 0)
         {
-            Store.Put(EventTables.ErasedVersions, HashOf(key), RowOf(VersionOf(key) + 1).Written.Span);
+            Store.PutNumbers(EventTables.ErasedVersions, HashOf(key), VersionOf(key) + 1);
         }
 
         topic.Erase(offsets);
@@ -178,7 +171,7 @@ internal sealed class KeyIndex(Topic topic)
         {
             if (new CompactReader(row.Value).Number() is var offset && offsets.Contains(offset))
             {
-                Store.Put(EventTables.Entries, row.Key, RowOf(offset).Written.Span);
+                Store.PutNumbers(EventTables.Entries, row.Key, offset);
             }
         }
     }
@@ -191,7 +184,8 @@ internal sealed class KeyIndex(Topic topic)
             return;
         }
 
-        var (version, row) = (VersionOf(added.Key) + 1, RowOf(added.Offset.Value));
+        var (version, row) = (VersionOf(added.Key) + 1, new RecordWriter());
+        row.Number(added.Offset.Value);
         if (EventChunk.SizeOf(added) <= MaxCopiedBytes)
         {
             row.Expect((int)EventChunk.SizeOf(added) + 64);
@@ -199,15 +193,8 @@ internal sealed class KeyIndex(Topic topic)
         }
 
         var key = KeyOf(added.Key);
-        Store.Put(EventTables.Versions, key, RowOf(version).Written.Span);
+        Store.PutNumbers(EventTables.Versions, key, version);
         Store.Put(EventTables.Entries, key.Number(version), row.Written.Span);
-    }
-
-    private static RecordWriter RowOf(long number)
-    {
-        var row = new RecordWriter();
-        row.Number(number);
-        return row;
     }
 
     private StoreKey HashOf(string key) => new StoreKey().Text(topic.Name).Number((long)GroupMembers.HashOf(key));

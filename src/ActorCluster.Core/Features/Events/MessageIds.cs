@@ -45,9 +45,7 @@ internal sealed class MessageIds(IStore store, string topic)
         return _oldest.ToArray().Concat(pages).Concat(_newest.ToArray());
     }
 
-    /// <summary>The offset of the event with this ID, if it was published after a time.</summary>
-    public long? Find(string id, long afterUnixMs) => EntryOf(id, afterUnixMs)?.Offset;
-
+    /// <summary>The entry of the event with this ID, if it was published after a time.</summary>
     public SeenId? EntryOf(string id, long afterUnixMs)
     {
         if (id.Length == 0 || _oldest.Count == 0 || store.Get(ById, KeyOf(id)) is not { } row)

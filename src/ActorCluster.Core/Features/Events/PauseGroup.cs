@@ -7,11 +7,8 @@ public sealed record PauseGroup(string Topic, string Group, bool IsPaused) : Gro
 
     int IHandCoded.Kind => Kind;
 
-    internal static PauseGroup Decode(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new CompactReader(bytes);
-        return ChangeCoding.Whole(new PauseGroup(reader.Text(), reader.Text(), reader.Flag()), reader);
-    }
+    internal static PauseGroup Decode(ReadOnlyMemory<byte> bytes) =>
+        ChangeCoding.Whole(bytes, (ref from) => new PauseGroup(from.Text(), from.Text(), from.Flag()));
 
     void IHandCoded.Write(RecordWriter writer)
     {

@@ -170,7 +170,7 @@ internal sealed class Topic(string name, EventStore store)
         for (var i = 0; i < offsets.Length; i++)
         {
             var added = publish.Events[i];
-            if (Ids.Find(added.MessageId, windowBegin) is { } known)
+            if (Ids.EntryOf(added.MessageId, windowBegin) is { Offset: var known })
             {
                 (offsets[i], duplicates) = (known, duplicates + 1);
                 continue;

@@ -39,7 +39,7 @@ internal readonly struct Producers(RuleContext context)
         }
 
         var id = Math.Max(context.NowUnixMs, NumbersAt(Known, new()) is [var last] ? last + 1 : 0);
-        Store.PutNumbers(Known, new(), id);
+        Store.PutNumbers(Known, new StoreKey(), id);
         Use(id, wasForgotten: 0);
         return id;
     }

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Storage;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
@@ -21,20 +23,8 @@ public readonly record struct KeyRange(ReadOnlyMemory<byte> Key, ReadOnlyMemory<
     public static KeyRange From(ReadOnlyMemory<byte> key) => new(key, FromKeyOn);
 
     /// <summary>All keys that begin with <paramref name="prefix"/>; an empty prefix means all keys.</summary>
-    public static KeyRange Prefix(ReadOnlyMemory<byte> prefix)
-    {
-        // The end is the prefix with its last byte that can grow grown, and cut after it: "a\xff" ends at "b".
-        for (var i = prefix.Length - 1; i >= 0; i--)
-        {
-            if (prefix.Span[i] == byte.MaxValue)
-                continue;
-            var end = prefix[..(i + 1)].ToArray();
-            end[i]++;
-            return new(prefix, end);
-        }
-
-        return From(prefix.IsEmpty ? FromKeyOn : prefix);
-    }
+    public static KeyRange Prefix(ReadOnlyMemory<byte> prefix) =>
+        StoreKey.PrefixEnd(prefix.Span) is { Length: > 0 } end ? new(prefix, end) : From(prefix.IsEmpty ? FromKeyOn : prefix);
 
     public bool Contains(ReadOnlySpan<byte> key)
     {

@@ -17,11 +17,8 @@ internal readonly record struct LeaseClock(long Stamp, long Ms)
 {
     public static readonly Table Table = new(200);
 
-    public static LeaseClock Read(IStoreReader rows, long id = 0)
-    {
-        var reader = new CompactReader(rows.Get(Table, new StoreKey().Number(id)) ?? [0, 0]);
-        return new(reader.Number(), reader.Number());
-    }
+    public static LeaseClock Read(IStoreReader rows, long id = 0) =>
+        FieldCoding.Decode(rows.Get(Table, new StoreKey().Number(id)) ?? [0, 0], (ref row) => new LeaseClock(row.Number(), row.Number()));
 
     /// <summary>All recorded deadlines, also those that a renewal has voided.</summary>
     public IEnumerable<LeaseRest> Rests(IStoreReader rows)
@@ -36,13 +33,7 @@ internal readonly record struct LeaseClock(long Stamp, long Ms)
         }
     }
 
-    public void Write(IStore store, long id = 0)
-    {
-        var row = new RecordWriter();
-        row.Number(Stamp);
-        row.Number(Ms);
-        store.Put(Table, new StoreKey().Number(id), row.Written.Span);
-    }
+    public void Write(IStore store, long id = 0) => store.PutNumbers(Table, new StoreKey().Number(id), Stamp, Ms);
 }
 
 /// <summary>The time that a grant or renewal has left.</summary>

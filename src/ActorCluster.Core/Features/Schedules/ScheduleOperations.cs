@@ -120,7 +120,4 @@ internal sealed record AdvanceSchedule(string Name, long Stamp, long DueUnixMs, 
 internal sealed record ScheduleChanged(StoredSchedule? Schedule) : LocalResult;
 
 /// <summary>Published after a batch that has changed a schedule.</summary>
-internal sealed record SchedulesTouched
-{
-    public static SchedulesTouched Instance { get; } = new();
-}
+internal sealed record SchedulesTouched;

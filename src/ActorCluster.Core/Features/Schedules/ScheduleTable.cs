@@ -4,7 +4,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Schedules;
 
 /// <summary>The schedules in the store.</summary>
-internal sealed class ScheduleTable : IStatePart<ScheduleTable>
+internal sealed class ScheduleTable(RuleContext context) : IStatePart<ScheduleTable>
 {
     private const int MaxRecent = 20;
 
@@ -14,17 +14,9 @@ internal sealed class ScheduleTable : IStatePart<ScheduleTable>
     /// <summary>A <see cref="TimerQueue"/> of names, by <see cref="StoredSchedule.DueUnixMs"/>.</summary>
     private static readonly Table Timers = new(161);
 
-    private readonly RuleContext _context;
-    private readonly TimerQueue _timers;
+    private readonly TimerQueue _timers = new(context.Store, Timers);
 
-    private ScheduleTable(RuleContext context)
-    {
-        _context = context;
-        _timers = new TimerQueue(context.Store, Timers);
-        Totals = new ScheduleTotals(context.Store);
-    }
-
-    public ScheduleTotals Totals { get; }
+    public ScheduleTotals Totals { get; } = new(context.Store);
 
     public long? NextDueUnixMs => _timers.NextDueUnixMs;
 
@@ -41,7 +33,7 @@ internal sealed class ScheduleTable : IStatePart<ScheduleTable>
             : store.Rows(Rows, from, to).Select(row => ScheduleCoding.ReadRow(Encoding.UTF8.GetString(row.Key), row.Value));
     }
 
-    public StoredSchedule? Find(string name) => _context.Store.Get(Rows, KeyOf(name)) is { } row ? ScheduleCoding.ReadRow(name, row) : null;
+    public StoredSchedule? Find(string name) => context.Store.Get(Rows, KeyOf(name)) is { } row ? ScheduleCoding.ReadRow(name, row) : null;
 
     public List<StoredSchedule> Due(long nowUnixMs, int limit) =>
         _timers.Due(nowUnixMs, limit).ConvertAll(timer => Find(Encoding.UTF8.GetString(timer.Id))!);
@@ -76,22 +68,22 @@ internal sealed class ScheduleTable : IStatePart<ScheduleTable>
         }
 
         Totals.Move(before?.State, after?.State);
-        _context.Notify(SchedulesTouched.Instance);
+        context.Notify(new SchedulesTouched());
         if (after is null)
         {
-            _context.Store.Delete(Rows, key);
+            context.Store.Delete(Rows, key);
             return null;
         }
 
-        var stamped = after with { Stamp = _context.Entry.Index.Value };
-        _context.Store.Put(Rows, key, ScheduleCoding.Row(stamped).Span);
+        var stamped = after with { Stamp = context.Entry.Index.Value };
+        context.Store.Put(Rows, key, ScheduleCoding.Row(stamped).Span);
         return stamped;
     }
 
     /// <summary>Goes on from the corrected time. Otherwise nothing would fire until the false time is reached.</summary>
     public void Shift(TimeShift shift)
     {
-        foreach (var schedule in List(_context.Store, "", ""))
+        foreach (var schedule in List(context.Store, "", ""))
         {
             var settled = shift.OfStamp(schedule.SettledUnixMs);
             Replace(schedule, schedule with { SettledUnixMs = settled, DueUnixMs = schedule.IsPaused ? 0 : shift.ToUnixMs });

@@ -3,7 +3,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Schedules;
 
 /// <summary>Counts schedules by state, and occurrences by outcome. Any thread may read the counts.</summary>
-internal sealed class ScheduleTotals
+internal sealed class ScheduleTotals(IStore store)
 {
     private const int FirstOutcome = 8;
     private const int Slots = 16;
@@ -11,11 +11,7 @@ internal sealed class ScheduleTotals
     /// <summary>One octet → a count: a <see cref="ScheduleState"/>, or 8 plus a <see cref="RunOutcome"/>.</summary>
     private static readonly Table Counts = new(162);
 
-    private readonly IStore _store;
-    private readonly long[] _counts;
-
-    public ScheduleTotals(IStore store) =>
-        (_store, _counts) = (store, [.. Enumerable.Range(0, Slots).Select(slot => store.Count(Counts, [(byte)slot]))]);
+    private readonly long[] _counts = [.. Enumerable.Range(0, Slots).Select(slot => store.Count(Counts, [(byte)slot]))];
 
     public long this[ScheduleState state] => _counts[(int)state];
 
@@ -36,5 +32,5 @@ internal sealed class ScheduleTotals
         }
     }
 
-    private void AddTo(int slot, long change) => _store.SetCount(Counts, [(byte)slot], _counts[slot] += change);
+    private void AddTo(int slot, long change) => store.SetCount(Counts, [(byte)slot], _counts[slot] += change);
 }

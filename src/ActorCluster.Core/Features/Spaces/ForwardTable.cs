@@ -53,11 +53,7 @@ internal static class ForwardTable
         return writer;
     }
 
-    private static ForwardRule Read(byte[] row)
-    {
-        var reader = new CompactReader(row);
-        return Read(ref reader);
-    }
+    private static ForwardRule Read(byte[] row) => FieldCoding.Decode(row, Read);
 
     private static ForwardRule Read(ref CompactReader reader) =>
         new(reader.Text(), reader.Text(), reader.Text(), reader.Number()) { Position = reader.Number(), PositionUnixMs = reader.Number() };

@@ -62,11 +62,7 @@ internal static class SubscriptionCoding
         return writer.Written;
     }
 
-    public static Subscription ReadRow(byte[] row)
-    {
-        var reader = new CompactReader(row);
-        return Read(ref reader);
-    }
+    public static Subscription ReadRow(byte[] row) => FieldCoding.Decode(row, Read);
 
     private static Subscription Read(ref CompactReader reader)
     {

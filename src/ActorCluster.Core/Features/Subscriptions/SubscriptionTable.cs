@@ -21,13 +21,13 @@ internal static class SubscriptionTable
     public static void Put(RuleContext context, Subscription subscription)
     {
         Rows.Put(context, KeyOf(subscription.Topic, subscription.Group), SubscriptionCoding.Row(subscription).Span);
-        context.Notify(SubscriptionsTouched.Instance);
+        context.Notify(new SubscriptionsTouched());
     }
 
     public static void Delete(RuleContext context, string topic, string group)
     {
         Rows.Delete(context, KeyOf(topic, group));
-        context.Notify(SubscriptionsTouched.Instance);
+        context.Notify(new SubscriptionsTouched());
     }
 
     private static StoreKey KeyOf(string topic, string group) => new StoreKey().Text(topic).Text(group);
@@ -51,7 +51,4 @@ internal sealed record SubscriptionQuery(string Topic, string Group) : RuleQuery
 internal sealed record FoundSubscriptions(IReadOnlyList<Subscription> Subscriptions) : QueryResult;
 
 /// <summary>Published after a batch that has put or deleted a subscription.</summary>
-internal sealed record SubscriptionsTouched
-{
-    public static SubscriptionsTouched Instance { get; } = new();
-}
+internal sealed record SubscriptionsTouched;

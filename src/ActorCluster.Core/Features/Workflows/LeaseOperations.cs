@@ -119,11 +119,7 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
         var parts = lease.PartBytes > 0 ? workflows.Store.RowsWithPrefix(WorkflowTables.Parts, WorkflowTables.KeyOf(lease.Number)) : null;
         Record(workflows, lease, parts is null ? Events : [.. parts.SelectMany(EventsIn), .. Events]);
 
-        static WorkflowEvent[] EventsIn(StoreRow part)
-        {
-            var reader = new CompactReader(part.Value);
-            return reader.List(EventCoding.Read);
-        }
+        static WorkflowEvent[] EventsIn(StoreRow part) => FieldCoding.Decode(part.Value, (ref from) => from.List(EventCoding.Read));
     }
 
     /// <summary>Before log format 7, the instance fails too. The failure then stays in the inbox, so that a rewind finds it.</summary>

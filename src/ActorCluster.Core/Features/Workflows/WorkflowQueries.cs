@@ -51,15 +51,11 @@ internal sealed record WorkflowInfo(
 
 internal sealed record WorkflowQuery(string Id, bool WithPayloads) : RuleQuery
 {
-    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
-        (new WorkflowFound(new InfoReader(context.Store, WithPayloads).Find(Id)), null);
-}
+    /// <summary>Null to leave out what the instance waits for. Finding that may take its whole history.</summary>
+    public WaitDepth? Waits { get; init; }
 
-/// <summary>Like <see cref="WorkflowQuery"/>, with what the instance waits for. That may take its whole history.</summary>
-internal sealed record WorkflowWaitsQuery(string Id, WaitDepth Waits, bool WithPayloads) : RuleQuery
-{
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
-        (new DeferredResult(context.Store, rows => (Read(rows), null)), null);
+        (Waits is null ? Read(context.Store) : new DeferredResult(context.Store, rows => (Read(rows), null)), null);
 
     private WorkflowFound Read(IStoreReader rows) => new(new InfoReader(rows, WithPayloads) { Depth = Waits }.Find(Id));
 }

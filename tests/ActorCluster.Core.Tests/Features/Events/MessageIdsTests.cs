@@ -38,7 +38,8 @@ public sealed class MessageIdsTests
             }
 
             var (id, after) = (AnyId(), now - random.Next(2 * window));
-            Assert.Equal(_byId.TryGetValue(id, out var seen) && seen.AtUnixMs > after ? seen.Offset : null, _ids.Find(id, after));
+            long? expected = _byId.TryGetValue(id, out var seen) && seen.AtUnixMs > after ? seen.Offset : null;
+            Assert.Equal(expected, _ids.EntryOf(id, after)?.Offset);
             Assert.Equal(_byAge.TryPeek(out var oldest) ? Math.Min(now, oldest.AtUnixMs + 60_000) : null, _ids.NextToForgetUnixMs);
             Assert.Equal(_byAge.Count, _ids.Count);
             if (step % 500 == 0)

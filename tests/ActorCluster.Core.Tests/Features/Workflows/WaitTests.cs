@@ -184,7 +184,7 @@ public sealed class WaitTests
     }
 
     private IReadOnlyList<Wait> Waits(string id, WaitDepth? depth = null) =>
-        _rig.Ask<WorkflowFound>(new WorkflowWaitsQuery(id, depth ?? WaitDepth.ForOne, WithPayloads: false)).Workflow!.Waits;
+        _rig.Ask<WorkflowFound>(new WorkflowQuery(id, WithPayloads: false) { Waits = depth ?? WaitDepth.ForOne }).Workflow!.Waits;
 
     private Wait Only(string id) => Assert.Single(Waits(id));
 

@@ -22,11 +22,4 @@ internal static class PartitionTables
 
     /// <summary>Group, topic, partition → offset, log offset, metadata.</summary>
     public static readonly Table Commits = new(180);
-
-    public static void PutNumbers(this IStore store, Table table, StoreKey key, params ReadOnlySpan<long> numbers)
-    {
-        var row = new RecordWriter();
-        row.Numbers(numbers);
-        store.Put(table, key, row.Written.Span);
-    }
 }

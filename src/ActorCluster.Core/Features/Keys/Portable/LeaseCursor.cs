@@ -47,17 +47,17 @@ internal sealed class LeaseCursor(KvStore store, bool isCheckpoint) : IRecordSou
         while (_rows is not null && (_leases ??= LeaseTable.All(_rows).GetEnumerator()).MoveNext())
         {
             var lease = _leases.Current;
-            Write(block, Lease, lease.Id, lease.TtlSeconds, lease.Stamp);
+            block.Numbers(Lease, lease.Id, lease.TtlSeconds, lease.Stamp);
             if (block.Length >= size)
             {
                 return true;
             }
         }
 
-        Write(block, LastStamp, [_lastStamp]);
+        block.Numbers(LastStamp, _lastStamp);
         foreach (var alarm in _alarms)
         {
-            Write(block, Alarm, (long)alarm.MemberId, alarm.Kind);
+            block.Numbers(Alarm, (long)alarm.MemberId, alarm.Kind);
         }
 
         return false;
@@ -68,11 +68,5 @@ internal sealed class LeaseCursor(KvStore store, bool isCheckpoint) : IRecordSou
     {
         _leases?.Dispose();
         _rows?.Dispose();
-    }
-
-    private static void Write(RecordWriter block, byte kind, params ReadOnlySpan<long> numbers)
-    {
-        block.Octet(kind);
-        block.Numbers(numbers);
     }
 }

@@ -63,12 +63,8 @@ internal readonly record struct KeyReader(
     /// <summary>Every version that a read up to a revision can see, by key and then oldest first.</summary>
     public IEnumerable<KeyValue> Versions(Revision through)
     {
-        foreach (var version in Rows.ScanVersions())
-        {
-            if (version.Until > Compacted && version.Pair.ModRevision <= through)
-            {
-                yield return Rows.LoadValue(version);
-            }
-        }
+        var (rows, compacted) = (Rows, Compacted);
+        return rows.ScanVersions().Where(each => each.Until > compacted && each.Pair.ModRevision <= through)
+            .Select(each => rows.LoadValue(each));
     }
 }

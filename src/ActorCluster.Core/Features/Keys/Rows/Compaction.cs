@@ -44,19 +44,8 @@ internal sealed class Compaction(IStore store, Revision revision)
         };
     }
 
-    public void Save()
-    {
-        var row = new RecordWriter();
-        row.Number(Bytes);
-        row.Number(DeletionBytes);
-        if (_next is { } next)
-        {
-            row.Number(next.Revision.Value);
-            row.Number(next.Place);
-        }
-
-        store.Put(KeyTables.Progress, [0], row.Written.Span);
-    }
+    public void Save() => store.PutNumbers(
+        KeyTables.Progress, [0], _next is { } next ? [Bytes, DeletionBytes, next.Revision.Value, next.Place] : [Bytes, DeletionBytes]);
 
     public void Begin(Revision through)
     {

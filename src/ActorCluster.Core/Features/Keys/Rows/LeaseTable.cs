@@ -14,11 +14,11 @@ internal sealed class LeaseTable(IStore store)
     public long LastStamp { get; set; }
 
     public static KeyLease? Find(IStoreReader rows, long id) =>
-        rows.Get(KeyTables.Leases, new StoreKey().Number(id)) is { } row ? Read(id, row) : null;
+        rows.Get(KeyTables.Leases, new StoreKey().Number(id)) is { } row ? Read(id, new(row)) : null;
 
     /// <summary>All leases, in the order of their IDs.</summary>
     public static IEnumerable<KeyLease> All(IStoreReader rows) =>
-        rows.Rows(KeyTables.Leases, [], []).Select(row => Read(new StoreKeyReader(row.Key).Number(), row.Value));
+        rows.Rows(KeyTables.Leases, [], []).Select(row => Read(new StoreKeyReader(row.Key).Number(), new(row.Value)));
 
     public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(IStoreReader rows, long id) =>
         rows.RowsWithPrefix(KeyTables.LeaseKeys, new StoreKey().Number(id)).Select(row => (ReadOnlyMemory<byte>)row.Key[sizeof(long)..]);
@@ -46,9 +46,5 @@ internal sealed class LeaseTable(IStore store)
         store.Delete(LeaseClock.Table, _key);
     }
 
-    private static KeyLease Read(long id, byte[] row)
-    {
-        var reader = new CompactReader(row);
-        return new KeyLease(id, reader.Number(), reader.Number());
-    }
+    private static KeyLease Read(long id, CompactReader row) => new(id, row.Number(), row.Number());
 }

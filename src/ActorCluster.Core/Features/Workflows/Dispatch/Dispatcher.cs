@@ -38,8 +38,7 @@ internal sealed class Dispatcher
         Late = new(context);
         foreach (var row in _store.Rows(WorkflowTables.Workers, [], []))
         {
-            var reader = new CompactReader(row.Value);
-            var worker = Worker.Read(ref reader);
+            var worker = FieldCoding.Decode(row.Value, Worker.Read);
             _workers[worker.Id] = new(worker);
         }
 

@@ -14,7 +14,7 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
     private readonly Dictionary<QueueName, bool> _isServed = [];
 
     private Dictionary<long, WorkerSlots> Workers => field ??= rows.Rows(WorkflowTables.Workers, [], [])
-        .Select(row => new WorkerSlots(WorkerIn(row))).ToDictionary(each => each.Worker.Id);
+        .Select(row => new WorkerSlots(FieldCoding.Decode(row.Value, Worker.Read))).ToDictionary(each => each.Worker.Id);
 
     public Wait Of(WorkItem item, FailedAttempts? failures = null)
     {
@@ -79,12 +79,6 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
     /// <summary>The parked items of an instance or an entity.</summary>
     public IEnumerable<WorkItem> ParkedOf(string id) =>
         rows.RowsWithPrefix(WorkflowTables.Parked, WorkflowTables.KeyOf(id)).Select(row => WorkItem.Find(rows, row.Key)!);
-
-    private static Worker WorkerIn(StoreRow row)
-    {
-        var reader = new CompactReader(row.Value);
-        return Worker.Read(ref reader);
-    }
 
     private Wait? BatchOf(string entity) => WorkItem.Find(rows, WorkKey.TurnOf(entity).Encode()) is { } batch ? Of(batch) : null;
 

@@ -99,9 +99,8 @@ internal sealed class WaitText(bool hidesOthers)
 
     private static string Error(WorkflowFailure? failure) => failure is null ? "no error" : Cut($"{failure.Type}: {failure.Message}");
 
-    private static string Cut(string text) => text.Length <= MaxErrorLength
-        ? text
-        : text[..(char.IsHighSurrogate(text[MaxErrorLength - 1]) ? MaxErrorLength - 1 : MaxErrorLength)] + "…";
+    public static string Cut(string text, int maxLength = MaxErrorLength) =>
+        text.Length <= maxLength ? text : text[..(char.IsHighSurrogate(text[maxLength - 1]) ? maxLength - 1 : maxLength)] + "…";
 
     private static string Names(IEnumerable<WorkflowEvent> events)
     {

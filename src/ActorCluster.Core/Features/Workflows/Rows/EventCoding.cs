@@ -14,11 +14,7 @@ internal static class EventCoding
         return writer.Written;
     }
 
-    public static WorkflowEvent Decode(ReadOnlyMemory<byte> bytes)
-    {
-        var reader = new CompactReader(bytes);
-        return Read(ref reader);
-    }
+    public static WorkflowEvent Decode(ReadOnlyMemory<byte> bytes) => FieldCoding.Decode(bytes, Read);
 
     public static void Write(RecordWriter writer, WorkflowEvent item)
     {

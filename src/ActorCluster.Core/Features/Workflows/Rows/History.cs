@@ -57,12 +57,7 @@ internal sealed class History(string id)
         (Events, Bytes) = (0, 0);
     }
 
-    public void Write(RecordWriter writer)
-    {
-        writer.Number(Chunks);
-        writer.Number(Events);
-        writer.Number(Bytes);
-    }
+    public void Write(RecordWriter writer) => writer.Numbers(Chunks, Events, Bytes);
 
     public void Read(ref CompactReader reader) => (Chunks, Events, Bytes) = (reader.Number(), reader.Number(), reader.Number());
 

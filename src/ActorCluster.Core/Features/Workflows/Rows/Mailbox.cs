@@ -72,12 +72,7 @@ internal sealed class Mailbox(string id, byte lane)
         Bytes = 0;
     }
 
-    public void Write(RecordWriter writer)
-    {
-        writer.Number(_first);
-        writer.Number(Count);
-        writer.Number(Bytes);
-    }
+    public void Write(RecordWriter writer) => writer.Numbers(_first, Count, Bytes);
 
     public void Read(ref CompactReader reader) => (_first, Count, Bytes) = (reader.Number(), reader.Number(), reader.Number());
 

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
@@ -26,10 +27,10 @@ internal static class ChangedCode
         var failure = response.LastOrDefault(each => each.Kind == WorkflowEventKind.Ended)?.Failure;
         if (IsMismatch(failure) || (instance.HasHadTurn && MissingCode.Contains(TypeOf(failure))))
         {
-            return Shorten(failure!.Message);
+            return WaitText.Cut(failure!.Message, MaxErrorLength);
         }
 
-        var detail = failure is null ? "" : $", and failed: {Shorten(failure.Message)}";
+        var detail = failure is null ? "" : $", and failed: {WaitText.Cut(failure.Message, MaxErrorLength)}";
         return ReusedNumber(response, instance, store) is { } number ? $"the code has used action number {number} again{detail}" : null;
     }
 
@@ -54,8 +55,4 @@ internal static class ChangedCode
 
     private static IEnumerable<int> NumbersIn(Instance instance, IStoreReader store) =>
         instance.History.Page(store).Events.Where(each => each.IsAction).Select(each => each.TaskId);
-
-    private static string Shorten(string text) => text.Length <= MaxErrorLength
-        ? text
-        : text[..(char.IsHighSurrogate(text[MaxErrorLength - 1]) ? MaxErrorLength - 1 : MaxErrorLength)] + "…";
 }

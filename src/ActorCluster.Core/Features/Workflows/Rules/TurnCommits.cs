@@ -19,13 +19,14 @@ internal sealed class TurnCommits(RuleContext context)
     {
         if (action.Commit is not { } commit)
         {
-            return Failed(action.Failure ?? WorkflowFailure.Permanent("invalid", "the commit is empty"));
+            return Activities.Failed(action.Failure ?? WorkflowFailure.Permanent("invalid", "the commit is empty"));
         }
 
         if (FirstWritten(commit) is { IsEmpty: false } twice)
         {
             var key = Encoding.UTF8.GetString(twice.Span[..Math.Min(twice.Length, MaxKeyBytesShown)]);
-            return Failed(WorkflowFailure.Permanent("conflict", $"another commit of this turn writes key '{key}': await that one first"));
+            var message = $"another commit of this turn writes key '{key}': await that one first";
+            return Activities.Failed(WorkflowFailure.Permanent("conflict", message));
         }
 
         var store = context.Get<KvStore>();
@@ -34,7 +35,7 @@ internal sealed class TurnCommits(RuleContext context)
             .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. commit.Batches]);
         if (rejection is not null)
         {
-            return Failed(WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message));
+            return Activities.Failed(WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message));
         }
 
         _written.UnionWith(WritesOf(commit).Select(NameOf));
@@ -48,8 +49,6 @@ internal sealed class TurnCommits(RuleContext context)
 
     /// <summary>Whether an earlier commit of this entry has written one of the action's keys.</summary>
     public bool Overlaps(WorkflowEvent action) => action.Commit is { } commit && !FirstWritten(commit).IsEmpty;
-
-    private static WorkflowEvent Failed(WorkflowFailure failure) => Activities.Failed(failure);
 
     private static IEnumerable<ReadOnlyMemory<byte>> WritesOf(WorkflowCommit commit) =>
         commit.Puts.Select(put => put.Key).Concat(commit.Deletes.Select(delete => delete.Keys.Key));

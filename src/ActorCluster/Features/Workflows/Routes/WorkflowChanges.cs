@@ -184,7 +184,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
 
     private async Task<WorkflowInfo> FindAsync(string id, CancellationToken cancellation)
     {
-        var query = new WorkflowWaitsQuery(id, WaitDepth.ForChange with { HistoryChunks = long.MaxValue }, WithPayloads: false);
+        var query = new WorkflowQuery(id, WithPayloads: false) { Waits = WaitDepth.ForChange with { HistoryChunks = long.MaxValue } };
         var found = await service.AskAsync<WorkflowFound>(query, Consistency.Linearizable, cancellation);
         return found.Workflow ?? throw new CommandFailedException(Failures.Of(WorkflowNames.NotFound(id)));
     }

@@ -53,7 +53,7 @@ internal sealed class WorkflowsApi(Replica replica)
 
     public Task ShowAsync(HttpContext context) => ReadAsync<WorkflowFound>(
         context,
-        new WorkflowWaitsQuery(IdOf(context), DepthOf(context), WithPayloads: true),
+        new WorkflowQuery(IdOf(context), WithPayloads: true) { Waits = DepthOf(context) },
         found => found.Workflow is { } info ? WorkflowReply.Of(info) : null);
 
     public Task HistoryAsync(HttpContext context) =>
