@@ -78,7 +78,8 @@ internal sealed partial class Topic
             var added = publish.Events[i];
             if (Known(added, nowUnixMs) is { Offset: var known })
             {
-                (offsets[i], duplicates) = (known, duplicates + 1);
+                offsets[i] = known;
+                duplicates++;
                 continue;
             }
 
