@@ -13,6 +13,7 @@ internal sealed class KafkaLoad
     private const int Partitions = 3;
     private const int RecordsOfVisit = 45;
     private const int RecordsOfCommit = 10;
+    private const int FailuresShown = 5;
 
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(200);
@@ -67,9 +68,9 @@ internal sealed class KafkaLoad
         var ofTransactions = await _copying.StopAndJudgeAsync(Count, Patience);
         using var reader = Consumer();
         var stored = All.Sum(partition => reader.QueryWatermarkOffsets(partition, Patience).High.Value);
-        return _broken.FirstOrDefault() ?? ((stored, Consumed, _committed.Sum()) == (Count, Count, Count)
-            ? ofTransactions
-            : $"of {Count} Kafka records, {stored} are stored, {Consumed} consumed and {_committed.Sum()} committed");
+        var counts = $"of {Count} Kafka records, {stored} are stored, {Consumed} consumed and {_committed.Sum()} committed";
+        var isWhole = _broken.IsEmpty && (stored, Consumed, _committed.Sum()) == (Count, Count, Count);
+        return isWhole ? ofTransactions : string.Join('\n', _broken.Take(FailuresShown).Append(counts));
     }
 
     public static Dictionary<string, string> Common(FaultCluster cluster) => new()
@@ -100,11 +101,20 @@ internal sealed class KafkaLoad
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         for (; await pace.WaitForNextTickAsync() && !_stopsProducing; Count++)
         {
-            producer.Produce(new TopicPartition(_name, Count % Partitions), new() { Value = Count / Partitions }, sent =>
-                Require(!sent.Error.IsError && sent.Offset == sent.Value, $"record {sent.Value} got {sent.TopicPartitionOffsetError}"));
+            producer.Produce(new TopicPartition(_name, Count % Partitions), new() { Value = Count / Partitions }, CheckReport);
         }
 
         await Run(() => Require(producer.Flush(Patience) == 0, "the Kafka producer has records that are never acknowledged"));
+    }
+
+    /// <summary>
+    /// If a batch times out and the next one succeeds, librdkafka knows from the sequence numbers that both are stored. It then reports
+    /// the first without an offset. The consumers check the offset of every record.
+    /// </summary>
+    private void CheckReport(DeliveryReport<Null, int> sent)
+    {
+        var isInPlace = sent.Offset == sent.Value || sent.Offset == Offset.Unset;
+        Require(!sent.Error.IsError && isInPlace, $"record {sent.Value} got {sent.TopicPartitionOffsetError}");
     }
 
     private void Consume(int recordsOfVisit)
