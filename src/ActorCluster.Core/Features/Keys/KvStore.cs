@@ -197,6 +197,7 @@ public sealed class KvStore
         _versions.Add(version, previous);
         Hot.Written(version);
         _compaction.Bytes += version.Bytes;
+        _compaction.Creations.Note(version.Position, isCreation: previous is null && !pair.IsDeletion);
         _changesSinceSlice++;
         _lastUnsealed = version;
     }

@@ -88,6 +88,23 @@ public sealed class KeyCostTests
         Assert.Equal(300 << 16, changes.Sum(change => change.Previous!.Value.Length));
     }
 
+    [Fact]
+    public void A_compaction_skips_a_bulk_load_and_removes_the_versions_around_it()
+    {
+        Fill(1);
+        Fill(4100);
+        Fill(10);
+        var bytes = _keys.Store.Bytes;
+
+        Assert.InRange(_rows.ReadsOf(() => _keys.Store.Compact(new(3000))), 1, 20);
+        Assert.Equal(bytes / 4111 * 4110, _keys.Store.Bytes);
+        Assert.InRange(_rows.ReadsOf(() => _keys.Store.Compact(_keys.Store.Revision)), 1, 50);
+        Assert.Equal(bytes / 4111 * 4100, _keys.Store.Bytes);
+        Assert.Equal(
+            Enumerable.Range(0, 4100).Select(key => $"{key:D5}"),
+            _keys.Store.Read(Get("0", "9")).Result!.KeyValues.Select(pair => Text(pair.Key)));
+    }
+
     private void Fill(int keys, int valueBytes = 1)
     {
         for (var key = 0; key < keys; key++)

@@ -12,12 +12,17 @@ internal sealed class Compaction(IStore store, Revision revision)
     /// <summary>Stepping over this much of a value costs about as much as visiting a change.</summary>
     private const int BytesPerStep = 16 << 10;
 
+    /// <summary>The marks of skipped revisions must still be removed.</summary>
+    private const int StepsPerSkip = CreationRuns.Length / 8;
+
     private readonly VersionWriter _versions = new(store);
 
     /// <summary>The next change to visit; null if there is none.</summary>
     private ChangePosition? _next;
 
     public Revision Revision { get; private set; } = revision;
+
+    public CreationRuns Creations { get; } = new();
 
     public bool IsRunning => _next is not null;
 
@@ -56,25 +61,34 @@ internal sealed class Compaction(IStore store, Revision revision)
 
     public void Continue(long steps)
     {
-        if (_next is not { } from)
+        while (steps > 0 && _next is { } from)
         {
-            return;
+            _next = VisitFrom(from, ref steps);
+            RemoveMarks(from.Revision, _next?.Revision ?? Revision);
         }
+    }
 
-        _next = null;
+    /// <summary>Stops when the steps are used up, or to skip a run of creations. Returns where to go on; null at the end.</summary>
+    private ChangePosition? VisitFrom(ChangePosition from, ref long steps)
+    {
         foreach (var change in store.ScanChanges(from, Revision, valuesOf: null))
         {
             if (steps <= 0)
             {
-                _next = change.Version.Position;
-                break;
+                return change.Version.Position;
+            }
+
+            if (Creations.EndOf(change.Version.Position) is { } end)
+            {
+                steps -= StepsPerSkip;
+                return end.Revision <= Revision ? end : null;
             }
 
             Visit(change);
             steps -= 1 + (change.Version.ValueLength / BytesPerStep);
         }
 
-        RemoveMarks(from.Revision, _next?.Revision ?? Revision);
+        return null;
     }
 
     private void Visit(ChangeRow change)
