@@ -16,6 +16,8 @@ namespace ActorCluster.Benchmarks;
 /// </summary>
 internal static class WorkflowsCommand
 {
+    private const int LongSteps = 300;
+
     public static Command Create()
     {
         var seconds = new Option<int>("--seconds") { Description = "How long each figure is measured", DefaultValueFactory = _ => 8 };
@@ -41,7 +43,10 @@ internal static class WorkflowsCommand
                 .AddOrchestratorFunc<int, int>("order", OrderAsync));
             var client = host.Services.GetRequiredService<DurableTaskClient>();
             await SagaLoad.MeasureAsync(
-                "three activities", times, id => RunAsync(client, "order", id, 1), () => ProcessorMs(cluster), unit: "workflow");
+                "three activities", times, id => RunAsync(client, "order", id, 3), () => ProcessorMs(cluster), unit: "workflow");
+            var clock = Stopwatch.StartNew();
+            await RunAsync(client, "order", "long", LongSteps);
+            Console.WriteLine($"{LongSteps} activities in sequence: {clock.Elapsed.TotalSeconds:F1} s");
             await host.StopAsync(CancellationToken.None);
         });
         return command;
@@ -85,12 +90,14 @@ internal static class WorkflowsCommand
         }
     }
 
-    private static async Task<int> OrderAsync(TaskOrchestrationContext context, int number)
+    private static async Task<int> OrderAsync(TaskOrchestrationContext context, int steps)
     {
-        await context.CallActivityAsync("call", "a");
-        await context.CallActivityAsync("call", "b");
-        await context.CallActivityAsync("call", "c");
-        return number;
+        for (var step = 0; step < steps; step++)
+        {
+            await context.CallActivityAsync("call", "a");
+        }
+
+        return steps;
     }
 
     private static async Task<IHost> StartWorkerAsync(LocalCluster cluster, Action<DurableTaskRegistry> tasks)

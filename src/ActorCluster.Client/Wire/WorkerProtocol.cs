@@ -5,6 +5,11 @@ internal static class WorkerProtocol
 {
     public const string Service = "actorcluster.workflows.Workers";
     public const string ReportWork = nameof(ReportWork);
+    public const string CompleteWork = nameof(CompleteWork);
+    public const int MaxCompletions = 256;
+
+    /// <summary>The header of <c>GetWorkItems</c> that asks for notes, and the property of a turn that holds its note.</summary>
+    public const string TurnNote = "actorcluster-turn-note";
 
     /// <summary>On <c>GetWorkItems</c>: the worker has no later version. The value is "v" and the percent-encoded version.</summary>
     public const string NewestVersionHeader = "actorcluster-newest-version";

@@ -1,4 +1,6 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Workers;
+using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using P = Microsoft.DurableTask.Protobuf;
@@ -18,17 +20,22 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
 
     private readonly P.TaskHubSidecarService.TaskHubSidecarServiceClient _hub = new(channel.Invoker);
 
+    // Each stream replaces these, because its node may run another release. A replay has no batcher.
+    private volatile EarlyTurns? _early;
+    private volatile CompletionBatcher? _batcher;
+
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
         AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation)
     {
-        if (request is not P.GetWorkItemsRequest)
+        if (request is not P.GetWorkItemsRequest limits)
         {
             return continuation(request, context);
         }
 
         Metadata headers = [.. context.Options.Headers ?? [], new(WorkerProtocol.ReportsHeader, "true")];
+        headers.Add(WorkerProtocol.TurnNote, "true");
         if (newestVersion() is { } version)
         {
             headers.Add(WorkerProtocol.NewestVersionHeader, "v" + Uri.EscapeDataString(version));
@@ -36,7 +43,11 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
 
         var call = continuation(request, new(context.Method, context.Host, context.Options.WithHeaders(headers)));
         var ending = work.Stopped.Token.Register(call.Dispose);
-        object items = new ItemReader((IAsyncStreamReader<P.WorkItem>)call.ResponseStream, work, GiveBackAsync);
+        var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
+        var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems);
+        _early = feed.Early;
+        _batcher = channel.Calls is null ? null : new(channel.Invoker, TimeProvider.System);
+        object items = new ItemReader(feed, work, GiveBackAsync);
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
             work.Stream = "";
@@ -74,11 +85,18 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
                         .ConfigureAwait(false);
                 }
 
+                _early?.End(token, request as P.OrchestratorResponse);
+                if (EarlyTurns.IsEarly(token) || await TryBatchAsync(request, context.Options).ConfigureAwait(false))
+                {
+                    return Activator.CreateInstance<TResponse>();
+                }
+
                 using var call = continuation(request, context);
                 return await call.ResponseAsync.ConfigureAwait(false);
             }
             finally
             {
+                _early?.End(token, response: null);
                 work.Remove(token);
             }
         }
@@ -94,6 +112,9 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         P.AbandonEntityTaskRequest batch => batch.CompletionToken,
         _ => null,
     };
+
+    private static bool FitsBatch(object response) => response is P.ActivityResponse or P.OrchestratorResponse
+        && ((IMessage)response).CalculateSize() <= CompletionBatcher.MaxResponseBytes;
 
     private async Task<P.CompleteTaskResponse> CompleteAsync(P.ActivityResponse result, CallOptions options)
     {
@@ -114,7 +135,9 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
                 return new();
             }
 
-            return await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
+            return await TryBatchAsync(result, options).ConfigureAwait(false)
+                ? new()
+                : await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
         }
         catch (RpcException late) when (late.StatusCode == StatusCode.NotFound)
         {
@@ -122,10 +145,37 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         }
     }
 
+    /// <summary>Returns false if the response needs a call of its own, for example for headers that the application has added.</summary>
+    private async Task<bool> TryBatchAsync(object response, CallOptions options)
+    {
+        if (_batcher is not { IsServed: true } batcher || options.Headers is { Count: > 0 } || !FitsBatch(response))
+        {
+            return false;
+        }
+
+        var bytes = ((IMessage)response).ToByteString();
+        Completion completion = response is P.ActivityResponse ? new() { Activity = bytes } : new() { Turn = bytes };
+        if (response is P.ActivityResponse result && !work.IsStopping
+            && await _early!.RunAfterAsync(result).ConfigureAwait(false) is { } early && FitsBatch(early.Turn))
+        {
+            completion.Turn = early.Turn.ToByteString();
+            completion.EarlyBasis = early.Basis;
+            completion.EarlyUnixMs = early.UnixMs;
+        }
+
+        return await batcher.TrySendAsync(completion, options.CancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>If this fails, the report that the worker has stopped gives the item back, or else the end of its stream.</summary>
     private async Task GiveBackAsync(P.WorkItem item)
     {
         var token = item.CompletionToken;
+        _early?.End(token, response: null);
+        if (EarlyTurns.IsEarly(token))
+        {
+            return;
+        }
+
         Task call = item.RequestCase switch
         {
             P.WorkItem.RequestOneofCase.ActivityRequest =>

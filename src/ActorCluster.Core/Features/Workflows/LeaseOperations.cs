@@ -90,6 +90,11 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
     /// <summary>Why the node has not accepted the response. It fails the activity, the entity's operation or the turn's instance.</summary>
     public WorkflowFailure? Refusal { get; init; }
 
+    /// <summary>The turn that the worker has run on this activity's result.</summary>
+    public EarlyTurn? NextTurn { get; init; }
+
+    public override bool IsRevised => NextTurn is not null;
+
     public void Record(WorkflowStore workflows, WorkItem lease, IReadOnlyList<WorkflowEvent> response)
     {
         switch (lease.Kind)
@@ -104,7 +109,9 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
                 break;
             case WorkKind.Activity when Refusal is null
                 && response is [{ Kind: WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ActivityFailed } result]:
+                var early = NextTurn?.Fits(workflows, Token) == true ? NextTurn : null;
                 workflows.Activities.Report(lease, Token, result);
+                early?.Record(workflows, lease);
                 break;
             default:
                 FailActivity(workflows, lease, Refusal ?? WorkflowFailure.OfAction("an activity needs one result"));

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Workflows.Rows;
+using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Workflows;
 
@@ -39,6 +40,7 @@ internal static class WorkflowCoding
         Codec.Of<CompleteWork>(WriteCompletion, (ref from) => new(ReadToken(ref from), from.Choice<WorkKind>(), from.List(EventCoding.Read))
         {
             Refusal = from.Flag() ? EventCoding.ReadFailure(ref from) : null,
+            NextTurn = from.IsAtEnd ? null : new EarlyTurn(HistoryMark.Read(ref from), from.Number(), from.List(EventCoding.Read)),
         }),
         Codec.Of<PostponeWork>(
             (to, postpone) => to.Numbers(postpone.Token.Worker, postpone.Token.Lease, postpone.DueUnixMs),
@@ -205,6 +207,12 @@ internal static class WorkflowCoding
     {
         WriteLease(writer, completion).List(completion.Events, EventCoding.Write);
         writer.Optional(completion.Refusal, EventCoding.WriteFailure);
+        if (completion.NextTurn is { } early)
+        {
+            early.History.Write(writer);
+            writer.Number(early.AtUnixMs);
+            writer.List(early.Response, EventCoding.Write);
+        }
     }
 
     private sealed record Codec(Type Type, Action<RecordWriter, WorkflowOperation> Write, FieldReader<WorkflowOperation> Read)

@@ -8,11 +8,12 @@ namespace ActorCluster.Core.Workflows;
 /// What the rules of workflows guarantee. A violation stops the member before it repeats or loses an effect. The numbers follow Raft's.
 /// <list type="table">
 /// <item><term>101</term>An activity, timer or child has at most one result: only an open item gets one, and that closes it.</item>
-/// <item><term>102</term>Only the holder of the current lease completes a turn or an entity's batch.</item>
+/// <item><term>102</term>Only the holder of the current lease completes a leased turn or an entity's batch.</item>
 /// <item><term>103</term>The clock fires no timer before its time.</item>
 /// <item><term>104</term>An instance with events in its inbox has a turn, unless it is suspended or has ended.</item>
 /// <item><term>105</term>An action is performed only under a number that no open item has.</item>
 /// <item><term>106</term>A worker gets only items of its hub, filters and versions, and only within its limits.</item>
+/// <item><term>107</term>An early turn replaces only a turn that no worker has, and whose only event is the activity's result.</item>
 /// </list>
 /// </summary>
 internal static class WorkflowInvariants
@@ -43,6 +44,9 @@ internal static class WorkflowInvariants
 
     public static void CheckLease(WorkItem item, WorkerSlots worker) =>
         Require(worker.CanTake(QueueName.Of(item)), 106, "a worker gets an item that it cannot take", item.Key);
+
+    public static void CheckEarlyTurn(WorkItem? turn, Instance instance) => Require(
+        turn is { State: WorkState.Ready } && instance.Inbox.Count == 1, 107, "an early turn is outdated", WorkKey.TurnOf(instance.Id));
 
     private static void Require(bool holds, int rule, string what, WorkKey key)
     {

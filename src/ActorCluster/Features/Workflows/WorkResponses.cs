@@ -39,17 +39,20 @@ internal sealed class WorkResponses(WorkflowService service)
         }
     }
 
-    public Task SubmitAsync(LeaseOperation operation) => SubmitAsync(WorkflowCoding.Encode(operation));
+    public Task SubmitAsync(LeaseOperation operation) => SubmitAsync(WorkflowCommands.KindOf(operation), WorkflowCoding.Encode(operation));
 
     private async Task SubmitPartsAsync(CompleteWork response, int chunk, bool isLast)
     {
         var refusal = response.Refusal ?? response.Events.Select(CheckPayload).FirstOrDefault(each => each is not null);
-        if (refusal is null && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
+        var isAccepted = refusal is null && (response.NextTurn?.Response ?? []).All(each => CheckPayload(each) is null);
+        if (isAccepted && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
         {
-            await SubmitAsync(whole);
+            await SubmitAsync(WorkflowCommands.KindOf(response), whole);
             return;
         }
 
+        // An ordinary turn can be split, or fail its instance.
+        response = response with { NextTurn = null };
         List<List<WorkflowEvent>> parts = [];
         if ((refusal ?? Split(response.Events, parts)) is { } failure)
         {
@@ -68,12 +71,12 @@ internal sealed class WorkResponses(WorkflowService service)
         }
     }
 
-    private async Task SubmitAsync(ReadOnlyMemory<byte> operation)
+    private async Task SubmitAsync(int kind, ReadOnlyMemory<byte> operation)
     {
         var (began, mayBeApplied) = (Stopwatch.GetTimestamp(), false);
         for (var attempt = 1; ; attempt++)
         {
-            var failure = (await service.SubmitAsync([(WorkflowCommands.Kind, operation)], CancellationToken.None)).Failure;
+            var failure = (await service.SubmitAsync([(kind, operation)], CancellationToken.None)).Failure;
             if (failure is null || (failure.Code == Code.NotFound && mayBeApplied))
             {
                 return;

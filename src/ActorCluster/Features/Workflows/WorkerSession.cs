@@ -32,6 +32,9 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
     /// <summary>The worker's current ID.</summary>
     public long Id { get; private set; }
 
+    /// <inheritdoc cref="LeasedWorkQuery.Kept"/>
+    public KeptHistories? Kept { get; init; }
+
     public void Wake() => _wakes.Writer.TryWrite(true);
 
     /// <summary>Runs until it is canceled or fails.</summary>
@@ -102,7 +105,8 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
 
     private async Task SendLeasesAsync(long id, Sender send, CancellationToken cancellation)
     {
-        while (await service.AskAsync<LeasedWork>(new LeasedWorkQuery(id, _lastSentLease, streamsHistory), Consistency.Local, cancellation)
+        var query = new LeasedWorkQuery(id, AfterLease: 0, streamsHistory) { Kept = Kept };
+        while (await service.AskAsync<LeasedWork>(query with { AfterLease = _lastSentLease }, Consistency.Local, cancellation)
             is { IsGone: false } leased)
         {
             _isRevised = leased.IsRevised;

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Tests.Workflows;
 
@@ -10,6 +11,7 @@ public enum WorkflowBug
     AnyLeaseOfTheTurnCounts,
     LateResultIsDropped,
     SuspendedInstanceDropsTimers,
+    EarlyTurnFitsAnyHistory,
 
     /// <summary>The rule of release 0.6, which performs the actions of changed code.</summary>
     ChangedCodeHasEffects,
@@ -25,6 +27,7 @@ internal static class PlantedWorkflowBugs
         (WorkflowBug.LateResultIsDropped, CompleteWork { Kind: WorkKind.Activity } done) => new FenceActivity(done),
         (WorkflowBug.ChangedCodeHasEffects, CompleteWork { Kind: WorkKind.Turn } done) => new RecordAsBefore(done),
         (WorkflowBug.SuspendedInstanceDropsTimers, AdvanceWorkflows) => new DropTimers(),
+        (WorkflowBug.EarlyTurnFitsAnyHistory, CompleteWork { NextTurn: not null } done) => new IgnoreHistory(item!.Id, done),
         _ => operation,
     };
 
@@ -45,6 +48,12 @@ internal static class PlantedWorkflowBugs
             workflows.Work.Find(WorkKey.TurnOf(Id)) is { State: WorkState.Leased } lease
                 ? ChangedBy(Done with { Token = lease.Token }, workflows)
                 : 0;
+    }
+
+    private sealed record IgnoreHistory(string Id, CompleteWork Done) : WorkflowOperation
+    {
+        protected override int Change(WorkflowStore workflows) =>
+            ChangedBy(Done with { NextTurn = Done.NextTurn! with { History = HistoryMark.Of(workflows.Instances.Find(Id)!) } }, workflows);
     }
 
     private sealed record FenceActivity(CompleteWork Done) : WorkflowOperation

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rows;
 using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 
@@ -52,8 +53,22 @@ internal sealed class RandomOperations(WorkflowRig rig, int seed)
         (DisconnectWorker disconnect, < 12) => disconnect with { IsOrderly = true },
         (ExpireWorker expire, < 12) => new StopWorker(expire.Id, HasStopped: true),
         (CompleteWork { Kind: WorkKind.Turn } turn, > 4) => turn with { Events = [.. turn.Events.Select(Revise)] },
+        (CompleteWork { Kind: WorkKind.Activity } result, > 8) => WithEarlyTurn(result),
         var (operation, _) => operation,
     };
+
+    /// <summary>The turn names the current history, whether or not its worker was offered one.</summary>
+    private CompleteWork WithEarlyTurn(CompleteWork result)
+    {
+        var activity = _seen.Find(each => each.Token == result.Token)!;
+        if (WorkflowRows.Instance(rig.State.Context.Store, activity.Id) is not { } instance)
+        {
+            return result;
+        }
+
+        var response = ResponseTo(activity with { Kind = WorkKind.Turn, Past = rig.History(activity.Id) });
+        return result with { NextTurn = new(HistoryMark.Of(instance), rig.NowUnixMs, [.. response.Select(Revise)]) };
+    }
 
     private WorkflowEvent Revise(WorkflowEvent action) => action switch
     {

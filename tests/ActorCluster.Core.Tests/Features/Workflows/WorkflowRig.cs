@@ -55,6 +55,10 @@ internal sealed class WorkflowRig
         string.Join(", ", events.Where(each => each.Kind != Kind.TurnStarted)
             .Select(each => each.TaskId < 0 ? $"{each.Kind}" : $"{each.Kind} {each.TaskId}"));
 
+    /// <summary>What a workflow's code can see of these events.</summary>
+    public static string Digest(IEnumerable<WorkflowEvent> events) => string.Concat(events.Select(
+        each => $"{each.Kind} {each.TaskId} {each.Name} {each.Data} {(each.Kind == Kind.TurnStarted ? each.AtUnixMs : 0)}; "));
+
     public ApplyResult Apply(params Operation[] operations)
     {
         var decoded = operations.Select(each => each is WorkflowOperation own && own.GetType().Assembly == typeof(Worker).Assembly

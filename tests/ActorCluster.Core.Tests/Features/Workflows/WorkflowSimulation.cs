@@ -8,7 +8,8 @@ namespace ActorCluster.Core.Tests.Workflows;
 /// <summary>
 /// Runs workflows on workers that die, stop, reconnect, stall, abandon items and respond late or twice, while an operator suspends
 /// instances. Changed code is deployed and rolled back, so that both run at once. A second replica restarts from snapshots, and must keep
-/// the same rows. When the faults stop, each instance must complete on the code that has begun it.
+/// the same rows. When the faults stop, each instance must complete on the code that has begun it. Workers keep histories, and mostly
+/// run the early turns that they are offered.
 /// </summary>
 internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
 {
@@ -23,6 +24,7 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
     private readonly List<LeasedItem> _running = [];
     private readonly Dictionary<(string Id, WorkKind Kind, int Task), WorkToken> _latest = [];
     private readonly HashSet<long> _changedWorkers = [];
+    private readonly Dictionary<long, HistoryKeeper> _streams = [];
 
     /// <summary>The attempts of activities that have not reported or given their item back.</summary>
     private readonly HashSet<WorkToken> _silent = [];
@@ -33,6 +35,10 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
     public int StaleResponses { get; private set; }
 
     public int LateResults { get; private set; }
+
+    public int EarlyTurns { get; private set; }
+
+    public int DroppedEarlyTurns { get; private set; }
 
     public int Mismatches { get; private set; }
 
@@ -114,6 +120,7 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
     private void Connect()
     {
         _lastSent[++_workers] = 0;
+        _streams[_workers] = new(_rig, _workers, maxWeight: 16 << 10);
         if (_isChangeDeployed)
         {
             _changedWorkers.Add(_workers);
@@ -150,11 +157,28 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
             Apply(new StageWork(item.Token, item.Kind, 0, []));
         }
 
-        var isAccepted = Apply(new CompleteWork(item.Token, item.Kind, response), item);
+        var completion = new CompleteWork(item.Token, item.Kind, response);
+        var isAccepted = item.NextTurn is not null && _rng.Between(0, 4) > 0 ? ApplyEarly(completion, item) : Apply(completion, item);
         Require(isLatest || !isAccepted || item.Kind == WorkKind.Activity, $"a stale worker was accepted for {NameOf(item)}");
         Require(isAccepted || !mustCount, $"the first result was dropped for {NameOf(item)}");
         LateResults += mustCount && !isLatest ? 1 : 0;
         StaleResponses += isLatest ? 0 : 1;
+    }
+
+    /// <summary>The history must gain nothing, or exactly what the early turn has read and asked for.</summary>
+    private bool ApplyEarly(CompleteWork completion, LeasedItem activity)
+    {
+        var offered = activity.NextTurn!;
+        var start = offered.New[0] with { AtUnixMs = _rig.NowUnixMs - (_rng.Between(0, 3) == 0 ? _rng.Between(-200, 1200) : 0) };
+        var turn = offered with { New = [start, completion.Events[0] with { TaskId = activity.New[0].TaskId }] };
+        var response = ScriptedWorkflow.Run(turn, isChanged: _changedWorkers.Contains(activity.Token.Worker));
+        var before = WorkflowRig.Digest(_rig.History(turn.Id));
+        var isAccepted = Apply(completion with { NextTurn = new(turn.History!, start.AtUnixMs, response) }, activity);
+        var after = WorkflowRig.Digest(_rig.History(turn.Id));
+        Require(after == before || after == WorkflowRig.Digest([.. turn.Past!, .. turn.New, .. response]), "an outdated turn has counted");
+        EarlyTurns += after == before ? 0 : 1;
+        DroppedEarlyTurns += after == before ? 1 : 0;
+        return isAccepted;
     }
 
     /// <summary>Returns whether the operation has changed something. Workers receive their new leases at once.</summary>
@@ -163,7 +187,7 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
         operation = PlantedWorkflowBugs.Plant(bug, operation, item);
         var (result, copy) = (_rig.Apply(operation), _replica.Apply(operation));
         Require(result.Rejection == copy.Rejection && result.Results.SequenceEqual(copy.Results), "the replicas give different results");
-        foreach (var leased in _lastSent.ToList().SelectMany(worker => _rig.Held(worker.Key, after: worker.Value)))
+        foreach (var leased in _lastSent.ToList().SelectMany(worker => _streams[worker.Key].Receive()))
         {
             (_lastSent[leased.Token.Worker], _latest[NameOf(leased)]) = (leased.Token.Lease, leased.Token);
             _running.Add(leased);

@@ -13,6 +13,13 @@ internal sealed class Inboxes(WorkflowStore workflows)
     private const int EventsPerPauseMs = 5;
     private const int MaxPauseMs = 10_000;
 
+    public static WorkItem TurnOf(Instance instance) =>
+        new(WorkKey.TurnOf(instance.Id), WorkKind.Turn, instance.Name, instance.Version ?? "")
+        {
+            Hub = instance.Hub,
+            VersionRule = instance.RuleOf(instance.Version ?? ""),
+        };
+
     public void Deliver(Instance instance, WorkflowEvent message)
     {
         instance.Inbox.Add(workflows.Store, message);
@@ -62,8 +69,7 @@ internal sealed class Inboxes(WorkflowStore workflows)
         var (key, now) = (WorkKey.TurnOf(instance.Id), workflows.NowUnixMs);
         var dueUnixMs = Math.Max(instance.HasHadTurn ? 0 : instance.StartAtUnixMs, now + PauseMsOf(instance));
         var known = workflows.Work.Find(key);
-        var version = instance.Version ?? "";
-        var turn = known ?? new(key, WorkKind.Turn, instance.Name, version) { Hub = instance.Hub, VersionRule = instance.RuleOf(version) };
+        var turn = known ?? TurnOf(instance);
         if (dueUnixMs <= now && known is null or { State: WorkState.Delayed, Losses: 0, Abandons: 0, IsBlocked: false })
         {
             workflows.Work.Offer(turn);

@@ -1,5 +1,8 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Core;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 using ActorCluster.Settings;
 using ActorCluster.Workflows;
@@ -34,6 +37,20 @@ internal sealed class ResponseEndpoint(Replica replica)
     public static WorkToken TokenOf(string text) =>
         WorkToken.Parse(text) ?? throw new GrpcException(GrpcStatusCode.InvalidArgument, "the completion token is missing or malformed");
 
+    /// <summary>Reads one completion of a batch. The inner task no longer uses the call, and ends when the log has the response.</summary>
+    public async Task<Task> BeginAsync(Completion completion, HttpContext call)
+    {
+        if (completion.Activity.IsEmpty)
+        {
+            return await BeginTurnAsync(P.OrchestratorResponse.Parser.ParseFrom(completion.Turn), call);
+        }
+
+        var wire = P.ActivityResponse.Parser.ParseFrom(completion.Activity);
+        var result = Read(wire.CompletionToken, WorkKind.Activity, () => WorkerActions.EventsOf(wire));
+        var early = completion.Turn.IsEmpty ? null : await ReadEarlyTurnAsync(wire.CompletionToken, completion, call);
+        return _responses.RecordAsync(result with { NextTurn = early });
+    }
+
     private static GrpcMethod Method<T>(MessageParser<T> parser, Func<T, HttpContext, Task> record)
         where T : IMessage<T> => async (bytes, call) =>
         {
@@ -53,24 +70,60 @@ internal sealed class ResponseEndpoint(Replica replica)
         }
     }
 
-    private async Task CompleteTurnAsync(P.OrchestratorResponse wire, HttpContext call)
+    /// <exception cref="GrpcException">No node has issued this value.</exception>
+    private static HistoryMark BasisOf(Completion completion)
     {
-        // The .NET worker fails an instance whose history it could not fetch. A workflow's own code makes no gRPC calls.
-        if (wire.Actions is [{ CompleteOrchestration.FailureDetails: { ErrorType: "Grpc.Core.RpcException" } broken }])
+        try
         {
-            await AbandonAsync(wire.CompletionToken, WorkKind.Turn, broken);
-            return;
+            return FieldCoding.Decode(completion.EarlyBasis.Memory, HistoryMark.Read);
+        }
+        catch (FormatException)
+        {
+            throw new GrpcException(GrpcStatusCode.InvalidArgument, "the basis of an early turn is missing or malformed");
+        }
+    }
+
+    /// <summary>The .NET worker fails an instance whose history it could not fetch. A workflow's own code makes no gRPC calls.</summary>
+    private static P.TaskFailureDetails? BrokenCallIn(P.OrchestratorResponse wire) =>
+        wire.Actions is [{ CompleteOrchestration.FailureDetails: { ErrorType: "Grpc.Core.RpcException" } broken }] ? broken : null;
+
+    private Task CompleteTurnAsync(P.OrchestratorResponse wire, HttpContext call) => BeginTurnAsync(wire, call).Unwrap();
+
+#pragma warning disable CS0612 // The protocol has deprecated chunks, but released workers send them.
+    private async Task<Task> BeginTurnAsync(P.OrchestratorResponse wire, HttpContext call)
+    {
+        if (BrokenCallIn(wire) is { } broken)
+        {
+            return AbandonAsync(wire.CompletionToken, WorkKind.Turn, broken);
         }
 
         // The actions of changed code are not even read, so that none of them can fail the instance by a limit.
         var failures = wire.Actions.Select(action => ProtocolValues.ToCore(action.CompleteOrchestration?.FailureDetails));
         if (failures.FirstOrDefault(ChangedCode.IsMismatch) is { } mismatch)
         {
-            await DropTurnAsync(wire.CompletionToken, mismatch);
-            return;
+            return DropTurnAsync(wire.CompletionToken, mismatch);
         }
 
-        var response = Read(wire.CompletionToken, WorkKind.Turn, () => WorkerActions.EventsOf(wire));
+        var response = await ReadTurnAsync(wire.CompletionToken, wire, call);
+        return _responses.RecordAsync(response, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
+    }
+
+    /// <summary>Returns null for a response that is left to an ordinary turn, such as one with an invalid action.</summary>
+    private async Task<EarlyTurn?> ReadEarlyTurnAsync(string token, Completion completion, HttpContext call)
+    {
+        var wire = P.OrchestratorResponse.Parser.ParseFrom(completion.Turn);
+        var basis = BasisOf(completion);
+        var isWhole = wire is { IsPartial: false, ChunkIndex: null or 0 };
+        return isWhole && BrokenCallIn(wire) is null && replica.Formats.Agreed >= WorkflowStore.RevisedFormat
+            && await ReadTurnAsync(token, wire, call) is { Refusal: null } response
+                ? new(basis, completion.EarlyUnixMs, response.Events)
+                : null;
+    }
+#pragma warning restore CS0612
+
+    private async Task<CompleteWork> ReadTurnAsync(string token, P.OrchestratorResponse wire, HttpContext call)
+    {
+        var response = Read(token, WorkKind.Turn, () => WorkerActions.EventsOf(wire));
         List<WorkflowEvent> events = [];
         foreach (var item in response.Events)
         {
@@ -78,9 +131,7 @@ internal sealed class ResponseEndpoint(Replica replica)
             events.Add(isCommit ? await _commits.PrepareAsync(item, call) : item);
         }
 
-#pragma warning disable CS0612 // The protocol has deprecated chunks, but released workers send them.
-        await _responses.RecordAsync(response with { Events = events }, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
-#pragma warning restore CS0612
+        return response with { Events = events };
     }
 
     /// <summary>The rules of release 0.6 would fail the instance. While they apply, the turn is given back instead.</summary>

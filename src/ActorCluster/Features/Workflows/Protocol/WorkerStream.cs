@@ -32,7 +32,8 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
         DropWhenUnreachable();
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
-        var session = new WorkerSession(_service, WorkerOf(request), streamsHistory);
+        var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(_service);
+        var session = new WorkerSession(_service, WorkerOf(request), streamsHistory) { Kept = notes?.Kept };
         await session.RunAsync(SendAsync, new StreamEnd(call).Judge, cancellation);
 
         async ValueTask SendAsync(IReadOnlyList<LeasedItem> items, CancellationToken sending)
@@ -42,7 +43,7 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
                 throw new GrpcException(GrpcStatusCode.Unavailable, "this node has no leader: connect to another node");
             }
 
-            foreach (var item in items.Count > 0 ? items.Select(HistoryEvents.ToWire) : [PingOf(session.Id)])
+            foreach (var item in items.Count > 0 ? notes?.ToWire(items) ?? items.Select(HistoryEvents.ToWire) : [PingOf(session.Id)])
             {
                 await writer.WriteAsync(item, sending);
             }

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Workflows;
@@ -7,9 +8,32 @@ using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc.DurableTask;
 
-/// <summary>The service of workers.proto: heartbeats, cancellation and graceful stops.</summary>
+/// <summary>The service of workers.proto: heartbeats, cancellation, graceful stops and batches of responses.</summary>
 internal sealed class WorkersService(Replica replica)
 {
+    private readonly ResponseEndpoint _responses = new(replica);
+
+    /// <summary>Each completion is a command of its own, so a stale one does not affect the others.</summary>
+    public async ValueTask<IMessage?> CompleteWork(ReadOnlySequence<byte> bytes, HttpContext call)
+    {
+        var completions = Completions.Parser.ParseFrom(bytes).Items;
+        if (completions.Count > WorkerProtocol.MaxCompletions)
+        {
+            throw new GrpcException(GrpcStatusCode.InvalidArgument, $"a call has at most {WorkerProtocol.MaxCompletions} completions");
+        }
+
+        // Reading a commit uses the call, which is not thread-safe. Only the commands run concurrently.
+        List<Task<CompletionStatus>> statuses = [];
+        foreach (var completion in completions)
+        {
+            var begun = _responses.BeginAsync(completion, call);
+            statuses.Add(StatusOfAsync(begun.Unwrap()));
+            await ((Task)begun).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        return new CompletionStatuses { Items = { await Task.WhenAll(statuses).WaitAsync(call.RequestAborted) } };
+    }
+
     /// <summary>A report on activities whose stream is open and that send no heartbeats costs no log entry.</summary>
     public async ValueTask<IMessage?> ReportWork(ReadOnlySequence<byte> bytes, HttpContext call)
     {
@@ -24,6 +48,19 @@ internal sealed class WorkersService(Replica replica)
 
         var unwanted = await service.AskAsync<UnwantedAttempts>(new UnwantedAttemptsQuery(running), Consistency.Linearizable, cancellation);
         return new WorkReportResponse { Unwanted = { unwanted.Attempts.Select(token => token.ToString()) } };
+    }
+
+    private static async Task<CompletionStatus> StatusOfAsync(Task recorded)
+    {
+        try
+        {
+            await recorded;
+            return new();
+        }
+        catch (Exception cause) when (GrpcErrors.OfExpected(cause) is { } refusal)
+        {
+            return new() { Code = (int)refusal.Code, Message = cause.Message };
+        }
     }
 
     private static List<WorkflowOperation> OperationsOf(WorkReport report, List<WorkToken> running)

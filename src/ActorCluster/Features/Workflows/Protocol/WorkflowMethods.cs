@@ -68,6 +68,8 @@ internal static class WorkflowMethods
             RouteScope.TaskHub, WorkerProtocol.Service, replica => new WorkersService(replica),
             () => WorkersReflection.Descriptor.Services[0]);
         reports.Direct(WorkerProtocol.ReportWork, service => service.ReportWork, Local(Worker));
+        var batches = reports with { MaxBytes = ResponseEndpoint.MaxBytes };
+        batches.Direct(WorkerProtocol.CompleteWork, service => service.CompleteWork, Local(Worker));
     }
 
     private static ServiceDescriptor Describe() => P.TaskHubSidecarService.Descriptor;

@@ -62,6 +62,13 @@ public abstract class Deployments : IAsyncLifetime
         return await Client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true, timeout.Token);
     }
 
+    /// <summary>How many log entries the node has applied, once it has done all that is due.</summary>
+    protected async Task<long> EntriesAsync()
+    {
+        await Clock.SettleAsync();
+        return _node.Services.GetRequiredService<ClusterNode>().Replica.View.Machine.Applied.Index.Value;
+    }
+
     protected Task CancelAsync(string id = "a") => Service.ExecuteAsync(new CancelWorkflow(id, "by a test"), default);
 
     private protected Task AwaitItemAsync(string what, Predicate<WorkItem> matches, string id = "a") => Eventually.HoldsAsync(

@@ -1,0 +1,61 @@
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Rules;
+
+/// <summary>
+/// A turn that a worker has run on an activity's result before sending that result. Both share a log entry. The turn needs no lease,
+/// because it counts only if it has read the very events that a turn leased in that entry would read. Otherwise only the result counts.
+/// <code>
+/// ordinary: [result, lease of the turn] [turn, lease of the next activity]      early: [result, turn, lease of the next activity]
+/// </code>
+/// </summary>
+/// <param name="History">The history that the worker has replayed.</param>
+/// <param name="AtUnixMs">The current time that the workflow's code has seen.</param>
+/// <param name="Response">The worker's response.</param>
+internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyList<WorkflowEvent> Response)
+{
+    /// <summary>How far the code's time may be behind the log's. It is never ahead.</summary>
+    public const long MaxAgeMs = 1000;
+
+    /// <summary>The worker holds the result back during the turn, which must not make the activity time out.</summary>
+    private const long MinTimeoutMs = 5000;
+
+    // A longer replay takes more time than the commit that it would save.
+    private const int MaxHistoryEvents = 1000;
+    private const int MaxHistoryBytes = 64 << 10;
+
+    /// <summary>Whether the worker that holds an activity may run the next turn early.</summary>
+    public static bool MayFollow(WorkItem activity, Instance instance, WorkerSlots worker)
+    {
+        // If an early turn kills its worker, the next attempt must still deliver the result.
+        var isFirstAttempt = activity is { Kind: WorkKind.Activity, Losses: 0, Abandons: 0, LateAttempts.Count: 0 };
+        var isAwaitedAlone = instance.ExecutionId == activity.Key.ExecutionId && instance is
+        {
+            Status: WorkflowStatus.Running, OpenTasks: 1, Inbox.Count: 0, Cancel: CancelStage.None, TentativeRewind: RewindReach.None,
+        };
+        return isFirstAttempt && isAwaitedAlone
+            && instance.History is { Events: <= MaxHistoryEvents, Bytes: <= MaxHistoryBytes }
+            && worker.DeadlineOf(activity) - activity.SinceUnixMs >= MinTimeoutMs
+            && worker.Worker.TakesWork && worker.Matches(QueueName.Of(Inboxes.TurnOf(instance)));
+    }
+
+    /// <summary>Whether the turn counts. Ask before the result is delivered. Changed code is left to an ordinary turn.</summary>
+    public bool Fits(WorkflowStore workflows, WorkToken attempt) =>
+        workflows.Work.Find(attempt) is { } activity
+        && workflows.Instances.Find(activity.Key.Id) is { } instance
+        && MayFollow(activity, instance, workflows.Work.FindWorker(attempt.Worker)!)
+        && HistoryMark.Of(instance) == History
+        && AtUnixMs >= Math.Max(instance.UpdatedUnixMs, workflows.NowUnixMs - MaxAgeMs) && AtUnixMs <= workflows.NowUnixMs
+        && ChangedCode.ErrorIn(Response, instance, workflows.Store) is null;
+
+    /// <summary>Takes the place of the turn that the activity's result has just made ready.</summary>
+    public void Record(WorkflowStore workflows, WorkItem activity)
+    {
+        var instance = workflows.Instances.Find(activity.Key.Id)!;
+        var ready = workflows.Work.Find(WorkKey.TurnOf(instance.Id));
+        WorkflowInvariants.CheckEarlyTurn(ready, instance);
+        var turn = workflows.Inboxes.TakeMessages(ready!) with { Worker = activity.Worker, SinceUnixMs = AtUnixMs };
+        new Turn(workflows, instance).Record(turn, Response, refusal: null);
+    }
+}

@@ -1,0 +1,131 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Threading.Channels;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Worker;
+
+/// <summary>The response to an early turn, the history that the node has named for it, and the time that its code has seen.</summary>
+internal sealed record EarlyResponse(P.OrchestratorResponse Turn, ByteString Basis, long UnixMs);
+
+/// <summary>
+/// Runs the turn after an activity before the activity's result is sent, so that both take one call and one log entry. Giving up is
+/// always safe: the result then goes alone, and the cluster hands out an ordinary turn. Thread-safe.
+/// </summary>
+/// <param name="sdk">The items that the SDK reads.</param>
+/// <param name="maxTurns">How many turns may run at once, early and ordinary ones together.</param>
+internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns)
+{
+    /// <summary>A longer activity gains little, and its result is too costly to hold back.</summary>
+    private static readonly TimeSpan MaxActivityTime = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long a result waits for its turn.</summary>
+    private static readonly TimeSpan MaxTurnTime = TimeSpan.FromMilliseconds(250);
+
+    private const string TokenPrefix = "early-";
+
+    /// <summary>By the activity's completion token.</summary>
+    private readonly ConcurrentDictionary<string, Prepared> _prepared = [];
+    private readonly Dictionary<string, TaskCompletionSource<P.OrchestratorResponse?>> _running = [];
+    private readonly HashSet<string> _ordinary = [];
+    private readonly Lock _lock = new();
+
+    /// <summary>No node knows such a token.</summary>
+    public static bool IsEarly(string token) => token.StartsWith(TokenPrefix, StringComparison.Ordinal);
+
+    public void Prepare(P.WorkItem turn, ByteString basis) =>
+        _prepared[turn.CompletionToken] = new(turn.OrchestratorRequest, basis, Stopwatch.GetTimestamp());
+
+    public void ForgetExpired()
+    {
+        foreach (var expired in _prepared.Where(each => Stopwatch.GetElapsedTime(each.Value.ReceivedAt) > MaxActivityTime))
+        {
+            _prepared.TryRemove(expired);
+        }
+    }
+
+    /// <summary>Counts an ordinary turn. The node does not know of early ones, so the turn waits if they have taken its slot.</summary>
+    public Task MakeRoomAsync(string token)
+    {
+        lock (_lock)
+        {
+            _ordinary.Add(token);
+            return _running.Count > 0 && _running.Count + _ordinary.Count > maxTurns
+                ? Task.WhenAny(_running.Values.Select(turn => turn.Task))
+                : Task.CompletedTask;
+        }
+    }
+
+    /// <summary>Returns null if the activity has no early turn, or the turn has not responded in time.</summary>
+    public async Task<EarlyResponse?> RunAfterAsync(P.ActivityResponse result)
+    {
+        if (!_prepared.TryRemove(result.CompletionToken, out var prepared) || result.FailureDetails is not null)
+        {
+            return null;
+        }
+
+        var elapsed = Stopwatch.GetElapsedTime(prepared.ReceivedAt);
+        var token = TokenPrefix + result.CompletionToken;
+        if (elapsed > MaxActivityTime || TryBegin(token) is not { } response)
+        {
+            return null;
+        }
+
+        var unixMs = AddResult(prepared.Turn, result, elapsed);
+        using var timeout = new Timer(_ => End(token, response: null), null, MaxTurnTime, Timeout.InfiniteTimeSpan);
+        if (!sdk.TryWrite(new() { CompletionToken = token, OrchestratorRequest = prepared.Turn }))
+        {
+            End(token, response: null);
+        }
+
+        return await response.ConfigureAwait(false) is { } turn ? new(turn, prepared.Basis, unixMs) : null;
+    }
+
+    /// <summary>Notes the end of any item. The response is null unless the item is a turn that has run.</summary>
+    public void End(string token, P.OrchestratorResponse? response)
+    {
+        TaskCompletionSource<P.OrchestratorResponse?>? early;
+        lock (_lock)
+        {
+            _ordinary.Remove(token);
+            _running.Remove(token, out early);
+        }
+
+        _prepared.TryRemove(token, out _);
+        early?.SetResult(response);
+    }
+
+    /// <summary>Returns the turn's time. The code must see what later replays will: whole milliseconds, and a result in UTF-8.</summary>
+    private static long AddResult(P.OrchestratorRequest turn, P.ActivityResponse result, TimeSpan elapsed)
+    {
+        var start = turn.NewEvents[0];
+        var unixMs = (start.Timestamp.ToDateTimeOffset() + elapsed).ToUnixTimeMilliseconds();
+        start.Timestamp = Timestamp.FromDateTimeOffset(DateTimeOffset.FromUnixTimeMilliseconds(unixMs));
+        var value = result.Result is { } text ? ByteString.CopyFromUtf8(text).ToStringUtf8() : null;
+        turn.NewEvents.Add(new P.HistoryEvent
+        {
+            EventId = start.EventId,
+            Timestamp = start.Timestamp,
+            TaskCompleted = new() { TaskScheduledId = result.TaskId, Result = value },
+        });
+        return unixMs;
+    }
+
+    private Task<P.OrchestratorResponse?>? TryBegin(string token)
+    {
+        lock (_lock)
+        {
+            if (_running.Count + _ordinary.Count >= maxTurns)
+            {
+                return null;
+            }
+
+            _running[token] = new();
+            return _running[token].Task;
+        }
+    }
+
+    private sealed record Prepared(P.OrchestratorRequest Turn, ByteString Basis, long ReceivedAt);
+}
