@@ -104,7 +104,6 @@ internal sealed record FetchQuery(IReadOnlyList<PartitionFetch> Partitions, long
             return (error, null);
         }
 
-        var view = topic.Partitions.ViewOf(partition);
-        return (KafkaError.None, view with { IsCompacted = topic.Options.Compact, FirstOpen = topic.Transactions.FirstOpenOf(partition) });
+        return (KafkaError.None, topic.Transactions.ViewOf(partition) with { IsCompacted = topic.Options.Compact });
     }
 }

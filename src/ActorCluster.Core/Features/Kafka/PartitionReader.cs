@@ -39,12 +39,17 @@ internal sealed class PartitionReader(PartitionFetch fetch, KafkaError error, Pa
 
     private long End => fetch.ReadsCommitted ? view!.NextStable : view!.Next;
 
-    private bool IsInRange => fetch.Offset >= view?.Start && fetch.Offset <= view.Next;
+    private bool IsInRange => _offset >= view?.Start && fetch.Offset <= view.Next;
 
     /// <returns>Whether there is something to read.</returns>
     public bool Begin(IStoreReader rows)
     {
-        _runs = IsInRange && _offset < End && MayTake(RecordBytes) ? view!.RunsFrom(rows, fetch.Offset).GetEnumerator() : null;
+        if (_offset < view?.Start && _offset >= PartitionTail.Of(rows, view).FirstResumable(view))
+        {
+            _offset = view.Start;
+        }
+
+        _runs = IsInRange && _offset < End && MayTake(RecordBytes) ? view!.RunsFrom(rows, _offset).GetEnumerator() : null;
         return _runs is not null && NextRun();
     }
 

@@ -13,7 +13,7 @@ internal sealed record PartitionView(EventLog Log, string Topic, int Index, long
     /// <summary>The offset at which the first run's row begins. Seeks stop there, before the deleted rows.</summary>
     public long FirstRunOffset { get; init; }
 
-    /// <inheritdoc cref="TopicTransactions.FirstOpenOf"/>
+    /// <summary>The first offset in an open transaction; <see cref="long.MaxValue"/> if there is none.</summary>
     public long FirstOpen { get; init; } = long.MaxValue;
 
     /// <summary>Kafka's last stable offset: one after the last offset that no open transaction precedes.</summary>

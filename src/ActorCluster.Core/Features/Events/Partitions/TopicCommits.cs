@@ -147,7 +147,9 @@ internal sealed class TopicCommits(Topic topic)
     private (long Position, long Lag) ProgressIn(int partition, Committed? committed)
     {
         var partitions = topic.Partitions;
-        var lag = partitions.NextOf(partition) - Math.Max(committed?.Offset ?? 0, partitions.StartOf(partition));
+        var view = topic.Transactions.ViewOf(partition);
+        var offset = Math.Max(committed?.Offset ?? 0, view.Start);
+        var lag = offset < view.Next ? PartitionTail.Of(Store, view).ReadableEnd(view) - offset : 0;
         return lag > 0
             ? (Math.Min(topic.Log.Last, Math.Max(committed?.LogOffset ?? 0, partitions.FirstLogOffsetOf(partition)) - 1), lag)
             : (topic.Log.Last, 0);

@@ -218,6 +218,7 @@ internal sealed class TopicPartitions(Topic topic)
             Spread = [];
         }
 
+        PartitionTail.Clear(Store, topic.Name);
         Commits.Clear();
         Times.Reset(markedFrom: 0);
         _several = [];

@@ -60,14 +60,15 @@ internal sealed class TopicTransactions(Topic topic)
         }
     }
 
-    /// <summary>A partition's first offset in an open transaction; <see cref="long.MaxValue"/> if there is none.</summary>
-    public long FirstOpenOf(int partition) =>
-        HasOpen ? _byProducer.Values.Min(open => open.FirstOffsets.GetValueOrDefault(partition, long.MaxValue)) : long.MaxValue;
+    /// <summary>A partition with its <see cref="PartitionView.FirstOpen"/>.</summary>
+    public PartitionView ViewOf(int partition) => HasOpen
+        ? topic.Partitions.ViewOf(partition) with { FirstOpen = _byProducer.Values.Min(open => open.FirstOffsetIn(partition)) }
+        : topic.Partitions.ViewOf(partition);
 
     /// <summary>Whether a batch that a producer has stored at an offset is in its open transaction, and has these records.</summary>
     public bool Holds(long producer, int partition, long offset, IReadOnlyList<NewEvent> records)
     {
-        if (!_byProducer.TryGetValue(producer, out var open) || offset < open.FirstOffsets.GetValueOrDefault(partition, long.MaxValue))
+        if (!_byProducer.TryGetValue(producer, out var open) || offset < open.FirstOffsetIn(partition))
         {
             return false;
         }
@@ -83,14 +84,21 @@ internal sealed class TopicTransactions(Topic topic)
     public void Add(long producer, int partition, int count)
     {
         var offset = topic.Partitions.NextOf(partition);
+        PartitionTail.Extend(Store, ViewOf(partition), count);
         Store.PutNumbers(OpenBatches, Prefix.Number(producer).Number(Log.Last + 1), count, partition, offset);
         Note(producer, Log.Last + 1, count, partition, offset);
     }
 
     /// <summary>Ends a transaction, and appends a marker to each of its partitions.</summary>
     /// <returns>The events that can be read from now on, also those of others. They are read only if they are enumerated.</returns>
-    public IEnumerable<Event> End(long producer, IEnumerable<int> partitions, bool commits, long nowUnixMs)
+    public IEnumerable<Event> End(long producer, IReadOnlyList<int> partitions, bool commits, long nowUnixMs)
     {
+        var committed = commits ? _byProducer.GetValueOrDefault(producer) : null;
+        foreach (var partition in partitions)
+        {
+            PartitionTail.Extend(Store, ViewOf(partition), count: 1, committed?.Offsets.GetValueOrDefault(partition).End ?? 0);
+        }
+
         var stable = Log.Stable;
         foreach (var range in Take(producer).Where(range => !commits && range.Last >= Log.First))
         {
@@ -180,7 +188,7 @@ internal sealed class TopicTransactions(Topic topic)
         }
 
         open.Count += count;
-        open.FirstOffsets.TryAdd(partition, offset);
+        open.Offsets[partition] = (Math.Min(offset, open.FirstOffsetIn(partition)), offset + count);
         Log.FirstOpen = Math.Min(Log.FirstOpen, logOffset);
     }
 
@@ -219,6 +227,8 @@ internal sealed class TopicTransactions(Topic topic)
         public long Count { get; set; }
 
         /// <summary>By partition.</summary>
-        public Dictionary<int, long> FirstOffsets { get; } = [];
+        public Dictionary<int, (long First, long End)> Offsets { get; } = [];
+
+        public long FirstOffsetIn(int partition) => Offsets.TryGetValue(partition, out var offsets) ? offsets.First : long.MaxValue;
     }
 }

@@ -26,17 +26,18 @@ internal sealed record LagsQuery : KafkaQuery<GroupLag[]>
     protected override QueryResult Find(RuleContext context)
     {
         var topics = context.Get<EventStore>().AllTopics.Where(topic => topic is { Spread: [], CommitsIfAny.IsEmpty: false })
-            .Select(topic => (topic.Name, topic.Partitions.Commits, topic.Partitions.Commits.Groups, Ends: EndsOf(topic))).ToList();
+            .Select(topic => (topic.Name, topic.Partitions.Commits, topic.Partitions.Commits.Groups, Views: ViewsOf(topic))).ToList();
         return Scan(context, rows =>
         [
             .. from topic in topics
+               let ends = Array.ConvertAll(topic.Views, view => (view.Start, PartitionTail.Of(rows, view).ReadableEnd(view)))
                from name in topic.Groups
-               select new GroupLag(topic.Name, topic.Commits.ShownName(name), LagOf(rows, name, topic.Name, topic.Ends)),
+               select new GroupLag(topic.Name, topic.Commits.ShownName(name), LagOf(rows, name, topic.Name, ends)),
         ]);
     }
 
-    private static (long Start, long Next)[] EndsOf(Topic topic) =>
-        [.. Enumerable.Range(0, topic.Partitions.Count).Select(each => (topic.Partitions.StartOf(each), topic.Partitions.NextOf(each)))];
+    private static PartitionView[] ViewsOf(Topic topic) =>
+        [.. Enumerable.Range(0, topic.Partitions.Count).Select(topic.Transactions.ViewOf)];
 
     private static long LagOf(IStoreReader rows, string group, string topic, (long Start, long Next)[] ends)
     {

@@ -58,7 +58,7 @@ internal static class TransactionRules
         {
             if (context.Topic(partitions.Key) is { Exists: true, Spread: [] } topic)
             {
-                var released = topic.Transactions.End(producer, partitions.Where(topic.Partitions.Has), commits, context.NowUnixMs);
+                var released = topic.Transactions.End(producer, [.. partitions.Where(topic.Partitions.Has)], commits, context.NowUnixMs);
                 context.Get<SagaStore>().Hear(topic.Name, released, context.NowUnixMs);
                 context.Get<INestedCommands>().Apply([new MaintainTopic(topic.Name)]);
             }
