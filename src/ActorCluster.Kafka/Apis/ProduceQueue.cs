@@ -19,6 +19,7 @@ internal sealed class ProduceQueue(Session session, string? space)
     private const int OverheadBytes = 512;
 
     private readonly Queue<Waiting> _waiting = [];
+    private readonly RetriedBatches _retried = new();
     private bool _isStoring;
 
     private int MaxBytes => session.Cluster.Replica.Settings.Requests.MaxBytes - OverheadBytes;
@@ -80,7 +81,7 @@ internal sealed class ProduceQueue(Session session, string? space)
         try
         {
             var keepsCompression = session.Cluster.Replica.Formats.Agreed >= LogFormat.SafeDeployments;
-            return ProducedRecords.Read(waiting.Topic, waiting.Batch, MaxBytes, keepsCompression);
+            return ProducedRecords.Read(waiting.Partition.Topic, waiting.Batch, MaxBytes, keepsCompression);
         }
         catch (Exception cause)
         {
@@ -99,8 +100,12 @@ internal sealed class ProduceQueue(Session session, string? space)
             var outcomes = await cluster.ExecuteAsync<Outcomes>(kind, content, CancellationToken.None);
             foreach (var (each, outcome) in command.Zip(outcomes.Parts))
             {
-                each.Waiting.SetResult(outcome);
+                each.Waiting.SetResult(_retried.Report(each.Waiting.Partition, outcome));
             }
+        }
+        catch (KafkaException refusal)
+        {
+            command.ForEach(each => each.Waiting.SetResult(_retried.Report(each.Waiting.Partition, refusal.Outcome)));
         }
         catch (Exception cause)
         {
@@ -111,7 +116,7 @@ internal sealed class ProduceQueue(Session session, string? space)
     private sealed class Waiting(string topic, PartitionRecords batch)
         : TaskCompletionSource<Outcome>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
-        public string Topic => topic;
+        public PartitionName Partition => new(topic, batch.Index);
 
         public PartitionRecords Batch => batch;
 

@@ -5,12 +5,16 @@ namespace ActorCluster.Core.Kafka;
 
 /// <summary>
 /// The sequences of idempotent producers. They outlive a deleted topic, because its producers go on counting. A producer that has been
-/// idle for a week is forgotten, and may then continue at any sequence.
+/// idle for a week is forgotten, and must begin again at sequence 0: clients take a stored batch as proof that
+/// all earlier ones are stored.
 /// </summary>
 internal readonly struct Producers(RuleContext context)
 {
     /// <summary>Clients have at most so many batches of a partition under way.</summary>
-    private const int KeptBatches = 5;
+    public const int KeptBatches = 5;
+
+    /// <summary>Before this log format, an unknown producer could continue at any sequence.</summary>
+    private const int GaplessFormat = 7;
     private const long DayMs = 24 * 60 * 60 * 1000;
     private const int KeptDays = 7;
     private const int MaxForgottenAtOnce = 8;
@@ -66,9 +70,14 @@ internal readonly struct Producers(RuleContext context)
         }
 
         var expected = batches is [.., [var begin, var count, _]] ? (begin + count) & int.MaxValue : 0;
-        return first == expected || (known is [] && NumbersAt(Known, KeyOf(producer)) is not [_, 0])
-            ? null
-            : new(KafkaError.OutOfOrderSequenceNumber, $"the next sequence of producer {producer} is {expected}, not {first}");
+        var isUnknown = known is [] && NumbersAt(Known, KeyOf(producer)) is not [_, 0];
+        if (first == expected || (isUnknown && context.Format < GaplessFormat))
+        {
+            return null;
+        }
+
+        var error = isUnknown ? KafkaError.UnknownProducerId : KafkaError.OutOfOrderSequenceNumber;
+        return new(error, $"the next sequence of producer {producer} is {expected}, not {first}");
     }
 
     public void Stored(ProducedBatch batch, long offset)

@@ -22,7 +22,10 @@ internal sealed class KafkaKinds : IOperationSet
         new HandCodedKind<ProduceBatches>(
             PackedProduceKind, LogFormat.SafeDeployments, bytes => KafkaCoding.DecodeProduce(bytes, Decompression.Unpack), CostOf),
         new HandCodedKind<ShapeTopic>(CleanupChange.Kind, LogFormat.SafeDeployments, CleanupChange.Decode, CostOf),
-        new HandCodedKind<ProduceBatches>(ProduceKind, LogFormat.CheckedOutcomes, KafkaCoding.DecodeProduce, CostOf),
+        new HandCodedKind<ProduceBatches>(ProduceKind, LogFormat.CheckedOutcomes, KafkaCoding.DecodeProduce, CostOf)
+        {
+            RevisedIn = LogFormat.SafeDeployments,
+        },
         new HandCodedKind<KafkaOperation>(ChangeKind, LogFormat.CheckedOutcomes, KafkaCoding.Decode, CostOf)
         {
             RevisedIn = LogFormat.SafeDeployments,

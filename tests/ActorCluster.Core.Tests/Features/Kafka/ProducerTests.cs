@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Machine;
 using ActorCluster.Core.Tests.Events;
 using Xunit;
 
@@ -44,8 +45,41 @@ public sealed class ProducerTests
         Assert.Equal(KafkaError.InvalidProducerEpoch, _bus.Produce(0, [1], new(_id, 0, 1)).Error);
     }
 
+    /// <summary>The spaces of a spread topic do not know the producer, whose ID is from the default space.</summary>
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_batch_succeeds_only_after_all_earlier_ones_and_with_its_offset_under_seeds(bool isKnown)
+    {
+        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        for (var seed = 0; seed < 50; seed++)
+        {
+            var random = new Random(seed);
+            var producer = isKnown ? _bus.Run<Outcome>(new NewProducer()).Number : seed;
+            for (var stored = 0; stored < 5;)
+            {
+                var sent = random.Next(5);
+                var outcome = _bus.Produce(0, [sent], new(producer, seed % 2, sent));
+                Assert.Equal(sent <= stored ? (true, (5L * seed) + sent) : (false, -1), (outcome.Error == KafkaError.None, outcome.Number));
+                stored += sent == stored ? 1 : 0;
+            }
+        }
+    }
+
     [Fact]
-    public void A_forgotten_producer_goes_on_in_every_partition_and_its_sequence_wraps()
+    public void A_forgotten_producer_must_begin_at_0_in_every_partition()
+    {
+        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        _bus.Produce(0, [1], new(_id, 0, 0));
+        _bus.Now += (long)TimeSpan.FromDays(9).TotalMilliseconds;
+        _bus.Run<Outcome>(new NewProducer());
+        Assert.Equal(KafkaError.UnknownProducerId, _bus.Produce(0, [1], new(_id, 0, 2)).Error);
+        Assert.Equal(1, _bus.Produce(0, [1], new(_id, 1, 0)).Number);
+        Assert.Equal(KafkaError.UnknownProducerId, _bus.Produce(1, [1], new(_id, 1, 1)).Error);
+    }
+
+    [Fact]
+    public void Before_log_format_7_a_forgotten_producer_goes_on_in_every_partition_and_its_sequence_wraps()
     {
         _bus.Produce(0, [1], new(_id, 0, 0));
         _bus.Now += (long)TimeSpan.FromDays(9).TotalMilliseconds;
