@@ -33,7 +33,7 @@ internal static class ApiTable
         Of<DescribeGroupsRequest, DescribeGroupsResponse>(new(15, 0, 5, Flexible: 5), GroupsApi.DescribeAsync),
         Of<ListGroupsRequest, ListGroupsResponse>(new(16, 0, 5, Flexible: 3), GroupsApi.ListAsync),
         Open(Of<SaslHandshakeRequest, SaslHandshakeResponse>(new(17, 0, 1), LoginApi.ShakeHandsAsync)),
-        Open(Of<ApiVersionsRequest, ApiVersionsResponse>(new(ApiVersionsKey, 0, 4, Flexible: 3), (_, _) => Task.FromResult(Versions))),
+        Open(Of<ApiVersionsRequest, ApiVersionsResponse>(new(ApiVersionsKey, 0, 4, Flexible: 3), ListVersionsAsync)),
         Of<CreateTopicsRequest, CreateTopicsResponse>(new(19, 0, 7, Flexible: 5), TopicsApi.CreateAsync),
         Of<DeleteTopicsRequest, DeleteTopicsResponse>(new(20, 0, 6, Flexible: 4), TopicsApi.DeleteAsync),
         Of<DeleteRecordsRequest, DeleteRecordsResponse>(new(21, 0, 2, Flexible: 2), TopicsApi.DeleteRecordsAsync),
@@ -68,6 +68,12 @@ internal static class ApiTable
 
     /// <summary>Null for a produce request, which its connection serves.</summary>
     public static Api? Find(RequestHeader request) => ByKey.TryGetValue(request.Key, out var api) && api.Range.Has(request) ? api : null;
+
+    private static Task<ApiVersionsResponse> ListVersionsAsync(Session session, ApiVersionsRequest request)
+    {
+        session.Seen.NoteBarrier(session.Cluster.Replica.View.Machine.Applied.Index.Value);
+        return Task.FromResult(Versions);
+    }
 
     private static Api Open(Api api) => api with { NeedsLogin = false };
 

@@ -61,6 +61,7 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
     private async Task ReceiveAllAsync(CancellationToken stopping)
     {
         var input = new FrameInput(transport.Input, Replica.Node.Uploads, abort);
+        session.Seen = new(input);
         for (var before = Task.CompletedTask; await input.ReadAsync(MaxFrameBytes, stopping) is { } frame;)
         {
             var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -26,7 +26,7 @@ internal sealed class ProduceQueue(Session session, string? space)
 
     public Task<Outcome> Add(string topic, PartitionRecords batch)
     {
-        var waiting = new Waiting(topic, batch);
+        var waiting = new Waiting(topic, batch) { SeenIndex = session.Seen.Of(new(topic, batch.Index)) };
         lock (_waiting)
         {
             _waiting.Enqueue(waiting);
@@ -81,7 +81,7 @@ internal sealed class ProduceQueue(Session session, string? space)
         try
         {
             var keepsCompression = session.Cluster.Replica.Formats.Agreed >= LogFormat.SafeDeployments;
-            return ProducedRecords.Read(waiting.Partition.Topic, waiting.Batch, MaxBytes, keepsCompression);
+            return ProducedRecords.Read(waiting.Partition.Topic, waiting.Batch, MaxBytes, keepsCompression, waiting.SeenIndex);
         }
         catch (Exception cause)
         {
@@ -100,6 +100,11 @@ internal sealed class ProduceQueue(Session session, string? space)
             var outcomes = await cluster.ExecuteAsync<Outcomes>(kind, content, CancellationToken.None);
             foreach (var (each, outcome) in command.Zip(outcomes.Parts))
             {
+                if (outcome.RefusedIndex > 0)
+                {
+                    session.Seen.NoteRefusal(each.Waiting.Partition, outcome.RefusedIndex);
+                }
+
                 each.Waiting.SetResult(_retried.Report(each.Waiting.Partition, outcome));
             }
         }
@@ -119,6 +124,8 @@ internal sealed class ProduceQueue(Session session, string? space)
         public PartitionName Partition => new(topic, batch.Index);
 
         public PartitionRecords Batch => batch;
+
+        public long SeenIndex { get; init; }
 
         public void Fail(Exception cause) => _ = cause is KafkaException refusal ? TrySetResult(refusal.Outcome) : TrySetException(cause);
     }

@@ -101,7 +101,7 @@ internal static class TransactionsApi
     }
 
     private static TransactionSender SenderOf(Session session, ITransactionRequest request) =>
-        new(request.Id, new(request.Producer, request.Epoch), session.TransactionIndex);
+        new(request.Id, new(request.Producer, request.Epoch), session.Seen.OfCoordinator);
 
     /// <param name="session">The connection.</param>
     /// <param name="operation">The operation.</param>
@@ -117,7 +117,12 @@ internal static class TransactionsApi
         {
             session.Closed.ThrowIfCancellationRequested();
             var outcome = await session.Cluster.ExecuteAsync<TransactionOutcome>(operation, session.Closed);
-            session.TransactionIndex = outcome.Index;
+            session.Seen.NoteCoordinator(outcome.Index);
+            if (operation is EndTransaction && outcome.Error == KafkaError.None)
+            {
+                session.Seen.NoteBarrier(outcome.Index);
+            }
+
             return outcome.Error == KafkaError.ProducerFenced && session.Request.Version < fencedSince
                 ? outcome with { Error = KafkaError.InvalidProducerEpoch }
                 : outcome;

@@ -21,7 +21,8 @@ internal sealed record ProducedRecords(ReadOnlyMemory<byte> Head, ReadOnlyMemory
 
     /// <summary>A large batch stays compressed if <paramref name="keepsCompression"/> is set, which needs log format 7.</summary>
     /// <exception cref="KafkaException">The batch cannot be stored.</exception>
-    public static ProducedRecords Read(string topic, PartitionRecords produced, int maxBytes, bool keepsCompression = false)
+    public static ProducedRecords Read(
+        string topic, PartitionRecords produced, int maxBytes, bool keepsCompression = false, long seenIndex = 0)
     {
         var batch = produced.Records;
         if (batch.Length > BatchHeader.FormatAt && batch.Span[BatchHeader.FormatAt] != 2)
@@ -36,7 +37,11 @@ internal sealed record ProducedRecords(ReadOnlyMemory<byte> Head, ReadOnlyMemory
             var packed = batch[BatchHeader.Bytes..];
             var records = Unpack(header.Compression, packed, maxBytes);
             var scanned = KafkaRecords.Scan(records, header.Count, header.UnixMs);
-            var sequence = new BatchSequence(header.Producer, header.Epoch, header.Sequence) { IsTransactional = header.IsTransactional };
+            var sequence = new BatchSequence(header.Producer, header.Epoch, header.Sequence)
+            {
+                IsTransactional = header.IsTransactional,
+                SeenIndex = seenIndex,
+            };
             if (keepsCompression && packed.Length < records.Length && records.Length >= RawBatch.SmallestBytes && scanned is not null)
             {
                 var head = KafkaCoding.HeadOfPackedBatch(topic, produced.Index, sequence, scanned, header.Compression, packed.Length);

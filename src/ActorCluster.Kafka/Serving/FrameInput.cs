@@ -19,10 +19,33 @@ internal sealed class Frame(byte[] buffer, int length, IDisposable? claim) : IDi
 /// <summary>Reads a connection's frames. A large one waits for room, and is aborted if it then stalls while others wait.</summary>
 internal sealed class FrameInput(PipeReader input, Uploads uploads, Action abort)
 {
+    private readonly Lock _gate = new();
+    private long _takenBytes;
+    private long _receivedBytes;
+    private bool _isReading;
+
+    /// <summary>The number of bytes before the latest frame.</summary>
+    public long FrameStart { get; private set; }
+
+    /// <summary>Includes the bytes that wait to be read. Any thread may call it.</summary>
+    public long CountReceivedBytes()
+    {
+        lock (_gate)
+        {
+            if (!_isReading && input.TryRead(out var read))
+            {
+                Advance(read.Buffer, 0);
+            }
+
+            return _receivedBytes;
+        }
+    }
+
     /// <returns>Null if the client has closed the connection.</returns>
     /// <exception cref="FormatException">The frame is too large.</exception>
     public async Task<Frame?> ReadAsync(Func<int> maxBytes, CancellationToken cancellation)
     {
+        FrameStart = _takenBytes;
         var prefix = new byte[sizeof(int)];
         if (!await FillAsync(prefix, claim: null, cancellation))
         {
@@ -55,11 +78,16 @@ internal sealed class FrameInput(PipeReader input, Uploads uploads, Action abort
     {
         while (!room.IsEmpty)
         {
+            lock (_gate)
+            {
+                _isReading = true;
+            }
+
             var read = await input.ReadAsync(cancellation);
             var taken = read.Buffer.Slice(0, Math.Min(room.Length, read.Buffer.Length));
             taken.CopyTo(room.Span);
             room = room[(int)taken.Length..];
-            input.AdvanceTo(taken.End);
+            Advance(read.Buffer, taken.Length);
             claim?.Moved();
             if (read.IsCompleted && !room.IsEmpty)
             {
@@ -68,5 +96,16 @@ internal sealed class FrameInput(PipeReader input, Uploads uploads, Action abort
         }
 
         return true;
+    }
+
+    private void Advance(ReadOnlySequence<byte> buffer, long takenBytes)
+    {
+        lock (_gate)
+        {
+            _receivedBytes = _takenBytes + buffer.Length;
+            _takenBytes += takenBytes;
+            input.AdvanceTo(buffer.GetPosition(takenBytes));
+            _isReading = false;
+        }
     }
 }

@@ -47,11 +47,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     /// <summary>A login has failed. The connection ends after the response that says so.</summary>
     public bool IsRefused { get; set; }
 
-    /// <summary>
-    /// The last entry that was applied before the connection began, or that of its last request about a transaction. A producer sends
-    /// those one at a time, so its next one is younger than this entry.
-    /// </summary>
-    public long TransactionIndex { get; set; } = cluster.Replica.View.Machine.Applied.Index.Value;
+    public SeenEntries Seen { get; set; } = new(input: null);
 
     public bool HasLogin => Credentials is not null;
 

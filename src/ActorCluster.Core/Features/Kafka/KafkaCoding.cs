@@ -6,6 +6,7 @@ namespace ActorCluster.Core.Kafka;
 /// The log's form of Kafka's operations. Each reader throws a <see cref="FormatException"/> for other bytes.
 /// <code>
 /// produce   := (topic partition producer epoch sequence base-timestamp count records)…    see <see cref="KafkaRecords"/>
+/// A transactional batch has a marked epoch, and its seen-index after the sequence.
 /// A compressed batch has this in place of its count: 0 count bytes has-keyless max-timestamp codec unpacked-bytes
 /// operation := verb, and then the parameters of its record in their order. A list begins with its length, an optional part with a flag.
 /// </code>
@@ -30,7 +31,9 @@ internal static class KafkaCoding
     {
         var writer = new RecordWriter();
         writer.Text(topic);
-        writer.Numbers(partition, sequence.Producer, sequence.MarkedEpoch, sequence.First, baseUnixMs, count, recordsLength);
+        writer.Number(partition);
+        sequence.Write(writer);
+        writer.Numbers(baseUnixMs, count, recordsLength);
         return writer.Written;
     }
 
@@ -40,7 +43,8 @@ internal static class KafkaCoding
     {
         var writer = new RecordWriter();
         writer.Text(topic);
-        writer.Numbers(partition, sequence.Producer, sequence.MarkedEpoch, sequence.First);
+        writer.Number(partition);
+        sequence.Write(writer);
         writer.Numbers(((KafkaForm)scanned.Pieces[0].Form).BaseUnixMs, 0);
         writer.Numbers(scanned.Count, scanned.Bytes, scanned.HasKeyless ? 1 : 0, scanned.MaxUnixMs!.Value);
         writer.Numbers(codec, scanned.Pieces.Sum(piece => piece.Content.Length), packedLength);
@@ -57,7 +61,7 @@ internal static class KafkaCoding
         for (var reader = new CompactReader(bytes); !reader.IsAtEnd;)
         {
             var (topic, partition) = (reader.Text(), (int)reader.Number());
-            var sequence = BatchSequence.Unmark(reader.Number(), (int)reader.Number(), (int)reader.Number());
+            var sequence = BatchSequence.Read(ref reader);
             var (baseUnixMs, count) = (reader.Number(), (int)reader.Number());
             var events = count == 0 && unpack is not null
                 ? ReadPacked(ref reader, baseUnixMs, unpack)

@@ -24,6 +24,9 @@ internal sealed record Outcome(KafkaError Error = KafkaError.None, string? Messa
     /// <summary>The partition's first offset afterwards.</summary>
     public long Start { get; init; } = -1;
 
+    /// <summary>The entry that has refused a batch as possibly delayed; otherwise 0.</summary>
+    public long RefusedIndex { get; init; }
+
     public static Outcome Missing(string topic, int partition) =>
         new(KafkaError.UnknownTopicOrPartition, $"there is no topic '{topic}' with a partition {partition}");
 }

@@ -11,10 +11,19 @@ internal readonly record struct BatchSequence(long Producer, int Epoch, int Firs
 
     public bool IsTransactional { get; init; }
 
-    public int MarkedEpoch => IsTransactional ? Epoch + TransactionalMark : Epoch;
+    /// <summary>A transactional batch was sent after this entry: see <see cref="Transaction"/>.</summary>
+    public long SeenIndex { get; init; }
 
-    public static BatchSequence Unmark(long producer, int epoch, int first) =>
-        epoch > short.MaxValue ? new(producer, epoch - TransactionalMark, first) { IsTransactional = true } : new(producer, epoch, first);
+    public static BatchSequence Read(ref CompactReader reader)
+    {
+        var read = new BatchSequence(reader.Number(), (int)reader.Number(), (int)reader.Number());
+        return read.Epoch > short.MaxValue
+            ? read with { Epoch = read.Epoch - TransactionalMark, IsTransactional = true, SeenIndex = reader.Number() }
+            : read;
+    }
+
+    public void Write(RecordWriter writer) =>
+        writer.Numbers(IsTransactional ? [Producer, Epoch + TransactionalMark, First, SeenIndex] : [Producer, Epoch, First]);
 }
 
 internal sealed record ProducedBatch(string Topic, int Partition, BatchSequence Sequence, IReadOnlyList<NewEvent> Events);

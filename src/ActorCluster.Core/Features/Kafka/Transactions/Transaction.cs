@@ -38,8 +38,11 @@ internal sealed record Transaction(string Id, ProducerEpoch Producer, long Timeo
     /// <summary>The last entry that began or ended a transaction; 0 until this epoch's first has ended.</summary>
     public long TurnIndex { get; init; }
 
-    /// <summary>The same for offsets, which come over another connection: the last entry that staged or discarded any.</summary>
+    /// <summary>The same for offsets, which come over another connection: the last entry that staged, discarded or missed any.</summary>
     public long OffsetsIndex { get; init; }
+
+    /// <summary>The same for batches: this epoch's last abort. Before a commit they are all stored, so a late copy is known.</summary>
+    public long AbortIndex { get; init; }
 
     /// <summary>When its timer fires. That may be before <see cref="DueUnixMs"/>, so that most transactions leave it alone.</summary>
     public long TimerUnixMs { get; init; } = long.MaxValue;
@@ -57,10 +60,12 @@ internal sealed record Transaction(string Id, ProducerEpoch Producer, long Timeo
         TurnIndex = row.Number(),
         OffsetsIndex = row.Number(),
         TimerUnixMs = row.Number(),
+        AbortIndex = row.Number(),
     };
 
     public long[] Encode() =>
     [
         Producer.Id, Producer.Epoch, TimeoutMs, (int)State, SinceUnixMs, Previous.Id, Previous.Epoch, TurnIndex, OffsetsIndex, TimerUnixMs,
+        AbortIndex,
     ];
 }

@@ -29,9 +29,20 @@ internal static class TransactionRules
             return new(KafkaError.InvalidProducerEpoch, $"'{transaction.Id}' has timed out, or has a newer producer");
         }
 
-        return table.Has(producer, new PartitionName(batch.Topic, batch.Partition))
-            ? RefusalOf(context.Topic(batch.Topic)) ?? CheckSequence(context, batch)
-            : new(KafkaError.InvalidTxnState, $"the partition is not in an open transaction of '{transaction.Id}'");
+        if (!table.Has(producer, new PartitionName(batch.Topic, batch.Partition)))
+        {
+            return new(KafkaError.InvalidTxnState, $"the partition is not in an open transaction of '{transaction.Id}'");
+        }
+
+        if (batch.Sequence.SeenIndex < transaction.AbortIndex)
+        {
+            return new(KafkaError.NotEnoughReplicas, "the batch may belong to an aborted transaction: send it again")
+            {
+                RefusedIndex = context.Entry.Index.Value,
+            };
+        }
+
+        return RefusalOf(context.Topic(batch.Topic)) ?? CheckSequence(context, batch);
     }
 
     /// <summary>Why a topic cannot be in a transaction. A stream's version could not wait for the end of one.</summary>
@@ -70,12 +81,14 @@ internal static class TransactionRules
             Commit(context, group, offsets);
         }
 
+        var mayHaveLateOffsets = groups.Exists(each => !commits || each.Offsets is []);
         return transaction with
         {
             State = commits ? TransactionState.CompleteCommit : TransactionState.CompleteAbort,
             SinceUnixMs = context.NowUnixMs,
             TurnIndex = context.Entry.Index.Value,
-            OffsetsIndex = !commits && groups.Count > 0 ? context.Entry.Index.Value : transaction.OffsetsIndex,
+            OffsetsIndex = mayHaveLateOffsets ? context.Entry.Index.Value : transaction.OffsetsIndex,
+            AbortIndex = commits ? transaction.AbortIndex : context.Entry.Index.Value,
         };
     }
 
@@ -89,6 +102,7 @@ internal static class TransactionRules
             Previous = previous,
             TurnIndex = 0,
             OffsetsIndex = 0,
+            AbortIndex = 0,
         };
     }
 

@@ -13,11 +13,12 @@ public enum LoopBug
     TimeoutCountsAsStored,
     OffsetsAreDropped,
     LateEndIsTrusted,
+    LateBatchIsTrusted,
 }
 
 /// <summary>
 /// Workers copy the numbers of topic "in" to two topics in transactions. They abort, crash and live on as zombies. Requests are lost or
-/// arrive long after their repeat, the clock jumps, and the state is reloaded.
+/// arrive long after their repeat or their transaction, the clock jumps, and the state is reloaded.
 /// </summary>
 internal sealed class LoopSimulation(int seed, LoopBug bug)
 {
@@ -64,6 +65,13 @@ internal sealed class LoopSimulation(int seed, LoopBug bug)
         return readers.Judge(Inputs * NumbersOfInput);
     }
 
+    private static KafkaOperation SentAfter(KafkaOperation request, long index) => request switch
+    {
+        ProducerOperation own => own with { Sender = own.Sender with { SeenIndex = index } },
+        ProduceBatches([var batch]) => new ProduceBatches([batch with { Sequence = batch.Sequence with { SeenIndex = index } }]),
+        _ => request,
+    };
+
     private void Disturb()
     {
         _bus.Now += _random.Next(150) == 0 ? TimeoutMs : 10;
@@ -93,10 +101,11 @@ internal sealed class LoopSimulation(int seed, LoopBug bug)
                 new ProduceBatches([batch with { Sequence = batch.Sequence with { IsTransactional = false } }]),
             (LoopBug.OffsetsAreDropped, StageOffsets stage) when _random.Next(10) == 0 => stage with { Commits = [] },
             (LoopBug.LateEndIsTrusted, EndTransaction end) => end with { Sender = end.Sender with { SeenIndex = long.MaxValue } },
+            (LoopBug.LateBatchIsTrusted, ProduceBatches) => SentAfter(operation, long.MaxValue),
             _ => operation,
         };
         return operation is ProduceBatches
-            ? new(null, ((Outcomes)_bus.Do(operation)).Parts[0].Error)
+            ? new(null, ((Outcomes)_bus.Do(operation)).Parts[0].Error) { Index = _bus.State.Applied.Index.Value }
             : _bus.Run<TransactionOutcome>(operation);
     }
 
@@ -121,11 +130,12 @@ internal sealed class LoopSimulation(int seed, LoopBug bug)
     {
         private readonly Dictionary<PartitionName, int> _sequences = [];
 
-        /// <summary>What its connections to the coordinators of the transaction and of the group have heard of.</summary>
-        private readonly long[] _seen = [0, 0];
+        /// <summary>What its connections to the transaction's coordinator, the group's, and the partitions have heard of.</summary>
+        private readonly long[] _seen = [0, 0, 0];
         private IEnumerator<KafkaOperation>? _requests;
         private ProducerEpoch _producer = ProducerEpoch.None;
         private bool _repeats;
+        private bool _givesUp;
 
         private TransactionSender Sender => new($"copier-{input}", _producer, 0);
 
@@ -141,15 +151,16 @@ internal sealed class LoopSimulation(int seed, LoopBug bug)
             }
 
             var request = _requests.Current;
-            ref var seen = ref _seen[request is StageOffsets ? 1 : 0];
-            request = request is ProducerOperation own ? own with { Sender = Sender with { SeenIndex = seen } } : request;
-            var outcome = world.Send(request, isFaulty);
+            ref var seen = ref _seen[request is StageOffsets ? 1 : request is ProduceBatches ? 2 : 0];
+            var outcome = world.Send(SentAfter(request, seen), isFaulty);
 
             // After a silence the client connects to another node, which may lag.
             seen = outcome is null ? world._bus.State.Applied.Index.Value - world._random.Next(20) : Math.Max(seen, outcome.Index);
             _producer = request is InitTransactions && outcome?.Transaction is { } given ? given.Producer : _producer;
-            _repeats = outcome?.Error is null or KafkaError.ConcurrentTransactions or KafkaError.CoordinatorLoadInProgress;
-            return _repeats || outcome!.Error == KafkaError.None;
+            _givesUp = outcome is null && request is ProduceBatches && world._random.Next(3) == 0;
+            _repeats = !_givesUp && outcome?.Error
+                is null or KafkaError.ConcurrentTransactions or KafkaError.CoordinatorLoadInProgress or KafkaError.NotEnoughReplicas;
+            return _repeats || _givesUp || outcome!.Error == KafkaError.None;
         }
 
         private IEnumerable<KafkaOperation> Requests()
@@ -160,21 +171,34 @@ internal sealed class LoopSimulation(int seed, LoopBug bug)
                 var count = Math.Min(world._random.Next(1, 3), NumbersOfInput - next);
                 var attempt = new Attempt(world._attempts.Count, count, Aborts: world._random.Next(5) == 0);
                 world._attempts.Add(attempt);
-                foreach (var number in Enumerable.Range((input * NumbersOfInput) + next, count))
+                foreach (var request in RequestsOf(attempt, next))
                 {
-                    foreach (var target in LoopReaders.Topics.Select(topic => new PartitionName(topic.Key, number % topic.Value)))
+                    yield return request;
+                }
+            }
+        }
+
+        private IEnumerable<KafkaOperation> RequestsOf(Attempt attempt, int next)
+        {
+            foreach (var number in Enumerable.Range((input * NumbersOfInput) + next, attempt.Count))
+            {
+                foreach (var target in LoopReaders.Topics.Select(topic => new PartitionName(topic.Key, number % topic.Value)))
+                {
+                    yield return new ExtendTransaction(Sender, [target], []);
+                    yield return BatchOf(target, $"{attempt.Id} {number}");
+                    if (_givesUp)
                     {
-                        yield return new ExtendTransaction(Sender, [target], []);
-                        yield return BatchOf(target, $"{attempt.Id} {number}");
+                        yield return new EndTransaction(Sender, Commits: false);
+                        yield break;
                     }
                 }
-
-                yield return new ExtendTransaction(Sender, [], ["g"]);
-                yield return new StageOffsets(Sender, "g", new("", null, -1), [new("in", input, next + count, "")]);
-                attempt.IsEnded = true;
-                yield return new EndTransaction(Sender, !attempt.Aborts);
-                attempt.IsAcknowledged = true;
             }
+
+            yield return new ExtendTransaction(Sender, [], ["g"]);
+            yield return new StageOffsets(Sender, "g", new("", null, -1), [new("in", input, next + attempt.Count, "")]);
+            attempt.IsEnded = true;
+            yield return new EndTransaction(Sender, !attempt.Aborts);
+            attempt.IsAcknowledged = true;
         }
 
         private ProduceBatches BatchOf(PartitionName target, string key)

@@ -13,6 +13,7 @@ public sealed class LoopSimulationTests
     [InlineData(LoopBug.TimeoutCountsAsStored, Anomaly.LostWrite)]
     [InlineData(LoopBug.OffsetsAreDropped, Anomaly.Duplicate)]
     [InlineData(LoopBug.LateEndIsTrusted, Anomaly.TornTransaction)]
+    [InlineData(LoopBug.LateBatchIsTrusted, Anomaly.AbortedRead)]
     public void A_planted_bug_is_found(LoopBug bug, Anomaly anomaly) =>
         Assert.Contains(Enumerable.Range(0, 50), seed => new LoopSimulation(seed, bug).Run().Contains(anomaly));
 }

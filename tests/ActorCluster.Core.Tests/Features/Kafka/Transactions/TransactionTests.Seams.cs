@@ -142,6 +142,19 @@ public sealed partial class TransactionTests
         Assert.Equal((KafkaError.ConcurrentTransactions, "first"), (End(delayed, commits: true), Own));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Offsets_that_missed_their_transaction_do_not_enter_the_next_one(bool commits)
+    {
+        var delayed = _a with { SeenIndex = _bus.Run<TransactionOutcome>(new ExtendTransaction(_a, [], ["g"])).Index };
+        End(_a, commits);
+        _bus.Run<TransactionOutcome>(new ExtendTransaction(_a, [], ["g"]));
+        _bus.Run<TransactionOutcome>(new StageOffsets(delayed, "g", new("", null, -1), [new("t", 0, 3, "")]));
+        End(_a, commits: true);
+        Assert.Empty(_bus.Find(new CommitsQuery("g")).Commits);
+    }
+
     private void Recreate(int partitions)
     {
         _bus.Do(new DeleteTopic("t"));

@@ -198,7 +198,11 @@ public sealed partial class TransactionTests
         _bus.Run<TransactionOutcome>(new ExtendTransaction(sender, [new("t", partition)], []));
         var first = _sequences.GetValueOrDefault((sender.Producer, partition));
         _sequences[(sender.Producer, partition)] = first + 1;
-        var sequence = new BatchSequence(sender.Producer.Id, sender.Producer.Epoch, first) { IsTransactional = true };
+        var sequence = new BatchSequence(sender.Producer.Id, sender.Producer.Epoch, first)
+        {
+            IsTransactional = true,
+            SeenIndex = sender.SeenIndex,
+        };
         NewEvent record = new("paid", key, new byte[1]) { Form = new(_bus.Now, false, null, default) };
         return ((Outcomes)_bus.Do(new ProduceBatches([new("t", partition, sequence, [record])]))).Parts[0];
     }
