@@ -41,9 +41,14 @@ internal sealed partial class ConsumerGroup
         InterestsChanged();
     }
 
-    /// <summary>Passes the next events that the filter rejects, with the limits of one scan.</summary>
+    /// <summary>Passes the next events that are hidden, or that the filter rejects, with the limits of one scan.</summary>
     public void SkipFiltered()
     {
+        if (topic.HasKafkaRecords)
+        {
+            PassHidden(topic.Log.Stable);
+        }
+
         var end = Math.Min(topic.Log.Stable, Backlog.Scanned + MaxScannedAtOnce);
         var skips = SkipsAhead;
         for (long bytes = 0; skips && Backlog.Scanned < end && bytes < ShortScanBytes; Backlog.SkipNext())

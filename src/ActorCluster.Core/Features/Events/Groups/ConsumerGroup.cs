@@ -114,14 +114,11 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         return new Acknowledged(Position);
     }
 
-    /// <summary>
-    /// Passes the aborted records and ends of transactions that come next, before retention removes them: they are no loss. That may read
-    /// a file, so a group that has missed events anyway does without it.
-    /// </summary>
+    /// <summary>Passes the aborted records and ends of transactions that come next: they are neither lag nor loss.</summary>
     public void PassHidden(long through)
     {
         var end = Math.Min(through, topic.Log.Stable);
-        if (Missed == 0 && Backlog.Scanned < end)
+        if (Backlog.Scanned < end)
         {
             var next = topic.Log.Committed(Backlog.Scanned + 1).FirstOrDefault()?.Offset.Value ?? long.MaxValue;
             Backlog.SkipTo(Math.Min(next, end + 1));

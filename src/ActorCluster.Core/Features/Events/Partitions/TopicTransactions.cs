@@ -115,7 +115,7 @@ internal sealed class TopicTransactions(Topic topic)
             topic.Partitions.Produced(partition, EventTally.Of([marker]));
         }
 
-        foreach (var group in topic.Groups.Values)
+        foreach (var group in topic.Groups.Values.Where(group => group.SkipsAhead || group.Backlog.Scanned >= stable))
         {
             group.SkipFiltered();
         }

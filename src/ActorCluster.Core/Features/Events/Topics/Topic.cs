@@ -34,6 +34,9 @@ internal sealed partial class Topic(string name, EventStore store)
 
     public TopicTransactions Transactions => _transactions ??= new(this);
 
+    /// <summary>Whether a Kafka client has ever produced to it.</summary>
+    public bool HasKafkaRecords => _partitions is { Times.MarkedFrom: > 0 };
+
     /// <summary>For other threads, which must not create <see cref="Partitions"/>.</summary>
     public TopicCommits? CommitsIfAny => _partitions?.Commits;
 
@@ -195,9 +198,10 @@ internal sealed partial class Topic(string name, EventStore store)
         through = Math.Max(through, _partitions?.DropExcess() ?? 0);
         var isLimited = Options.MaxBytes > 0 && _partitions is not { HaveOwnLimits: true };
         var mayRemove = through >= first || (isLimited && Log.Bytes > Options.MaxBytes);
-        if (through >= first && _partitions is { Times.MarkedFrom: > 0 })
+        if (through >= first && HasKafkaRecords)
         {
-            foreach (var group in _groups.Values)
+            // This may read a file, so a group that has missed events anyway does without it.
+            foreach (var group in _groups.Values.Where(group => group.Missed == 0))
             {
                 group.PassHidden(through);
             }
