@@ -17,6 +17,7 @@ internal sealed class TransactionLoad
 
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan StopTimeout = 4 * CallTimeout;
 
     private readonly FaultCluster _cluster;
     private readonly string _input;
@@ -50,7 +51,15 @@ internal sealed class TransactionLoad
         }
 
         await _ended.CancelAsync();
-        await Task.WhenAll(_tasks);
+        try
+        {
+            await Task.WhenAll(_tasks).WaitAsync(StopTimeout);
+        }
+        catch (TimeoutException)
+        {
+            return $"a client of the transactions hangs in a call; {Distinct(_consumed)} of {records * Copies} records were read";
+        }
+
         return Judge("a Kafka consumer", [.. _consumed], records) ?? Judge("a subscriber", [.. _subscribed], records);
     }
 

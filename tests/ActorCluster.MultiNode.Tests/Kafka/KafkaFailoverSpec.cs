@@ -25,6 +25,51 @@ public sealed class KafkaFailoverSpec
         Assert.Null(await load.StopAndJudgeAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_producer_that_was_idle_while_its_group_coordinator_died_commits_offsets_again(bool othersRestart)
+    {
+        await using var cluster = await FaultCluster.StartAsync(servesKafka: true);
+        using var admin = new AdminClientBuilder(KafkaLoad.Common(cluster)).Build();
+        await admin.CreateTopicsAsync([new() { Name = "t", NumPartitions = 3 }]);
+        await Eventually.HoldsAsync("each node leads a partition", () =>
+            admin.GetMetadata("t", ServedNode.Patience).Topics[0].Partitions.DistinctBy(each => each.Leader).Count() == 3);
+        using var consumer = new ConsumerBuilder<Ignore, Ignore>(new ConsumerConfig(KafkaLoad.Common(cluster)) { GroupId = "g" }).Build();
+        var producer = new ProducerBuilder<Null, Null>(new ProducerConfig(KafkaLoad.Common(cluster)) { TransactionalId = "a" }).Build();
+        producer.InitTransactions(ServedNode.Patience);
+        await CommitAsync(1);
+
+        var coordinator = (await admin.DescribeConsumerGroupsAsync(["g"])).ConsumerGroupDescriptions[0].Coordinator;
+        await cluster.Nodes[cluster.KafkaAddresses.IndexOf($"{coordinator.Host}:{coordinator.Port}")].KillAsync();
+        foreach (var node in cluster.Nodes.Where(node => othersRestart && node.IsRunning))
+        {
+            await node.KillAsync();
+            node.Start();
+            await cluster.WhenServingAsync(node);
+        }
+
+        var ofProducer = new DependentAdminClientBuilder(producer.Handle).Build();
+        await Eventually.HoldsAsync("the producer hears that the node is gone", () =>
+            KafkaLoad.Retried(() => ofProducer.GetMetadata("t", ServedNode.Patience))?.Topics[0].Partitions[0].Replicas.Length == 2);
+        await CommitAsync(2);
+
+        // A client that hangs in a call cannot be disposed of.
+        ofProducer.Dispose();
+        producer.Dispose();
+        Assert.Equal(2, consumer.Committed([new("t", 0)], ServedNode.Patience)[0].Offset);
+        await Eventually.HoldsAsync("tools see only live brokers", () => admin.GetMetadata(ServedNode.Patience).Brokers.Count == 2);
+
+        Task CommitAsync(long offset) => KafkaLoad.Run(() =>
+        {
+            producer.BeginTransaction();
+            Array.ForEach([0, 1, 2], partition => producer.Produce(new TopicPartition("t", partition), new()));
+            producer.Flush(ServedNode.Patience);
+            producer.SendOffsetsToTransaction([new("t", 0, offset)], consumer.ConsumerGroupMetadata, ServedNode.Patience);
+            producer.CommitTransaction(ServedNode.Patience);
+        }).WaitAsync(ServedNode.Patience);
+    }
+
     /// <summary>The clients' own timeouts are longer than the test, so only the nodes can make them leave the frozen one.</summary>
     [Fact]
     public async Task A_frozen_leader_stalls_only_its_own_partitions_and_consumers_are_moved_away_from_it()
