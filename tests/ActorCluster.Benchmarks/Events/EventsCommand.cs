@@ -15,6 +15,8 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
 
     private readonly byte[] _data = Encoding.UTF8.GetBytes($"\"{RandomNumberGenerator.GetHexString(size - 2)}\"");
 
+    private OwnBroker? Cluster => broker as OwnBroker ?? (broker as KafkaBroker)?.Cluster;
+
     public static Command Create()
     {
         var nats = new Option<string?>("--nats") { Description = "Measure the JetStream cluster at this URL instead" };
@@ -26,7 +28,7 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
         var size = new Option<int>("--size") { Description = "Bytes of an event", DefaultValueFactory = _ => 256 };
         var waiting = new Option<int>("--waiting") { Description = "Events in the backlog", DefaultValueFactory = _ => 1_000_000 };
         var only = new Option<string?>("--only") { Description = "One part" };
-        only.AcceptOnlyFromAmong("publish", "batches", "deliver", "backlog", "headline");
+        only.AcceptOnlyFromAmong("publish", "batches", "deliver", "backlog", "headline", "clients");
         var command = new Command("events", "Measures topics and groups")
         {
             nats, rabbit, http1, http2, kafka, seconds, size, waiting, only,
@@ -76,6 +78,11 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
         if (only is "headline")
         {
             await RunHeadlineAsync();
+        }
+
+        if (only is "clients" && Cluster is { } cluster)
+        {
+            await CompareClientsAsync(cluster);
         }
 
         if (only is null or "publish")
@@ -135,6 +142,27 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
         await large.MeasurePutsAsync();
     }
 
+    /// <summary>The C# client and Confluent.Kafka take turns on one cluster, so that both meet the same machine.</summary>
+    private async Task CompareClientsAsync(OwnBroker cluster)
+    {
+        await using var kafka = new KafkaBroker(cluster);
+        await using var eager = new KafkaBroker(cluster, lingerMs: 1);
+        (string Name, IBroker Client, int Publishers)[] loads =
+            [("C#", cluster, 4), ("Kafka", kafka, 4), ("Kafka with linger.ms=1", eager, 4), ("C#", cluster, 32), ("Kafka", kafka, 32)];
+        foreach (var round in new[] { "warm-up", "warm-up", "round 1", "round 2", "round 3" })
+        {
+            foreach (var (name, client, publishers) in loads)
+            {
+                await MeasureAsync($"{round}, {publishers} publishers, {name}", async topic =>
+                {
+                    var node = client is KafkaBroker asked && !await asked.IsAtLeaderAsync(topic) ? "a follower" : "the leader";
+                    var load = new EventsCommand(client, duration, size, topics);
+                    return $"{await load.PublishAsync(topic, publishers, Batch, duration)}, at {node}";
+                });
+            }
+        }
+    }
+
     private async Task MeasurePutsAsync()
     {
         if (broker is OwnBroker own)
@@ -158,7 +186,8 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
 
     private async Task<string> PublishAsync(string topic, int publishers, int batch, TimeSpan time)
     {
-        var (clock, processor) = (Stopwatch.StartNew(), (broker as OwnBroker)?.ProcessorSeconds);
+        var processor = Cluster?.ProcessorSeconds;
+        var clock = Stopwatch.StartNew();
         var times = await Task.WhenAll(Enumerable.Range(0, publishers).Select(async _ =>
         {
             List<double> ms = [];
@@ -171,7 +200,7 @@ internal sealed class EventsCommand(IBroker broker, TimeSpan duration, int size,
             return ms;
         }));
         var events = times.Sum(ms => ms.Count) * batch;
-        var cost = broker is OwnBroker own ? $", servers {(own.ProcessorSeconds - processor) * 1e6 / events:F0} us an event" : "";
+        var cost = Cluster is { } own ? $", servers {(own.ProcessorSeconds - processor) * 1e6 / events:F0} us an event" : "";
         return $"{events / clock.Elapsed.TotalSeconds:N0}/s, {Percentiles([.. times.SelectMany(ms => ms)])}{cost}";
     }
 

@@ -4,12 +4,29 @@ using Confluent.Kafka;
 namespace ActorCluster.Benchmarks.Events;
 
 /// <summary>ActorCluster through Confluent.Kafka, with an idempotent producer.</summary>
-internal sealed class KafkaBroker(OwnBroker cluster) : IBroker
+/// <param name="cluster">The nodes.</param>
+/// <param name="lingerMs">Null for the client's default.</param>
+internal sealed class KafkaBroker(OwnBroker cluster, double? lingerMs = null) : IBroker
 {
     private static readonly byte[][] Keys = [.. Enumerable.Range(0, 1000).Select(key => Encoding.UTF8.GetBytes($"{key}"))];
 
-    private readonly IProducer<byte[], byte[]> _producer = new ProducerBuilder<byte[], byte[]>(
-        new ProducerConfig { BootstrapServers = cluster.KafkaAddress, EnableIdempotence = true, DeliveryReportFields = "none" }).Build();
+    private readonly IProducer<byte[], byte[]> _producer = new ProducerBuilder<byte[], byte[]>(new ProducerConfig
+    {
+        BootstrapServers = cluster.KafkaAddress,
+        EnableIdempotence = true,
+        DeliveryReportFields = "none",
+        LingerMs = lingerMs,
+    }).Build();
+
+    public OwnBroker Cluster => cluster;
+
+    /// <summary>Whether the producer sends a topic's records to the Raft leader.</summary>
+    public async Task<bool> IsAtLeaderAsync(string topic)
+    {
+        using var admin = new DependentAdminClientBuilder(_producer.Handle).Build();
+        var leader = (await admin.DescribeClusterAsync()).Controller.Id;
+        return admin.GetMetadata(topic, TimeSpan.FromMinutes(1)).Topics[0].Partitions[0].Leader == leader;
+    }
 
     public Task CreateAsync(string topic) => cluster.CreateAsync(topic);
 
