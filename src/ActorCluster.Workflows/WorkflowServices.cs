@@ -102,6 +102,7 @@ public static class WorkflowServices
     {
         services.TryAddSingleton<ClusterChannel>();
         var client = services.AddDurableTaskClient().UseGrpc();
+        client.BuildTarget = typeof(ScopedTaskClient);
         services.AddOptions<GrpcDurableTaskClientOptions>(client.Name)
             .Configure<ClusterChannel>((options, channel) => options.CallInvoker = channel.Invoker);
         services.AddOptions<DurableTaskClientOptions>(client.Name)

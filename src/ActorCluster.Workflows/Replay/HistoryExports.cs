@@ -23,11 +23,14 @@ public static class HistoryExports
     /// <param name="status">Only the instances with this status; null for all.</param>
     /// <param name="cancellation">Ends the export.</param>
     /// <exception cref="ActorClusterException">A request has failed.</exception>
-    public static async IAsyncEnumerable<ExportedHistory> ExportWorkflowHistoriesAsync(
+    public static IAsyncEnumerable<ExportedHistory> ExportWorkflowHistoriesAsync(
         this IActorCluster cluster,
         string? name = null,
         OrchestrationRuntimeStatus? status = null,
-        [EnumeratorCancellation] CancellationToken cancellation = default)
+        CancellationToken cancellation = default) => new ScopedSequence<ExportedHistory>(ListAsync(cluster, name, status, cancellation));
+
+    private static async IAsyncEnumerable<ExportedHistory> ListAsync(
+        IActorCluster cluster, string? name, OrchestrationRuntimeStatus? status, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var query = $"name={Uri.EscapeDataString(name ?? "")}&status={status?.ToString().ToLowerInvariant()}";
         await foreach (var line in HistoryExport.ListAsync(CallsOf(cluster), query, cancellation).ConfigureAwait(false))

@@ -7,8 +7,11 @@ using ActorCluster.Sagas;
 using ActorCluster.Testing;
 using ActorCluster.TestSupport;
 using ActorCluster.Workflows;
+using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
+using Microsoft.DurableTask.Client.Grpc;
+using Microsoft.DurableTask.Entities;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Xunit;
@@ -131,6 +134,47 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
     }
 
     [Fact]
+    public async Task A_query_of_workflows_or_entities_reads_all_pages_in_the_space_in_which_it_was_made()
+    {
+        var workflows = Host.Services.GetRequiredService<DurableTaskClient>();
+        string[] ids = ["paged-1", "paged-2"];
+        IAsyncEnumerable<string>[] queries;
+        using (SpaceScope.Enter("t-a"))
+        {
+            foreach (var id in ids)
+            {
+                await workflows.ScheduleNewOrchestrationInstanceAsync("Empty", new StartOrchestrationOptions(id));
+                await workflows.Entities.SignalEntityAsync(new(nameof(Counter), id), nameof(Counter.Add));
+            }
+
+            queries =
+            [
+                workflows.GetAllInstancesAsync(new(InstanceIdPrefix: "paged-", PageSize: 1)).Select(each => each.InstanceId),
+                workflows.Entities.GetAllEntitiesAsync(new() { PageSize = 1 }).Select(each => each.Id.Key),
+                workflows.Entities.GetAllEntitiesAsync<int>(new() { PageSize = 1 }).Select(each => each.Id.Key),
+                Cluster.ExportWorkflowHistoriesAsync("Empty").Select(each => each.InstanceId),
+            ];
+        }
+
+        await Host.Clock.SettleAsync();
+        using var other = SpaceScope.Enter("t-b");
+        await Assert.AllAsync(queries, async query => Assert.Equal(ids, await query.Order().ToArrayAsync()));
+    }
+
+    [Fact]
+    public async Task The_workflow_client_passes_on_every_call_that_the_SDKs_client_implements()
+    {
+        var ours = Host.Services.GetRequiredService<DurableTaskClient>();
+        await using var sdks = ActivatorUtilities.CreateInstance<GrpcDurableTaskClient>(Host.Services, ours.Name);
+
+        Assert.Equal(OverridesOf(sdks), OverridesOf(ours));
+        Assert.Equal(OverridesOf(sdks.Entities), OverridesOf(ours.Entities));
+
+        static IEnumerable<string> OverridesOf(object client) =>
+            client.GetType().GetMethods().Where(method => method.DeclaringType == client.GetType()).Select(method => method.Name).Order();
+    }
+
+    [Fact]
     public async Task Disposing_of_a_spaces_client_leaves_the_shared_one_working()
     {
         await ((IAsyncDisposable)Cluster.InSpace("t-a")).DisposeAsync();
@@ -219,7 +263,7 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
                 {
                     await context.CreateTimer(TimeSpan.FromHours(1), default);
                     await context.CallActivityAsync(nameof(Note), "activity");
-                }))
+                }).AddOrchestratorFunc("Empty", _ => Task.CompletedTask).AddEntity<Counter>())
                 .InSpaces("t-*"));
             Host.Clock.BlockedAfter = TimeSpan.FromSeconds(30);
             await Task.WhenAll(Tenants.Select(tenant => Host.Cluster.Spaces.CreateAsync(tenant)));
@@ -258,6 +302,11 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
     private sealed class Note(Notes notes) : TaskActivity<string, long>
     {
         public override Task<long> RunAsync(TaskActivityContext context, string input) => notes.Keys.PutAsync(input, SpaceScope.Current!);
+    }
+
+    private sealed class Counter : TaskEntity<int>
+    {
+        public void Add() => State++;
     }
 
     [Projection("model", topic: "paid")]
