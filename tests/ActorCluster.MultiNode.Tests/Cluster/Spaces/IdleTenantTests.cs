@@ -30,4 +30,18 @@ public sealed class IdleTenantTests : IAsyncLifetime
         await Eventually.HoldsAsync("it sleeps although its health is checked", async () =>
             await first.ProblemsAsync() == "" && (await _cluster.FindAsync("t-a")).State == SpaceState.Asleep);
     }
+
+    [Fact]
+    public async Task An_application_for_one_named_space_serves_that_space_and_no_other()
+    {
+        await using var shop = await TenantApplication.StartAsync(_cluster.Endpoints, _cluster.Nodes[0].Folder, spaces: "acme");
+        await shop.AddTenantAsync("acme-2");
+        await shop.AddTenantAsync("acme");
+
+        await shop.OrderAsync("acme");
+
+        await shop.AssertBooksAsync("acme");
+        await Assert.ThrowsAsync<InvalidOperationException>(() => shop.OrderAsync("acme-2"));
+        Assert.Null(await shop.Cluster.InSpace("acme-2").Topics.GetGroupAsync("orders", "books"));
+    }
 }

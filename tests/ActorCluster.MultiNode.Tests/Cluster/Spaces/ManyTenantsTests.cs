@@ -17,8 +17,8 @@ public sealed class ManyTenantsTests(ITestOutputHelper output) : IAsyncLifetime
     private const string Deleted = "t-deleted";
     private const string Lost = "t-lost";
 
-    /// <summary>150 replicas and the application share a few cores, on which the default election timeout is too short.</summary>
-    private const string Settings = "actorcluster { raft.tick = 200ms, requests.timeout = 15s, spaces.sleep-after = 6s }";
+    /// <summary>One tenant must be asleep when its files are deleted.</summary>
+    private const string Settings = "actorcluster.spaces.sleep-after = 6s";
 
     private readonly ConcurrentQueue<string> _bystanders = new();
     private readonly CancellationTokenSource _done = new();

@@ -20,21 +20,22 @@ internal sealed class TenantApplication(IHost host) : IAsyncDisposable
 {
     public IActorCluster Cluster => host.Services.GetRequiredService<IActorCluster>();
 
-    public static async Task<TenantApplication> StartAsync(string endpoints, string folder, TimeSpan bookAfter = default)
+    public static async Task<TenantApplication> StartAsync(
+        string endpoints, string folder, TimeSpan bookAfter = default, string spaces = "t-*")
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         ShopDb.AddTo(builder.Services, $"Data Source={Path.Combine(folder, "shop.db")}")
             .AddActorClusterClient($"Endpoints={endpoints};RetryFor=00:01:00")
-            .AddOutbox<ShopDb>("t-*")
-            .AddDbProjection<ShopDb, SalesProjection>("sales", "ledger", "t-*")
-            .AddConsumer<Handler>("orders", "books", consumer => consumer.Spaces = "t-*")
+            .AddOutbox<ShopDb>(spaces)
+            .AddDbProjection<ShopDb, SalesProjection>("sales", "ledger", spaces)
+            .AddConsumer<Handler>("orders", "books", consumer => consumer.Spaces = spaces)
             .AddWorkflows(tasks => tasks.AddActivity<ReadOwner>().AddOrchestratorFunc<Order>("Book", async (context, order) =>
             {
                 await (bookAfter > TimeSpan.Zero ? context.CreateTimer(bookAfter, default) : Task.CompletedTask);
                 var owner = await context.CallActivityAsync<string>(nameof(ReadOwner), "owner");
                 await context.CommitAsync(new AtomicCommit().Publish("ledger", order.Id, order with { Customer = owner }));
             }))
-            .InSpaces("t-*");
+            .InSpaces(spaces);
         var built = builder.Build();
         var application = new TenantApplication(built);
         await using var db = application.NewContext();
