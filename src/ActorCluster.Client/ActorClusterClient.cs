@@ -125,16 +125,22 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     public IActorCluster InSpace(string name)
     {
         ArgumentNullException.ThrowIfNull(name);
-        return new ActorClusterClient(Calls.InSpace(name)) { SharesConnections = true, Topics = { Warn = Topics.Warn } };
+        var calls = Calls.InSpace(name);
+
+        // An application may keep the client that a handler has asked for, so it outlives a recovery of its tenant.
+        return Over(SpaceScope.WorkIn(name)?.Incarnation is { } present ? calls with { Tenant = present with { Group = 0 } } : calls);
     }
+
+    /// <summary>A client of one incarnation of a space.</summary>
+    internal ActorClusterClient BoundTo(SpaceBinding binding) => Over(Calls.BoundTo(binding));
 
     /// <inheritdoc />
     public async Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(commit);
         var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(Calls.Values));
-        await commit.VerifyAsync(Calls, cancellationToken).ConfigureAwait(false);
-        var response = await Calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
+        var calls = await commit.VerifyAsync(Calls, cancellationToken).ConfigureAwait(false);
+        var response = await calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
         return response.Read<CommitResult>();
     }
 
@@ -157,4 +163,6 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Dispose();
         return ValueTask.CompletedTask;
     }
+
+    private ActorClusterClient Over(ClusterCalls calls) => new(calls) { SharesConnections = true, Topics = { Warn = Topics.Warn } };
 }

@@ -183,10 +183,12 @@ public sealed class AtomicCommit
     /// <summary>
     /// Throws if the commit relies on another space, or would leave a stream that its aggregate cannot load. Call it before sending.
     /// </summary>
-    internal async Task VerifyAsync(ClusterCalls calls, CancellationToken cancellation)
+    /// <returns>The calls to send it with, which need the incarnation of the space that its values were loaded from.</returns>
+    internal async Task<ClusterCalls> VerifyAsync(ClusterCalls calls, CancellationToken cancellation)
     {
-        await _origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
-        await Task.WhenAll(_appendChecks.Values.Select(check => check(calls, cancellation))).ConfigureAwait(false);
+        var bound = await _origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        await Task.WhenAll(_appendChecks.Values.Select(check => check(bound, cancellation))).ConfigureAwait(false);
+        return bound;
     }
 
     /// <summary>The handler has returned, so a later addition would be lost.</summary>

@@ -9,32 +9,49 @@ namespace ActorCluster.Client;
 /// </summary>
 internal sealed class CommitOrigins
 {
-    private Dictionary<string, (string Kind, Bytes Name)>? _firstBySpace;
+    private Dictionary<(string? Space, Incarnation? Incarnation), (string Kind, Bytes Name)>? _firstBySpace;
 
     public bool IsEmpty => _firstBySpace is null;
 
     /// <summary>A value that the application has constructed or deserialized has no origin.</summary>
-    public void Add(Attached<string>? origin, string kind, Bytes name)
+    public void Add(Attached<SpaceBinding>? origin, string kind, Bytes name)
     {
-        if (origin?.Value is { } space)
+        if (origin?.Value is { } binding)
         {
-            (_firstBySpace ??= []).TryAdd(space, (kind, name));
+            (_firstBySpace ??= []).TryAdd((binding.Space, binding.Incarnation), (kind, name));
         }
     }
 
+    /// <returns>The calls, bound to the incarnation of the origins.</returns>
     /// <exception cref="ActorClusterException">Something is from another space than the one that the calls go to.</exception>
-    public async Task VerifyAsync(ClusterCalls calls, CancellationToken cancellation)
+    public async Task<ClusterCalls> VerifyAsync(ClusterCalls calls, CancellationToken cancellation)
     {
-        var own = calls.Origin.Value!;
-        foreach (var (origin, (kind, name)) in _firstBySpace?.Where(each => each.Key != own) ?? [])
+        foreach (var ((space, incarnation), (kind, name)) in _firstBySpace ?? [])
         {
-            var source = origin.Length > 0 ? origin : await DefaultSpaceAsync(calls, cancellation).ConfigureAwait(false);
-            var target = own.Length > 0 ? own : await DefaultSpaceAsync(calls, cancellation).ConfigureAwait(false);
-            if (source != target)
+            if (space != calls.Space)
             {
-                throw new ActorClusterException(
-                    ErrorCodes.Invalid, $"{kind} '{name}' is from space '{source}', and cannot be part of a commit in space '{target}'");
+                await RequireSameAsync(space, $"{kind} '{name}'", calls, cancellation).ConfigureAwait(false);
             }
+
+            if (incarnation is not null && calls.Required?.Allows(incarnation) == false)
+            {
+                throw new ActorClusterException(ErrorCodes.Invalid, $"the space of {kind} '{name}' {Incarnation.Replaced}");
+            }
+
+            calls = incarnation is null ? calls : calls.BoundTo(new(calls.Space, incarnation));
+        }
+
+        return calls;
+    }
+
+    private static async Task RequireSameAsync(string? origin, string subject, ClusterCalls calls, CancellationToken cancellation)
+    {
+        var source = origin ?? await DefaultSpaceAsync(calls, cancellation).ConfigureAwait(false);
+        var target = calls.Space ?? await DefaultSpaceAsync(calls, cancellation).ConfigureAwait(false);
+        if (source != target)
+        {
+            throw new ActorClusterException(
+                ErrorCodes.Invalid, $"{subject} is from space '{source}', and cannot be part of a commit in space '{target}'");
         }
     }
 

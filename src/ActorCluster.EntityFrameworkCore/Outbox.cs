@@ -45,6 +45,8 @@ public sealed class Outbox<TContext>
 
     private string? Space => _spaces.Choose($"the outbox of {typeof(TContext).Name}");
 
+    private OrphanRows Orphans => new(_database);
+
     private OutboxTable Table => new(_database) { Space = SpaceScope.Current is null ? null : Space };
 
     /// <summary>Adds an object to the context's unsaved changes, as an event whose type is the name of its class.</summary>
@@ -107,6 +109,7 @@ public sealed class Outbox<TContext>
     /// <param name="cancellationToken">Ends the wait, which otherwise lasts as long as an outage.</param>
     public async Task FlushAsync(CancellationToken cancellationToken = default)
     {
+        await HideEarlierTenantsAsync(cancellationToken).ConfigureAwait(false);
         if (await Table.GetLastSendableIdAsync(cancellationToken).ConfigureAwait(false) is { } last)
         {
             _signal.Set();
@@ -119,40 +122,85 @@ public sealed class Outbox<TContext>
     /// <summary>Lists up to 100 messages that the cluster has refused, by ID. Each holds back the later events of its key.</summary>
     /// <param name="afterId">The last ID of the previous page.</param>
     /// <param name="cancellationToken">Cancels the query.</param>
-    public async Task<IReadOnlyList<ParkedMessage>> ListParkedAsync(long afterId = 0, CancellationToken cancellationToken = default) =>
-    [
-        .. from stored in await Table.ReadParkedAsync(afterId, limit: 100, cancellationToken).ConfigureAwait(false)
-           let space = PackedRows.SpaceOf(stored.Target)
-           let row = PackedRows.Unpack(stored)
-           let createdAt = DateTimeOffset.FromUnixTimeMilliseconds(row.CreatedAtUnixMs)
-           select new ParkedMessage(row.Id, row.Target, row.Key ?? "", row.Data ?? [], createdAt, row.Error ?? "") { Space = space },
-    ];
+    public async Task<IReadOnlyList<ParkedMessage>> ListParkedAsync(long afterId = 0, CancellationToken cancellationToken = default)
+    {
+        await HideEarlierTenantsAsync(cancellationToken).ConfigureAwait(false);
+        return
+        [
+            .. from stored in await Table.ReadParkedAsync(afterId, limit: 100, cancellationToken).ConfigureAwait(false)
+               let space = PackedRows.SpaceOf(stored.Target)
+               let row = PackedRows.Unpack(stored)
+               let createdAt = DateTimeOffset.FromUnixTimeMilliseconds(row.CreatedAtUnixMs)
+               select new ParkedMessage(row.Id, row.Target, row.Key ?? "", row.Data ?? [], createdAt, row.Error ?? "") { Space = space },
+        ];
+    }
 
-    /// <summary>Sends a parked message again, followed by the events that it has held back.</summary>
-    /// <returns>False if no parked message has this ID.</returns>
-    public Task<bool> RetryAsync(long id, CancellationToken cancellationToken = default) =>
-        UnparkAsync(id, MessageState.Pending, cancellationToken);
+    /// <summary>
+    /// Sends a parked message again, followed by the events that it has held back. A message that was parked as an earlier tenant's stays
+    /// parked: see <see cref="AdoptAsync"/>.
+    /// </summary>
+    /// <returns>False if no parked message has this ID, or if it is an earlier tenant's.</returns>
+    public async Task<bool> RetryAsync(long id, CancellationToken cancellationToken = default) =>
+        await FindOrphanAsync(id, cancellationToken).ConfigureAwait(false) is null
+        && await UnparkAsync(id, MessageState.Pending, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Sends an earlier tenant's parked message to the space that has the name now. Call it outside a scope.</summary>
+    /// <returns>False if no such message has this ID.</returns>
+    /// <exception cref="ActorClusterException">No space of that name serves.</exception>
+    public async Task<bool> AdoptAsync(long id, CancellationToken cancellationToken = default)
+    {
+        if (await FindOrphanAsync(id, cancellationToken).ConfigureAwait(false) is not { } row)
+        {
+            return false;
+        }
+
+        var tenant = await Tenancy.RequireAsync(_cluster, PackedRows.SpaceOf(row.Target)!, _time, cancellationToken).ConfigureAwait(false);
+        var changed = await Orphans.AdoptAsync(row, tenant, cancellationToken).ConfigureAwait(false);
+        _signal.Set();
+        return changed > 0;
+    }
 
     /// <summary>Deletes a parked message, and releases the events that it has held back.</summary>
     /// <returns>False if no parked message has this ID.</returns>
-    public Task<bool> DiscardAsync(long id, CancellationToken cancellationToken = default) =>
-        UnparkAsync(id, MessageState.Discarded, cancellationToken);
+    public async Task<bool> DiscardAsync(long id, CancellationToken cancellationToken = default) =>
+        await FindOrphanAsync(id, cancellationToken).ConfigureAwait(false) is null
+            ? await UnparkAsync(id, MessageState.Discarded, cancellationToken).ConfigureAwait(false)
+            : await Orphans.DeleteAsync(id, cancellationToken).ConfigureAwait(false) > 0;
 
-    /// <summary>Deletes the messages of a deleted space. Otherwise they wait until a space of that name is restored or created.</summary>
+    /// <summary>
+    /// Deletes the messages of a deleted space, which otherwise wait for its restore. If another tenant has the name by now, only the
+    /// earlier tenants' parked messages are deleted.
+    /// </summary>
     /// <returns>How many there were.</returns>
-    /// <exception cref="InvalidOperationException">The space exists, and this host may use it.</exception>
+    /// <exception cref="InvalidOperationException">The space exists, and no earlier tenant has left messages.</exception>
     public async Task<int> DiscardSpaceAsync(string space, CancellationToken cancellationToken = default)
     {
         try
         {
-            await _cluster.InSpace(space).Leases.GetAsync(1, cancellationToken).ConfigureAwait(false);
+            var tenant = await Tenancy.RequireAsync(_cluster, space, _time, cancellationToken).ConfigureAwait(false);
+            await Orphans.SetAsideParkedAsync(space, tenant, cancellationToken).ConfigureAwait(false);
         }
         catch (ActorClusterException gone) when (gone.Code is ErrorCodes.Invalid or ErrorCodes.PermissionDenied)
         {
-            return await new OutboxTable(_database) { Space = space }.DeleteAllAsync(cancellationToken).ConfigureAwait(false);
+            return await new OutboxTable(_database) { Space = space }.DeleteAllAsync(cancellationToken).ConfigureAwait(false)
+                + await Orphans.DeleteAllAsync(space, cancellationToken).ConfigureAwait(false);
         }
 
-        throw new InvalidOperationException($"space '{space}' exists, so its messages are still sent");
+        var deleted = await Orphans.DeleteAllAsync(space, cancellationToken).ConfigureAwait(false);
+        return deleted > 0 ? deleted : throw new InvalidOperationException($"space '{space}' exists, so its messages are still sent");
+    }
+
+    private Task<OutboxRow?> FindOrphanAsync(long id, CancellationToken cancellation) =>
+        Table.Space is null ? Orphans.FindAsync(id, cancellation) : Task.FromResult<OutboxRow?>(null);
+
+    /// <summary>In a scope, takes earlier tenants' parked messages out of the space's rows. Its relay may have had no cause yet.</summary>
+    private async Task HideEarlierTenantsAsync(CancellationToken cancellation)
+    {
+        if (Table.Space is { } space && await Table.CountParkedAsync(cancellation).ConfigureAwait(false) > 0)
+        {
+            var tenant = await Tenancy.RequireAsync(_cluster, space, _time, cancellation).ConfigureAwait(false);
+            await Orphans.SetAsideParkedAsync(space, tenant, cancellation).ConfigureAwait(false);
+        }
     }
 
     private void Add(TContext db, OutboxRow row, bool hasRandomKey = false)
@@ -187,6 +235,7 @@ public sealed class Outbox<TContext>
 
     private async Task<bool> UnparkAsync(long id, MessageState state, CancellationToken cancellation)
     {
+        await HideEarlierTenantsAsync(cancellation).ConfigureAwait(false);
         var changed = await Table.UnparkAsync(id, state, cancellation).ConfigureAwait(false);
         _signal.Set();
         return changed > 0;

@@ -21,7 +21,15 @@ public interface ISpacesClient
     Task SetQuotaAsync(string name, long quotaBytes, CancellationToken cancellationToken = default);
 
     /// <summary>Deletes a space with all its data, and revokes the permissions for it alone; false if it does not exist.</summary>
+    /// <exception cref="ActorClusterException">Most of its nodes do not respond: see <see cref="DeleteLostAsync"/>.</exception>
     Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default);
+
+    /// <summary>Like <see cref="DeleteAsync"/>, for a space that has lost most of its nodes.</summary>
+    /// <param name="name">The space.</param>
+    /// <param name="goneNodes">See <see cref="SpaceRestoreOptions.GoneNodes"/>.</param>
+    /// <param name="cancellationToken">Gives up waiting.</param>
+    Task<bool> DeleteLostAsync(string name, IReadOnlyList<string> goneNodes, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(DeleteLostAsync)}");
 
     /// <summary>Creates or replaces a space with one from a backup of any cluster, and returns once it serves.</summary>
     /// <param name="name">The space's name in this cluster.</param>
@@ -35,15 +43,17 @@ public interface ISpacesClient
 
     /// <summary>
     /// Rebuilds a space that has lost its majority for good from its best surviving replica, and returns once it serves. Writes that only
-    /// the lost replicas had are lost. Their nodes must be stopped, and not merely cut off.
+    /// the lost replicas had are lost.
     /// </summary>
     /// <param name="name">The space.</param>
     /// <param name="dryRun">Only find out what may be lost.</param>
     /// <param name="bumpRevision">See <see cref="SpaceRestoreOptions.BumpRevision"/>.</param>
+    /// <param name="goneNodes">See <see cref="SpaceRestoreOptions.GoneNodes"/>.</param>
     /// <param name="cancellationToken">Gives up waiting.</param>
-    /// <exception cref="ActorClusterException">The space has a majority, or no replica survives.</exception>
+    /// <exception cref="ActorClusterException">The space has a majority, may have one that is cut off, or has no survivor.</exception>
     Task<SpaceRebuild> RebuildAsync(
-        string name, bool dryRun = false, long bumpRevision = 0, CancellationToken cancellationToken = default) =>
+        string name, bool dryRun = false, long bumpRevision = 0, IReadOnlyList<string>? goneNodes = null,
+        CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(RebuildAsync)}");
 
     /// <summary>Begins to move a member's replicas to the other members. <see cref="ListAsync"/> shows the progress.</summary>

@@ -17,6 +17,15 @@ public sealed class SpaceRestoreOptions
 
     /// <summary>Is added to the revision of the keys, so that no revision is used twice. Above 0, their history is compacted.</summary>
     public long BumpRevision { get; init; }
+
+    /// <summary>
+    /// States that these members are stopped, and not merely cut off. If most nodes of the old space do not respond, they could still
+    /// serve it, so the request is refused unless all of those are named here.
+    /// </summary>
+    public IReadOnlyList<string> GoneNodes { get; init; } = [];
+
+    /// <summary>The space's original name, if the backup is an extract that no longer has it.</summary>
+    internal string? ExtractOf { get; init; }
 }
 
 /// <summary>The state from which a space is rebuilt.</summary>

@@ -26,9 +26,13 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
     public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
         calls.DeleteAsync(PathOf(name), cancellationToken);
 
-    public async Task<SpaceDeleted> DeleteInDetailAsync(string name, bool isDryRun, CancellationToken cancellation)
+    public Task<bool> DeleteLostAsync(string name, IReadOnlyList<string> goneNodes, CancellationToken cancellationToken = default) =>
+        calls.DeleteAsync(PathOf(name) + GoneParameter('?', goneNodes), cancellationToken);
+
+    public async Task<SpaceDeleted> DeleteInDetailAsync(
+        string name, bool isDryRun, IReadOnlyList<string> goneNodes, CancellationToken cancellation)
     {
-        var request = new ApiRequest(HttpMethod.Delete, PathOf(name) + (isDryRun ? "?dryRun=true" : ""));
+        var request = new ApiRequest(HttpMethod.Delete, PathOf(name) + (isDryRun ? "?dryRun=true" : GoneParameter('?', goneNodes)));
         return (await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellation).ConfigureAwait(false)).Read<SpaceDeleted>();
     }
 
@@ -39,6 +43,8 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
         options ??= new();
         var path = $"{PathOf(name)}/restore?replace={options.Replace}&bumpRevision={options.BumpRevision}"
             + (options.FromSpace is { } source ? $"&fromSpace={Uri.EscapeDataString(source)}" : "")
+            + (options.ExtractOf is { } original ? $"&extractOf={Uri.EscapeDataString(original)}" : "")
+            + GoneParameter('&', options.GoneNodes)
             + (options.Replicas is { } replicas ? $"&replicas={replicas}" : "")
             + (options.QuotaBytes is { } quota ? $"&quotaBytes={quota}" : "");
         var request = new ApiRequest(HttpMethod.Post, path) { Upload = new(backup) };
@@ -47,9 +53,11 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
     }
 
     public async Task<SpaceRebuild> RebuildAsync(
-        string name, bool dryRun = false, long bumpRevision = 0, CancellationToken cancellationToken = default)
+        string name, bool dryRun = false, long bumpRevision = 0, IReadOnlyList<string>? goneNodes = null,
+        CancellationToken cancellationToken = default)
     {
-        var request = new ApiRequest(HttpMethod.Post, $"{PathOf(name)}/rebuild?dryRun={dryRun}&bumpRevision={bumpRevision}");
+        var path = $"{PathOf(name)}/rebuild?dryRun={dryRun}&bumpRevision={bumpRevision}{GoneParameter('&', goneNodes)}";
+        var request = new ApiRequest(HttpMethod.Post, path);
         return (await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false)).Read<SpaceRebuild>();
     }
 
@@ -77,6 +85,9 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
         [.. space.Replicas.Select(replica => replica.Node)], space.Warnings);
 
     private static string PathOf(string space) => $"/v1/spaces/{ApiRequest.Escape("space", space)}";
+
+    private static string GoneParameter(char separator, IReadOnlyList<string>? nodes) =>
+        nodes is { Count: > 0 } ? $"{separator}gone={Uri.EscapeDataString(string.Join(',', nodes))}" : "";
 
     private static string DrainOf(string member) => $"/v1/members/{ApiRequest.Escape("member", member)}/drain";
 

@@ -202,7 +202,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
 
                 var received = events.Current;
                 Interlocked.Increment(ref _deliveries);
-                Slots.Start(received.Key, earlier => Dispatcher.DispatchAsync(received, earlier, _aborting.Token));
+                Slots.Start(received.Key, earlier => DispatchAsync(received, earlier));
             }
         }
         finally
@@ -220,12 +220,20 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         }
     }
 
+    /// <summary>Binds the handler's requests to the incarnation of the space that has delivered the event.</summary>
+    private Task DispatchAsync(ReceivedEvent received, Task earlier)
+    {
+        var binding = (received.Batch.Calls as GroupCalls)?.Cluster.Binding;
+        using var scope = binding?.Incarnation is null ? null : SpaceScope.Activate(new(SpaceScope.Current, binding));
+        return Dispatcher.DispatchAsync(received, earlier, _aborting.Token);
+    }
+
     /// <summary>A group that was deleted under this consumer stays deleted: a new one would handle the whole topic again.</summary>
     private async Task<IAsyncEnumerable<ReceivedEvent>> JoinAsync()
     {
         if (topics is TopicsClient client)
         {
-            var calls = new GroupCalls(client.Calls.Pinned(), definition.Topic, definition.Group, Member)
+            var calls = new GroupCalls(client.Calls.Bound(), definition.Topic, definition.Group, Member)
             {
                 OnePerKey = true,
                 MayCreate = !_hasJoined,

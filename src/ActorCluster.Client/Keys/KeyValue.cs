@@ -10,7 +10,7 @@ public sealed record KeyValue(Bytes Key, Bytes Value, long Version, long CreateR
 {
     internal Attached<ValueSerializer> Values { get; init; }
 
-    internal Attached<string> Origin { get; init; }
+    internal Attached<SpaceBinding> Origin { get; init; }
 
     /// <summary>The value as an object, read from JSON. A <see cref="string"/> is the value's plain text.</summary>
     /// <exception cref="System.Text.Json.JsonException">The value does not fit the type.</exception>

@@ -59,8 +59,9 @@ public sealed partial class KeysClient
 
     private async Task<KeyPage> ReadPageAsync(RangeRequest request, ReadLevel? level, CancellationToken cancellationToken)
     {
-        var page = await RangeAsync(request, level, cancellationToken).ConfigureAwait(false);
-        return new KeyPage([.. page.Kvs.Select(Found)], page.Count, request.Revision > 0 ? request.Revision : page.Header.Revision);
+        var bound = Bound();
+        var page = await bound.RangeAsync(request, level, cancellationToken).ConfigureAwait(false);
+        return new KeyPage([.. page.Kvs.Select(bound.Found)], page.Count, request.Revision > 0 ? request.Revision : page.Header.Revision);
     }
 
     private async Task<long> DeleteAllAsync(KeyQuery keys, CancellationToken cancellationToken)

@@ -17,7 +17,8 @@ public sealed partial class KeysClient
         options ??= new WatchOptions();
         ArgumentOutOfRangeException.ThrowIfNegative(options.From);
         var keys = options.IsPrefix ? PagesOf(key) : new RangeRequest { Key = Wire(key) };
-        var now = await ReadFirstKeyAsync(keys, cancellationToken).ConfigureAwait(false);
+        var bound = Bound();
+        var now = await bound.ReadFirstKeyAsync(keys, cancellationToken).ConfigureAwait(false);
         var watch = new WatchCreation
         {
             Key = keys.Key,
@@ -29,7 +30,7 @@ public sealed partial class KeysClient
         keys.Revision = watch.StartRevision - 1;
         if (options.WithExisting && keys.Revision > 0)
         {
-            await foreach (var existing in ListAsync(keys, level: null, cancellationToken).ConfigureAwait(false))
+            await foreach (var existing in bound.ListAsync(keys, level: null, cancellationToken).ConfigureAwait(false))
             {
                 yield return new KeyChange(existing.Key, existing.ModRevision, existing, null);
             }
@@ -45,7 +46,8 @@ public sealed partial class KeysClient
                 revision = change.Kv.ModRevision;
             }
 
-            var (current, previous) = (change.IsDeletion ? null : Found(change.Kv), change.PrevKv is null ? null : Found(change.PrevKv));
+            var current = change.IsDeletion ? null : bound.Found(change.Kv);
+            var previous = change.PrevKv is null ? null : bound.Found(change.PrevKv);
             yield return new KeyChange(change.Kv.Key.Memory, change.Kv.ModRevision, current, previous);
         }
     }

@@ -17,13 +17,14 @@ public sealed partial class KeysClient : IKeysClient
     /// <inheritdoc />
     public async Task<KeyValue?> GetAsync(Bytes key, ReadLevel? level = null, CancellationToken cancellationToken = default)
     {
-        var answer = await RangeAsync(new RangeRequest { Key = Wire(key) }, level, cancellationToken).ConfigureAwait(false);
-        return answer.Kvs.Select(Found).FirstOrDefault();
+        var bound = Bound();
+        var answer = await bound.RangeAsync(new RangeRequest { Key = Wire(key) }, level, cancellationToken).ConfigureAwait(false);
+        return answer.Kvs.Select(bound.Found).FirstOrDefault();
     }
 
     /// <inheritdoc />
     public IAsyncEnumerable<KeyValue> ListAsync(Bytes prefix, ReadLevel? level = null, CancellationToken cancellationToken = default) =>
-        new ScopedSequence<KeyValue>(ListAsync(PagesOf(prefix), level, cancellationToken));
+        new ScopedSequence<KeyValue>(Bound().ListAsync(PagesOf(prefix), level, cancellationToken));
 
     /// <inheritdoc />
     public Task<long> PutAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>
@@ -74,6 +75,9 @@ public sealed partial class KeysClient : IKeysClient
     }
 
     internal static ByteString Wire(Bytes bytes) => UnsafeByteOperations.UnsafeWrap(bytes.Memory);
+
+    /// <summary>A client whose keys remember the incarnation of the space from which they were read.</summary>
+    private KeysClient Bound() => _calls.IsSurelyDefault ? this : new(_calls.Bound());
 
     private KeyValue Found(StoredKey key) => new(key.Key.Memory, key.Value.Memory, key.Version, key.CreateRevision, key.ModRevision)
     {
@@ -126,10 +130,11 @@ public sealed partial class KeysClient : IKeysClient
             Success = { write },
             Failure = { new Operation { Range = new RangeRequest { Key = Wire(key) } } },
         };
-        var answer = await WriteAsync("Txn", request, TxnResponse.Parser, cancellationToken).ConfigureAwait(false);
+        var bound = Bound();
+        var answer = await bound.WriteAsync("Txn", request, TxnResponse.Parser, cancellationToken).ConfigureAwait(false);
         return new ConditionalWrite(
             answer.Succeeded,
             answer.Header.Revision,
-            answer.Succeeded ? null : answer.Responses[0].Range.Kvs.Select(Found).FirstOrDefault());
+            answer.Succeeded ? null : answer.Responses[0].Range.Kvs.Select(bound.Found).FirstOrDefault());
     }
 }

@@ -42,8 +42,9 @@ internal sealed record ForwardList(IReadOnlyList<ForwardReply> Forwards);
 /// <param name="DefaultSpace">Where the caller's requests go if they name no space.</param>
 /// <param name="SleepAfterMs">How long a space stays awake without requests.</param>
 /// <param name="HasLeader">False if the node may be cut off, so that another one may know more.</param>
+/// <param name="NowUnixMs">The node's clock.</param>
 internal sealed record UsableSpaces(
-    IReadOnlyList<UsableSpace>? Spaces, string Digest, string DefaultSpace, long SleepAfterMs, bool HasLeader)
+    IReadOnlyList<UsableSpace>? Spaces, string Digest, string DefaultSpace, long SleepAfterMs, bool HasLeader, long NowUnixMs)
 {
     public const string Path = "/v1/usable-spaces";
 }

@@ -62,7 +62,7 @@ public sealed partial class TopicsClient
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
         new EachLoop<ReceivedEvent>(() =>
         {
-            var calls = new GroupCalls(_calls.Pinned(), topic, group, member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}");
+            var calls = new GroupCalls(_calls.Bound(), topic, group, member ?? $"{Environment.MachineName}-{Guid.NewGuid():N}");
             return new GroupReceiver(calls, _calls.Time, () => maxEvents).ReceiveAsync(cancellationToken);
         });
 

@@ -13,7 +13,7 @@ public sealed partial class TopicsClient : ITopicsClient
 
     private readonly ClusterCalls _calls;
     private readonly PublishBatcher _batcher;
-    private ConcurrentDictionary<string, TopicsClient>? _ofScopes;
+    private ConcurrentDictionary<(string? Space, Incarnation? Required), TopicsClient>? _ofScopes;
 
     internal TopicsClient(ClusterCalls calls) => (_calls, _batcher) = (calls, new PublishBatcher(SendAsync));
 
@@ -82,26 +82,27 @@ public sealed partial class TopicsClient : ITopicsClient
         new EachLoop<ConsumedEvent>(() =>
         {
             var name = options.Member ?? $"{Environment.MachineName}-{Environment.ProcessId}-{Guid.NewGuid():N}";
-            var calls = new GroupCalls(_calls.Pinned(), topic, group, name) { RedeliverAfter = options.RedeliverAfter };
+            var calls = new GroupCalls(_calls.Bound(), topic, group, name) { RedeliverAfter = options.RedeliverAfter };
             return new GroupMember(calls, options.RedeliverAfter, TimeProvider.System)
                 .ConsumeAsync(options.MaxEvents, (wire, member) => new ConsumedEvent(wire, member), cancellationToken);
         });
 
-    /// <summary>A batch goes to one space, so callers in different scopes must not share it.</summary>
+    /// <summary>A batch goes to one incarnation of one space, so callers in different scopes must not share it.</summary>
     private PublishBatcher BatcherOfScope()
     {
-        if (_calls.Space is not { } space || space == _calls.OwnSpace)
+        if (_calls.Space == _calls.OwnSpace && SpaceScope.WorkIn(_calls.Space) is null)
         {
             return _batcher;
         }
 
+        var target = (_calls.Space, _calls.Required);
         var clients = LazyInitializer.EnsureInitialized(ref _ofScopes);
-        if (!clients.ContainsKey(space) && clients.Count >= MaxScopes)
+        if (!clients.ContainsKey(target) && clients.Count >= MaxScopes)
         {
             clients.Clear();
         }
 
-        return clients.GetOrAdd(space, static (name, calls) => new(calls.InSpace(name)), _calls)._batcher;
+        return clients.GetOrAdd(target, static (_, calls) => new(calls.Pinned()), _calls)._batcher;
     }
 
     private NewEvent[] Written(IEnumerable<NewEvent> events) => [.. events.Select(each => each.With(_calls.Values))];

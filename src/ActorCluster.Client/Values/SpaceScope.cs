@@ -22,11 +22,18 @@ public static class SpaceScope
     public static IDisposable Enter(string space)
     {
         ArgumentNullException.ThrowIfNull(space);
-        return Replace(Checked(space));
+        return Activate(new(Checked(space), Active?.Work));
     }
 
     /// <summary>With null, the code runs outside any scope.</summary>
-    internal static IDisposable Replace(string? space) => Activate(space is null ? null : new(space, CancellationToken.None));
+    internal static IDisposable Replace(string? space) => space is null ? Activate(null) : Enter(space);
+
+    /// <summary>Runs work that comes from a space; with null, from the default space.</summary>
+    internal static IDisposable Begin(SpaceBinding? work) => Activate(work is null ? null : new(work.Space, work));
+
+    /// <summary>The binding of the running work, if that came from this space.</summary>
+    internal static SpaceBinding? WorkIn(string? space) =>
+        space is not null && Active?.Work is { } work && work.Space == space ? work : null;
 
     internal static IDisposable Activate(Frame? frame)
     {
@@ -41,22 +48,9 @@ public static class SpaceScope
             ? space
             : throw new FormatException($"'{space}' is no space's name, which has lower-case letters, digits, '-' and '_'");
 
-    /// <param name="Space">The space's name.</param>
-    /// <param name="Gone">Is canceled when the name no longer means the space from which the work came.</param>
-    internal sealed record Frame(string Space, CancellationToken Gone)
-    {
-        /// <exception cref="ActorClusterException">The space is gone, and another tenant may have its name.</exception>
-        public string RequireSpace()
-        {
-            if (Gone.IsCancellationRequested)
-            {
-                throw new ActorClusterException(
-                    ErrorCodes.Invalid, $"space '{Space}' was deleted, restored, rebuilt or closed to this user since this work began");
-            }
-
-            return Space;
-        }
-    }
+    /// <param name="Space">The space for clients that follow the scope; null for their own.</param>
+    /// <param name="Work">Where the work began. It binds each client's requests to that space, also in nested scopes.</param>
+    internal sealed record Frame(string? Space, SpaceBinding? Work);
 
     private sealed class Exit(Frame? outer) : IDisposable
     {

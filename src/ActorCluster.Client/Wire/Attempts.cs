@@ -134,11 +134,6 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
             {
                 await AfterAsync(e, cancellation).ConfigureAwait(false);
             }
-            catch (ActorClusterException gone) when (MayBeDone && SpaceScope.Active is { Gone.IsCancellationRequested: true })
-            {
-                // A rebuilt space may have the earlier attempt.
-                throw new OutcomeUnknownException(gone.Message);
-            }
             catch (OperationCanceledException) when (!Waits && Stopwatch.GetElapsedTime(began) > AnswerExpectedWithin)
             {
                 cluster.MoveOn(_turn);
@@ -180,7 +175,9 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         // A node refuses for lack of room or of a permission before it looks whether an earlier attempt was done. A proxy never looks.
         var saysNothing = failure.IsWorthRepeating || failure.MayBeDone || failure.IsBare || failure.Code == ErrorCodes.TooLarge
             || failure.Code is ErrorCodes.Unavailable or ErrorCodes.NoSpace or ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied;
-        return MayBeDone && saysNothing ? new OutcomeUnknownException(message)
+
+        // A rebuilt space may have the earlier attempt.
+        return MayBeDone && (saysNothing || failure.IsSpaceReplaced) ? new OutcomeUnknownException(message)
             : new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
     }
 }

@@ -33,6 +33,9 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     public bool IsUnknownMethod =>
         IsUnimplemented || (Code == ErrorCodes.PermissionDenied && Message.EndsWith("role root", StringComparison.Ordinal));
 
+    /// <summary>Whether the call needs an incarnation of its space that no longer exists.</summary>
+    public bool IsSpaceReplaced => Code == ErrorCodes.Invalid && Message.EndsWith(Incarnation.Replaced, StringComparison.Ordinal);
+
     private bool IsUnimplemented { get; init; }
 
     /// <summary>There was no connection.</summary>

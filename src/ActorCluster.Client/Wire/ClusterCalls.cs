@@ -12,8 +12,11 @@ internal sealed record ClusterCalls : IDisposable
 {
     private static readonly TimeSpan DefaultRetryFor = TimeSpan.FromSeconds(10);
 
+    private static readonly SpaceBinding OfDefaultSpace = new(space: null);
+
     private const int HandshakeMarginMs = 200;
 
+    private readonly bool _mayHaveDefaultSpace;
     private readonly HttpMessageInvoker? _inProcess;
     private readonly Lazy<(HttpMessageInvoker Http, OpenConnections Connections)> _network;
 
@@ -38,6 +41,7 @@ internal sealed record ClusterCalls : IDisposable
         _network = new(Connect(handler, credentials));
         Nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _network.Value.Http, timeout))];
         Timeout = timeout;
+        _mayHaveDefaultSpace = credentials.MayNameUser;
     }
 
     /// <summary>How long a call is repeated after its first failure.</summary>
@@ -86,10 +90,24 @@ internal sealed record ClusterCalls : IDisposable
     public bool FollowsScope { get; init; }
 
     /// <summary>The space that a request names now; null for none.</summary>
-    public string? Space => (FollowsScope ? SpaceScope.Active?.RequireSpace() : null) ?? OwnSpace;
+    public string? Space => (FollowsScope ? SpaceScope.Current : null) ?? OwnSpace;
 
-    /// <summary>Marks a value that is read now. It is empty for the user's default space, whose name the client does not know.</summary>
-    public Attached<string> Origin => new(Space ?? "");
+    /// <summary>The tenant that requests need while they have no <see cref="Binding"/>; null for any.</summary>
+    public Incarnation? Tenant { get; init; }
+
+    /// <summary>The binding of these calls, or else of the caller's work if that began in this space.</summary>
+    public SpaceBinding? Binding => OwnBinding ?? SpaceScope.WorkIn(Space);
+
+    /// <summary>The incarnation that a request needs now; null for any.</summary>
+    public Incarnation? Required => Binding?.Incarnation ?? Tenant;
+
+    /// <summary>Marks a value that was read through a result of <see cref="Bound"/>.</summary>
+    public Attached<SpaceBinding> Origin => new(Binding ?? OfDefaultSpace);
+
+    /// <summary>Whether requests now go to the default space, which has no incarnations, without naming it.</summary>
+    public bool IsSurelyDefault => Space is null && !_mayHaveDefaultSpace;
+
+    private SpaceBinding? OwnBinding { get; init; }
 
     private NodeCalls[] Nodes { get; init; }
 
@@ -129,7 +147,7 @@ internal sealed record ClusterCalls : IDisposable
         FollowsScope = false,
         RetryFor = TimeSpan.Zero,
         Choice = new(probed: []),
-        Nodes = [new NodeCalls(endpoint, InSpace(_network.Value.Http, Space), Timeout)],
+        Nodes = [new NodeCalls(endpoint, _network.Value.Http, Timeout)],
     };
 
     /// <summary>A copy whose calls go to a space; with null, to the user's default space.</summary>
@@ -142,11 +160,16 @@ internal sealed record ClusterCalls : IDisposable
         }
 
         var name = space is null ? null : SpaceScope.Checked(space);
-        return this with { OwnSpace = name, FollowsScope = false, Nodes = [.. Nodes.Select(node => InSpace(node, name))] };
+        return this with { OwnSpace = name, FollowsScope = false, OwnBinding = null, Tenant = null };
     }
 
     /// <summary>A copy that stays in the current space, for an object that may outlive the caller's scope.</summary>
-    public ClusterCalls Pinned() => InSpace(Space);
+    public ClusterCalls Pinned() => Binding is { } binding ? BoundTo(binding) : InSpace(Space);
+
+    /// <summary>Like <see cref="Pinned"/>, and all its requests need the incarnation that the first one reaches.</summary>
+    public ClusterCalls Bound() => IsSurelyDefault ? Pinned() : BoundTo(Binding ?? new(Space));
+
+    public ClusterCalls BoundTo(SpaceBinding binding) => InSpace(binding.Space) with { OwnBinding = binding };
 
     /// <summary>A copy that moves between the endpoints without moving the other calls.</summary>
     public ClusterCalls WithOwnChoice() => this with { Choice = new(probed: []) };
@@ -155,8 +178,11 @@ internal sealed record ClusterCalls : IDisposable
     public int WaitMs(TimeSpan longest) => (int)Math.Min(longest.TotalMilliseconds, (Timeout / 2 ?? longest).TotalMilliseconds);
 
     /// <summary>The endpoint whose turn it is.</summary>
-    public NodeCalls NodeAt(int turn) =>
-        Space is var space && space == OwnSpace ? Nodes[turn % Nodes.Length] : InSpace(Nodes[turn % Nodes.Length], space);
+    public NodeCalls NodeAt(int turn)
+    {
+        var node = Nodes[turn % Nodes.Length];
+        return Space is null && OwnBinding is null ? node : node.InSpace(Space, Required, Binding);
+    }
 
     /// <inheritdoc cref="EndpointChoice.MoveOn"/>
     public void MoveOn(int from) => Choice.MoveOn(from);
@@ -197,12 +223,6 @@ internal sealed record ClusterCalls : IDisposable
             _network.Value.Connections.Dispose();
         }
     }
-
-    private NodeCalls InSpace(NodeCalls node, string? space) =>
-        new(node.Endpoint, InSpace(_inProcess ?? _network.Value.Http, space), node.Timeout);
-
-    private static HttpMessageInvoker InSpace(HttpMessageInvoker http, string? space) =>
-        space is null ? http : new(new SpaceHeader(http, space));
 
     private static (HttpMessageInvoker, OpenConnections) Connect(SocketsHttpHandler handler, Credentials credentials)
     {

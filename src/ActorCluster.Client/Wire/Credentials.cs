@@ -39,6 +39,9 @@ internal sealed class Credentials
     /// <summary>Whether every connection is encrypted, whatever its URL says.</summary>
     public bool HasTls => _tls is not null;
 
+    /// <summary>Whether a password or a certificate may name a user.</summary>
+    public bool MayNameUser => HasTls || _authorization is not null;
+
     /// <summary>Has all requests of a handler use these credentials.</summary>
     public HttpMessageHandler Apply(SocketsHttpHandler handler)
     {

@@ -7,12 +7,12 @@ namespace ActorCluster.Client.Wire;
 
 /// <summary>Unary gRPC calls to one endpoint over HTTP/2: what the command line and the load generator need of a client.</summary>
 /// <remarks>It may share its connections with other clients, and disposes of them.</remarks>
-internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessageInvoker http) : IDisposable
+internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessageInvoker http, Uri? address = null) : IDisposable
 {
     /// <summary>Before a message on the wire: one flag byte (0: not compressed), its length in 4 bytes.</summary>
     public const int FrameHeaderSize = 5;
 
-    private readonly Uri _address = Endpoints.ToUri(endpoint);
+    private readonly Uri _address = address ?? Endpoints.ToUri(endpoint);
 
     /// <param name="endpoint">host:port, or an http:// URL.</param>
     /// <param name="open">Makes the sockets, for example in another network; null for usual ones. The endpoint is then an IP address.</param>

@@ -9,21 +9,29 @@ namespace ActorCluster.Client.Wire;
 /// <param name="endpoint">host:port, or an http:// URL.</param>
 /// <param name="http">The connections of all endpoints.</param>
 /// <param name="answersWithin">A call whose answer has not begun after this long has failed; null: while the endpoint lives.</param>
-internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSpan? answersWithin)
+/// <param name="address">The parsed endpoint, if the caller has it.</param>
+internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSpan? answersWithin, Uri? address = null)
 {
     public static readonly JsonDocumentOptions AnyDepth = new() { MaxDepth = Json.MaxDepth };
 
-    private readonly Uri _address = Endpoints.ToUri(endpoint);
+    private readonly Uri _address = address ?? Endpoints.ToUri(endpoint);
     private readonly Patience _patience = new(answersWithin);
-    private readonly GrpcClient _grpc = new(endpoint, new Patience(answersWithin), http);
+    private readonly GrpcClient _grpc = new(endpoint, new Patience(answersWithin), http, address);
 
     public string Endpoint => endpoint;
 
-    public TopicMethods Topics { get; } = new();
+    public TopicMethods Topics { get; private init; } = new();
 
     public TimeSpan? Timeout => _patience.Limit;
 
     public NodeCalls WithTimeout(TimeSpan? timeout) => new(endpoint, http, timeout);
+
+    /// <summary>A copy for one attempt, whose requests have the headers of a <see cref="SpaceHeader"/>.</summary>
+    public NodeCalls InSpace(string? space, Incarnation? required, SpaceBinding? binding)
+    {
+        var headers = new SpaceHeader(http, space) { Required = required, Binding = binding };
+        return new(endpoint, new(headers), Timeout, _address) { Topics = Topics };
+    }
 
     /// <summary>Calls a method of etcd's interface, for example "/etcdserverpb.KV/Put".</summary>
     /// <exception cref="CallFailedException">It has failed.</exception>

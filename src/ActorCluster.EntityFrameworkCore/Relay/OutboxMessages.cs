@@ -15,7 +15,7 @@ internal static class OutboxMessages
     public static OutboxRow RowOf(string topic, NewEvent added, Bytes data, string? space) => new()
     {
         Kind = added.IsBinary ? MessageKind.BinaryEvent : MessageKind.JsonEvent,
-        Lane = string.IsNullOrEmpty(added.Key) ? null : LaneOf($"{(space is null ? "" : $"/{space}/")}{topic}/{added.Key}"),
+        Lane = LaneOf(space, topic, added.Key),
         Target = topic,
         Key = added.Key,
         Type = added.Type,
@@ -27,6 +27,9 @@ internal static class OutboxMessages
 
     public static OutboxRow StartOf(MessageKind kind, string name, string id, string? version, byte[]? input) =>
         new() { Kind = kind, Target = name, Key = id, Type = version, Data = input, Headers = StoredHeaders.Write(null) };
+
+    public static long? LaneOf(string? space, string topic, string? key) =>
+        string.IsNullOrEmpty(key) ? null : HashOf($"{(space is null ? "" : $"/{space}/")}{topic}/{key}");
 
     public static bool IsTracedStart(OutboxRow row) => row is { Kind: MessageKind.Saga or MessageKind.Workflow, Headers: not null };
 
@@ -69,7 +72,7 @@ internal static class OutboxMessages
         return commit;
     }
 
-    private static long LaneOf(Bytes topicAndKey) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(topicAndKey.Span));
+    private static long HashOf(Bytes topicAndKey) => BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(topicAndKey.Span));
 
     private static NewEvent EventOf(OutboxRow row) => new(row.Type ?? "", row.Key ?? "", row.Data ?? [])
     {

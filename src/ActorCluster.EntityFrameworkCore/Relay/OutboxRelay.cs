@@ -30,6 +30,7 @@ internal sealed class OutboxRelay(
     private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(1);
 
     private readonly OutboxTable _table = table;
+    private Tenancy? _tenant;
     private long _countedAt;
     private bool _hasIdentity;
 
@@ -38,7 +39,7 @@ internal sealed class OutboxRelay(
 
     /// <summary>A relay for the rows of one space, which has its markers in that space. It runs only when it is signalled.</summary>
     public OutboxRelay For(string space, CommitSignal wake, ILoggerFactory logs) => new(
-        Database, relayed, cluster.InSpace(space), wake, Timeout.InfiniteTimeSpan, metrics, Time, logs, new(Database) { Space = space });
+        Database, relayed, cluster, wake, Timeout.InfiniteTimeSpan, metrics, Time, logs, new(Database) { Space = space });
 
     public override void Validate() => Database.Validate(relayed.Accept);
 
@@ -52,9 +53,9 @@ internal sealed class OutboxRelay(
             _hasIdentity = true;
         }
 
-        if (await _table.HasSendableAsync(long.MaxValue, stop))
+        if (await HasWorkAsync(stop))
         {
-            var markers = new MarkerTopic(cluster, await _table.GetIdentityAsync(stop));
+            var markers = new MarkerTopic(_tenant?.Cluster ?? cluster, await _table.GetIdentityAsync(stop));
             try
             {
                 await RecoverAsync(markers, stop);
@@ -82,6 +83,30 @@ internal sealed class OutboxRelay(
     /// <summary>A trigger, a security policy or a cache can keep rows in sight. Going on would send them again and again.</summary>
     private static InvalidOperationException NotDeleted() => new("rows that were sent and deleted are still in the outbox's table");
 
+    /// <summary>A space's relay first learns the tenant. All requests of the round then need that incarnation of the space.</summary>
+    private async Task<bool> HasWorkAsync(CancellationToken stop)
+    {
+        if (_table.Space is { } space)
+        {
+            if (!await _table.HasUnparkedAsync(stop))
+            {
+                return false;
+            }
+
+            WaitsFor(TheCluster);
+            var tenant = await Tenancy.RequireAsync(cluster, space, Time, stop);
+            WaitsFor(TheDatabase);
+            if (tenant.SinceUnixMs != _tenant?.SinceUnixMs)
+            {
+                await new OrphanRows(Database).SetAsideParkedAsync(space, tenant, stop);
+            }
+
+            _tenant = tenant;
+        }
+
+        return await _table.HasSendableAsync(long.MaxValue, stop);
+    }
+
     private async Task RecoverAsync(MarkerTopic markers, CancellationToken stop)
     {
         WaitsFor(TheCluster);
@@ -106,12 +131,19 @@ internal sealed class OutboxRelay(
     {
         WaitsFor(TheDatabase);
         var rows = await _table.ReadSendableAsync(limit, sent, stop);
+        while (_tenant is not null && await new OrphanRows(Database).SetAsideAsync(_table.Space!, _tenant, rows, stop) is > 0 and var count)
+        {
+            Log.LogError("The {Worker} has parked {Count} messages of an earlier tenant until you adopt or discard them", Name, count);
+            WaitsFor(TheDatabase);
+            rows = await _table.ReadSendableAsync(limit, sent, stop);
+        }
+
         if (rows.IntersectBy(sent.Select(row => (row.Id, row.Nonce)), row => (row.Id, row.Nonce)).Any())
         {
             throw NotDeleted();
         }
 
-        return OutboxMessages.TakeBatch(rows);
+        return OutboxMessages.TakeBatch(rows.ConvertAll(PackedRows.Unpack));
     }
 
     /// <summary>The limit follows the last batch, so that few large rows are read in vain, and halving finds a refused row.</summary>

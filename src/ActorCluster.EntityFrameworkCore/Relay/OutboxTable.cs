@@ -12,10 +12,10 @@ internal sealed class OutboxTable(Database database)
     /// <summary>Leaves out the rows that name a space, because other relays send them.</summary>
     public bool SkipsSpaces { get; init; }
 
-    /// <summary>The spaces that have rows to send.</summary>
+    /// <summary>The spaces that have rows to send, also behind a parked row, which may be an earlier tenant's.</summary>
     public Task<List<string>> ReadSpacesAsync(CancellationToken cancellation) => database.UseAsync(async db =>
     {
-        var targets = await Sendable(db).Select(row => row.Target).Distinct().ToListAsync(cancellation);
+        var targets = await Unparked(db).Select(row => row.Target).Distinct().ToListAsync(cancellation);
         return targets.Select(PackedRows.SpaceOf).OfType<string>().ToList();
     });
 
@@ -27,7 +27,7 @@ internal sealed class OutboxTable(Database database)
         return (await database.GetOrAddAsync(rows => rows, added, cancellation).ConfigureAwait(false)).Identity;
     }
 
-    /// <summary>The next rows, in the order in which they are sent.</summary>
+    /// <summary>The next rows as they are stored, in the order in which they are sent.</summary>
     /// <param name="limit">The most rows.</param>
     /// <param name="sent">The previous batch. It spares the search for the beginning of a save that continues from there.</param>
     /// <param name="cancellation">Cancels the queries.</param>
@@ -43,7 +43,7 @@ internal sealed class OutboxTable(Database database)
                 throw new InvalidOperationException($"a message is for space '{other}', but this instance's AddOutbox names no spaces");
             }
 
-            return rows.ConvertAll(PackedRows.Unpack);
+            return rows;
         });
 
     public Task<long?> GetLastSendableIdAsync(CancellationToken cancellation) =>
@@ -51,6 +51,8 @@ internal sealed class OutboxTable(Database database)
 
     public Task<bool> HasSendableAsync(long upToId, CancellationToken cancellation) =>
         database.UseAsync(db => Sendable(db).AnyAsync(row => row.Id <= upToId, cancellation));
+
+    public Task<bool> HasUnparkedAsync(CancellationToken cancellation) => database.UseAsync(db => Unparked(db).AnyAsync(cancellation));
 
     public Task DeleteAsync(BatchMarker sent, CancellationToken cancellation) =>
         database.UseAsync(db => RowsOf(db, sent).ExecuteDeleteAsync(cancellation));
@@ -101,6 +103,8 @@ internal sealed class OutboxTable(Database database)
             : SkipsSpaces ? rows.Where(row => !row.Target.StartsWith(target))
             : rows;
     }
+
+    private IQueryable<OutboxRow> Unparked(DbContext db) => Own(db).Where(row => row.State != MessageState.Parked);
 
     private IQueryable<OutboxRow> Parked(DbContext db) => Own(db).Where(row => row.State == MessageState.Parked);
 

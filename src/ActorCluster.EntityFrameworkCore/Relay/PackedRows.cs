@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 
@@ -13,11 +14,22 @@ internal static class PackedRows
 {
     public const string SpacePrefix = "#/";
 
+    /// <summary>See <see cref="OrphanRows"/>. It is as long as the other prefix, so it fits the column.</summary>
+    public const string OrphanPrefix = "#!";
+
     private const string Mark = "#";
 
     /// <summary>The space of a stored row; null for that of the host's client.</summary>
     public static string? SpaceOf(string target) =>
-        target.StartsWith(SpacePrefix, StringComparison.Ordinal) ? target[SpacePrefix.Length..].TrimEnd() : null;
+        target.StartsWith(SpacePrefix, StringComparison.Ordinal) || target.StartsWith(OrphanPrefix, StringComparison.Ordinal)
+            ? target[SpacePrefix.Length..].TrimEnd()
+            : null;
+
+    /// <summary>The tenant that a space's stored row names; null for none. See <see cref="Tenancy"/>.</summary>
+    public static long? TenantOf(OutboxRow stored) => MessageIn(stored).TenantSinceUnixMs;
+
+    public static byte[] DataWithTenant(OutboxRow stored, long sinceUnixMs) =>
+        JsonSerializer.SerializeToUtf8Bytes(MessageIn(stored) with { TenantSinceUnixMs = sinceUnixMs });
 
     /// <exception cref="InvalidOperationException">The column is too narrow even for the space's name.</exception>
     public static void PackIfNeeded(DbContext db, OutboxRow row, string? space)
@@ -35,7 +47,8 @@ internal static class PackedRows
             return;
         }
 
-        var message = new Message(row.Kind, row.Target, row.Key, row.Type, row.MessageId, row.Headers, row.Data);
+        var tenant = SpaceScope.WorkIn(space)?.Incarnation?.TenantSinceUnixMs;
+        var message = new Message(row.Kind, row.Target, row.Key, row.Type, row.MessageId, row.Headers, row.Data, tenant);
         Write(row, new(MessageKind.JsonEvent, target, Mark, Mark, Mark, Mark, JsonSerializer.SerializeToUtf8Bytes(message)));
         row.Error = Mark;
 
@@ -47,11 +60,13 @@ internal static class PackedRows
         // A column of fixed length pads the mark.
         if (row.Headers?.TrimEnd() == Mark)
         {
-            Write(row, JsonSerializer.Deserialize<Message>(row.Data.AsSpan())!);
+            Write(row, MessageIn(row));
         }
 
         return row;
     }
+
+    private static Message MessageIn(OutboxRow stored) => JsonSerializer.Deserialize<Message>(stored.Data.AsSpan())!;
 
     private static void Write(OutboxRow row, Message message)
     {
@@ -65,5 +80,6 @@ internal static class PackedRows
     }
 
     private sealed record Message(
-        MessageKind Kind, string Target, string? Key, string? Type, string? MessageId, string? Headers, byte[]? Data);
+        MessageKind Kind, string Target, string? Key, string? Type, string? MessageId, string? Headers, byte[]? Data,
+        long? TenantSinceUnixMs = null);
 }

@@ -1,10 +1,13 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
+using ActorCluster.Kv;
+using ActorCluster.Sagas;
 using ActorCluster.Testing;
 using ActorCluster.TestSupport;
 using ActorCluster.Workflows;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Xunit;
 
 namespace ActorCluster.Tests.Hosting;
@@ -18,25 +21,98 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
     private IActorCluster Cluster => application.Host.Cluster;
 
     [Theory]
-    [InlineData("t-handler")]
-    [InlineData("t-activity")]
-    public async Task Slow_work_of_a_deleted_tenant_cannot_write_to_the_next_one_of_that_name(string name)
+    [InlineData("handler", false)]
+    [InlineData("handler", true)]
+    [InlineData("activity", false)]
+    [InlineData("step", false)]
+    [InlineData("step", true)]
+    public async Task Slow_work_cannot_write_to_the_next_space_of_that_name(string kind, bool isRestored)
     {
+        var name = $"t-{kind}-{(isRestored ? "restored" : "reused")}";
         var space = await CreateAsync(name);
+        var backup = await SaveAsync(space);
         var work = application.WorkIn(name);
-        await space.CommitAsync(name == "t-handler"
-            ? new AtomicCommit().Publish("jobs", NewEvent.For("k", new Job(1)))
-            : new AtomicCommit().StartWorkflow("Slow"));
-        await work.Began.Task.WaitAsync(Timeout);
+        work.SharedClient = space;
+        await space.CommitAsync(kind switch
+        {
+            "handler" => new AtomicCommit().Publish("jobs", NewEvent.For("k", new Job(1))),
+            "step" => new AtomicCommit().StartSaga("slow"),
+            _ => new AtomicCommit().StartWorkflow("Slow"),
+        });
+        var kept = await work.Began.Task.WaitAsync(Timeout);
 
-        await Cluster.Spaces.DeleteAsync(name);
-        await CreateAsync(name);
-        await application.Host.Services.GetRequiredService<ServedSpaces>().RefreshAsync();
+        await (isRestored ? ReplaceAsync(name, backup) : ReuseAsync(name));
         work.Released.SetResult();
 
-        var failure = await work.Ended.Task.WaitAsync(Timeout);
+        Assert.All(await work.Ended.Task.WaitAsync(Timeout), failure => Assert.Contains($"space '{name}' was deleted", failure?.Message));
         Assert.Null(await space.Keys.GetAsync("late"));
-        Assert.Contains($"space '{name}' was deleted", failure?.Message);
+        Assert.Equal(isRestored, await Record.ExceptionAsync(() => kept.Keys.PutAsync("outside the work", "")) is null);
+        using var scope = SpaceScope.Enter(name);
+        Assert.Equal(1, await Cluster.Topics.PublishAsync("late", NewEvent.Of("type", "k", 1)));
+    }
+
+    [Fact]
+    public async Task A_handler_of_a_client_that_names_its_space_is_bound_too()
+    {
+        var space = await CreateAsync("own");
+        var work = application.WorkIn("own");
+        work.SharedClient = space;
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(application).AddSingleton(space).AddSingleton(space.Topics).AddConsumer<Handler>("jobs", "g");
+        using var host = builder.Build();
+        await host.StartAsync();
+        await space.Topics.PublishAsync("jobs", NewEvent.For("k", new Job(1)));
+        await work.Began.Task.WaitAsync(Timeout);
+
+        await ReuseAsync("own");
+        work.Released.SetResult();
+
+        Assert.All(await work.Ended.Task.WaitAsync(Timeout), failure => Assert.Contains("space 'own' was deleted", failure?.Message));
+        await host.StopAsync();
+    }
+
+    [Theory]
+    [InlineData("loaded-reused")]
+    [InlineData("loaded-restored")]
+    public async Task Something_loaded_cannot_be_committed_to_the_next_space_although_its_version_matches(string name)
+    {
+        var space = await CreateAsync(name);
+        var backup = await SaveAsync(space);
+        await space.Keys.PutAsync("k", "old");
+        await using var held = await space.Locks.AcquireAsync("lock");
+        await using var lease = await space.Leases.GrantAsync(TimeSpan.FromMinutes(1));
+        AtomicCommit[] commits =
+        [
+            new AtomicCommit().Append(await space.Streams.LoadAsync<TenantHostTests.Account>("accounts", "k"), new TenantHostTests.Paid(1)),
+            new AtomicCommit().IfUnchanged((await space.Keys.GetAsync("k"))!).Put("x", ""),
+            new AtomicCommit().IfUnchanged(await space.Keys.ListAsync("k").FirstAsync()).Put("x", ""),
+            new AtomicCommit().IfHeld(held).Put("x", ""),
+            new AtomicCommit().Put("x", "", lease),
+        ];
+
+        await (name == "loaded-restored" ? ReplaceAsync(name, backup) : ReuseAsync(name));
+        await space.Keys.PutAsync("k", "new");
+
+        await Assert.AllAsync(commits, async commit =>
+            Assert.EndsWith(Incarnation.Replaced, (await Record.ExceptionAsync(() => space.CommitAsync(commit)))?.Message));
+        await space.CommitAsync(new AtomicCommit().IfUnchanged((await space.Keys.GetAsync("k"))!).IfMissing("x").Put("x", ""));
+    }
+
+    [Fact]
+    public async Task An_update_does_not_append_to_a_space_that_was_replaced_during_its_decision()
+    {
+        var space = await CreateAsync("decided");
+
+        var failure = await Record.ExceptionAsync(() => space.Streams.UpdateAsync<TenantHostTests.Account>("accounts", "k", Decide));
+
+        Assert.EndsWith(Incarnation.Replaced, failure?.Message);
+        Assert.Null(await space.Topics.GetAsync("accounts"));
+
+        object[] Decide(TenantHostTests.Account account)
+        {
+            Task.Run(() => ReuseAsync("decided")).Wait();
+            return [new TenantHostTests.Paid(1)];
+        }
     }
 
     [Fact]
@@ -68,11 +144,7 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
     [Fact]
     public async Task A_watch_does_not_go_on_in_the_next_space_of_that_name()
     {
-        await AssertWatchFailsAsync(await CreateAsync("reused"), async () =>
-        {
-            await Cluster.Spaces.DeleteAsync("reused");
-            await CreateAsync("reused");
-        });
+        await AssertWatchFailsAsync(await CreateAsync("reused"), () => ReuseAsync("reused"));
     }
 
     [Fact]
@@ -120,6 +192,12 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
     private async Task ReplaceAsync(string name, byte[] backup) =>
         await Cluster.Spaces.RestoreAsync(name, new MemoryStream(backup), new() { Replace = true });
 
+    private async Task ReuseAsync(string name)
+    {
+        await Cluster.Spaces.DeleteAsync(name);
+        await CreateAsync(name);
+    }
+
     private async Task<IActorCluster> CreateAsync(string name)
     {
         await Cluster.Spaces.CreateAsync(name);
@@ -136,9 +214,10 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
 
         public async Task InitializeAsync() => Host = await ActorClusterTestHost.StartAsync(services => services
             .AddSingleton(this)
+            .AddActorCluster(node => node.AddSaga(SagaDefinition.Named("slow").Step("work", StepAsync)))
             .AddConsumer<Handler>("jobs", "g", consumer => consumer.Spaces = "t-*")
             .AddWorkflows(tasks => tasks
-                .AddActivityFunc("Work", _ => WorkAsync())
+                .AddActivityFunc("Work", _ => WorkAsync(SpaceScope.Current!))
                 .AddOrchestratorFunc("Slow", context => context.CallActivityAsync("Work")))
             .InSpaces("t-*"));
 
@@ -147,26 +226,45 @@ public sealed class TenantLifeTests(TenantLifeTests.Application application) : I
         internal SlowWork WorkIn(string space) => _work.GetOrAdd(space, _ => new());
 
         /// <summary>Ignores cancellation, as much code does.</summary>
-        internal async Task WorkAsync()
+        internal async Task WorkAsync(string space)
         {
-            var work = WorkIn(SpaceScope.Current!);
-            work.Began.TrySetResult();
+            var work = WorkIn(space);
+            var own = Host.Cluster.InSpace(space);
+            work.Began.TrySetResult(own);
             await work.Released.Task;
-            work.Ended.TrySetResult(await Record.ExceptionAsync(() => Host.Cluster.Keys.PutAsync("late", "")));
+            using var again = SpaceScope.Enter(space);
+            var older = Host.Services.GetRequiredService<IKeyValueStore>();
+            List<Exception?> failures = [await Record.ExceptionAsync(async () => await older.PutAsync("late", ""))];
+            foreach (var client in new[] { Host.Cluster, own, work.SharedClient })
+            {
+                failures.Add(await Record.ExceptionAsync(() => client.Keys.PutAsync("late", "")));
+                failures.Add(await Record.ExceptionAsync(() => client.Topics.PublishAsync("late", NewEvent.Of("type", "k", 1))));
+            }
+
+            work.Ended.TrySetResult(failures);
+        }
+
+        private async Task<string> StepAsync(SagaStepContext step, CancellationToken stop)
+        {
+            await WorkAsync(step.Space!);
+            return "{}";
         }
     }
 
     internal sealed class SlowWork
     {
-        public TaskCompletionSource Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        /// <summary>A client of the space that was made outside the work.</summary>
+        public IActorCluster SharedClient { get; set; } = null!;
+
+        public TaskCompletionSource<IActorCluster> Began { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
         public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public TaskCompletionSource<Exception?> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        public TaskCompletionSource<List<Exception?>> Ended { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     private sealed class Handler(Application application) : ITopicHandler<Job>
     {
-        public Task HandleAsync(TopicEvent<Job> received, CancellationToken cancellationToken) => application.WorkAsync();
+        public Task HandleAsync(TopicEvent<Job> received, CancellationToken cancellationToken) => application.WorkAsync(received.Space!);
     }
 }

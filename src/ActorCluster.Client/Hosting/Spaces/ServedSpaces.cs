@@ -186,7 +186,8 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         // The default space never sleeps, and a test's clock must find each job running.
         var mayRest = space.Name != SpaceScope.Default && _polls.Time is not SkippingTime;
         TimeSpan? idle = mayRest ? TimeSpan.FromMilliseconds(Math.Clamp(sleepAfterMs / 2, MinIdleMs, MaxIdleMs)) : null;
-        var served = new ServedSpace(space.Name, (ActorClusterClient)_cluster.InSpace(space.Name), IsNew: _hasListedAll);
+        var client = _cluster.BoundTo(new(space.Name, Incarnation.Parse(space.Incarnation)));
+        var served = new ServedSpace(space.Name, client, IsNew: _hasListedAll);
         var runners = _definitions.FindAll(each => each.Spaces.Matches(space.Name))
             .ConvertAll(each => new SpaceJobRunner(each, served, idle, _questions, _log));
         var tenant = new Tenant(runners, new()) { Applied = space.Applied };

@@ -37,10 +37,10 @@ internal sealed class SpaceJobRunner(
 
     public void NoteChange() => _changes.Writer.TryWrite(true);
 
-    /// <summary>Once the space is <paramref name="gone"/>, its work gets no time to finish: the name may be another tenant's.</summary>
+    /// <summary>Once the space is <paramref name="gone"/>, its work gets no time to finish.</summary>
     public async Task RunAsync(CancellationToken hostStop, CancellationToken hostAbort, CancellationToken gone)
     {
-        using var scope = SpaceScope.Activate(new(space.Name, gone));
+        using var scope = SpaceScope.Begin(space.Cluster.Calls.Binding);
         using var abort = CancellationTokenSource.CreateLinkedTokenSource(hostAbort, gone);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(hostStop, abort.Token);
         await RunOnDemandAsync(stop.Token, abort.Token).ConfigureAwait(false);

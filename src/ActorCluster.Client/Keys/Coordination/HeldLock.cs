@@ -22,7 +22,7 @@ public sealed class HeldLock : IHeldLock
     /// <inheritdoc />
     public CancellationToken Lost => _lease.Lost;
 
-    internal Attached<string> Origin => _lease.Origin;
+    internal Attached<SpaceBinding> Origin => _lease.Origin;
 
     /// <inheritdoc />
     public Task<bool> PutIfHeldAsync(Bytes key, Bytes value, CancellationToken cancellationToken = default) =>

@@ -36,7 +36,7 @@ public sealed class KeyLease : IKeyLease
     /// <inheritdoc />
     public long Id { get; }
 
-    internal Attached<string> Origin => _calls.Origin;
+    internal Attached<SpaceBinding> Origin => _calls.Origin;
 
     /// <inheritdoc />
     public TimeSpan TimeToLive { get; }
@@ -224,7 +224,7 @@ public sealed class KeyLease : IKeyLease
                 Volatile.Write(ref _askedAt, Math.Max(_askedAt, asked));
             }
         }
-        catch (ObjectDisposedException)
+        catch (Exception cause) when (cause is ObjectDisposedException or CallFailedException { IsSpaceReplaced: true })
         {
             GiveUp();
         }

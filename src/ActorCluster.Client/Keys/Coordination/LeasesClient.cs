@@ -71,26 +71,29 @@ public sealed class LeasesClient : ILeasesClient
 
     private async Task<KeyLease> BeginAsync(string method, IMessage request, bool keepAlive, CancellationToken cancellation)
     {
-        var (lease, asked) = await AskAsync(method, request, cancellation).ConfigureAwait(false);
+        var calls = _calls.Bound();
+        var (lease, asked) = await AskAsync(calls, method, request, cancellation).ConfigureAwait(false);
         if (keepAlive && Stopwatch.GetElapsedTime(asked).TotalSeconds > lease.Ttl / 2.0)
         {
             try
             {
                 // The time counts from the request, which may have waited for an election.
-                (lease, asked) = await AskAsync("LeaseKeepAlive", new LeaseRequest { Id = lease.Id }, cancellation).ConfigureAwait(false);
+                var renewal = new LeaseRequest { Id = lease.Id };
+                (lease, asked) = await AskAsync(calls, "LeaseKeepAlive", renewal, cancellation).ConfigureAwait(false);
             }
             catch (ActorClusterException gone) when (gone.Code == ErrorCodes.NotFound && request is GrantRequest)
             {
                 // It ran out before its answer came.
-                (lease, asked) = await AskAsync(method, request, cancellation).ConfigureAwait(false);
+                (lease, asked) = await AskAsync(calls, method, request, cancellation).ConfigureAwait(false);
             }
         }
 
-        return new KeyLease(_calls.Pinned(), lease.Id, TimeSpan.FromSeconds(lease.Ttl), asked, keepAlive);
+        return new KeyLease(calls, lease.Id, TimeSpan.FromSeconds(lease.Ttl), asked, keepAlive);
     }
 
-    private Task<(LeaseResponse Lease, long AskedAt)> AskAsync(string method, IMessage request, CancellationToken cancellation) =>
-        new Attempts(_calls, Repetition.Read).RunAsync(
+    private static Task<(LeaseResponse Lease, long AskedAt)> AskAsync(
+        ClusterCalls calls, string method, IMessage request, CancellationToken cancellation) =>
+        new Attempts(calls, Repetition.Read).RunAsync(
             async node =>
             {
                 var asked = Stopwatch.GetTimestamp();

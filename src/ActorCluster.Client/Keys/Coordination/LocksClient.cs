@@ -18,14 +18,15 @@ public sealed class LocksClient : ILocksClient
     public async Task<HeldLock> AcquireAsync(
         Bytes name, TimeSpan? timeToLive = null, Bytes value = default, CancellationToken cancellationToken = default)
     {
-        var lease = await new LeasesClient(_calls).GrantAsync(timeToLive ?? DefaultTimeToLive, keepAlive: true, cancellationToken)
+        var calls = _calls.Bound();
+        var lease = await new LeasesClient(calls).GrantAsync(timeToLive ?? DefaultTimeToLive, keepAlive: true, cancellationToken)
             .ConfigureAwait(false);
         using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, lease.Ended);
         try
         {
             var request = new CampaignRequest { Name = KeysClient.Wire(name), Value = KeysClient.Wire(value), Lease = lease.Id };
-            var own = await WaitAsync(request, waiting.Token).ConfigureAwait(false);
-            return new HeldLock(new KeysClient(_calls.Pinned()), lease, own.Key.Memory, own.Revision);
+            var own = await WaitAsync(calls, request, waiting.Token).ConfigureAwait(false);
+            return new HeldLock(new KeysClient(calls), lease, own.Key.Memory, own.Revision);
         }
         catch (Exception cause) when (cause is OperationCanceledException or CallFailedException)
         {
@@ -42,21 +43,21 @@ public sealed class LocksClient : ILocksClient
         await AcquireAsync(name, timeToLive, value, cancellationToken).ConfigureAwait(false);
 
     /// <summary>The same lease keeps its place in the queue at the next node. The loss of the lease ends the attempts.</summary>
-    private async Task<LeaderKey> WaitAsync(CampaignRequest request, CancellationToken cancellation)
+    private static async Task<LeaderKey> WaitAsync(ClusterCalls calls, CampaignRequest request, CancellationToken cancellation)
     {
         while (true)
         {
-            var turn = _calls.Turn;
+            var turn = calls.Turn;
             try
             {
                 using var call = await GrpcStream<CampaignResponse>
-                    .OpenAsync(_calls.NodeAt(turn), "/v3electionpb.Election/Campaign", request, CampaignResponse.Parser, cancellation)
+                    .OpenAsync(calls.NodeAt(turn), "/v3electionpb.Election/Campaign", request, CampaignResponse.Parser, cancellation)
                     .ConfigureAwait(false);
                 return (await call.RequireNextAsync(cancellation).ConfigureAwait(false)).Leader;
             }
             catch (CallFailedException failure) when (failure.IsWorthRepeating)
             {
-                _calls.MoveOn(turn);
+                calls.MoveOn(turn);
                 await Task.Delay(RetryAfter, cancellation).ConfigureAwait(false);
             }
         }

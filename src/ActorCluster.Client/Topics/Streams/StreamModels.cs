@@ -3,7 +3,7 @@ namespace ActorCluster.Client;
 /// <summary>An aggregate, and the version of its stream from which it was folded.</summary>
 public sealed record LoadedStream<T>(string Topic, string Key, long Version, T State)
 {
-    internal Attached<string> Origin { get; init; }
+    internal Attached<SpaceBinding> Origin { get; init; }
 }
 
 /// <summary>An event of a stream. An aggregate's <c>Apply</c> method can take it as a second parameter.</summary>

@@ -59,31 +59,31 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
     public async Task<LoadedStream<T>> LoadAsync<T>(
         string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
         where T : class, new() =>
-        await new AggregateLoader<T>(calls, topic, key) { Level = level }.LoadAsync(cancellationToken).ConfigureAwait(false);
+        await new AggregateLoader<T>(calls.Bound(), topic, key) { Level = level }.LoadAsync(cancellationToken).ConfigureAwait(false);
 
     public async Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, long version, CancellationToken cancellationToken = default)
         where T : class, new()
     {
         ArgumentOutOfRangeException.ThrowIfNegative(version);
-        var loader = new AggregateLoader<T>(calls, topic, key) { ThroughVersion = version };
+        var loader = new AggregateLoader<T>(calls.Bound(), topic, key) { ThroughVersion = version };
         return await loader.LoadAsync(cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<LoadedStream<T>> LoadAtAsync<T>(
         string topic, string key, DateTimeOffset time, CancellationToken cancellationToken = default)
         where T : class, new() =>
-        await new AggregateLoader<T>(calls, topic, key) { ThroughTime = time }.LoadAsync(cancellationToken).ConfigureAwait(false);
+        await new AggregateLoader<T>(calls.Bound(), topic, key) { ThroughTime = time }.LoadAsync(cancellationToken).ConfigureAwait(false);
 
     public Task<LoadedStream<T>> UpdateAsync<T>(
         string topic, string key, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
-        where T : class, new() => DecideAsync(topic, key, requestId: null, decide, cancellationToken);
+        where T : class, new() => Bound().DecideAsync(topic, key, requestId: null, decide, cancellationToken);
 
     public async Task<LoadedStream<T>> UpdateAsync<T>(
         string topic, string key, string requestId, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
         where T : class, new()
     {
         ArgumentException.ThrowIfNullOrEmpty(requestId);
-        return await DecideAsync(topic, key, requestId, decide, cancellationToken).ConfigureAwait(false);
+        return await Bound().DecideAsync(topic, key, requestId, decide, cancellationToken).ConfigureAwait(false);
     }
 
     public async Task<long> EraseAsync(string topic, string key, CancellationToken cancellationToken = default)
@@ -91,6 +91,18 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         var request = new ApiRequest(HttpMethod.Delete, StreamPages.PathOf(topic, key));
         var response = await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false);
         return response.GetProperty("erased").GetInt64();
+    }
+
+    /// <summary>A client whose append cannot reach another incarnation of the space than its load.</summary>
+    private StreamsClient Bound()
+    {
+        if (calls.IsSurelyDefault)
+        {
+            return this;
+        }
+
+        var bound = calls.Bound();
+        return new(bound, new(bound));
     }
 
     private async Task<LoadedStream<T>> DecideAsync<T>(

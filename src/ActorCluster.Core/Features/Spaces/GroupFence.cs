@@ -22,4 +22,12 @@ internal static class GroupFence
 {
     public static bool AllowsUnconfirmedStart(IReadOnlyList<GroupWitness> others) =>
         others.Contains(GroupWitness.Confirms) || !others.Contains(GroupWitness.None);
+
+    /// <summary>Whether so many of a group's nodes may commit without the others. During a move, only the group knows who votes.</summary>
+    public static bool MayServeAlone(Layout layout, int nodes) => layout.Stage switch
+    {
+        SpaceStage.Settled => 2 * nodes > layout.Replicas.Count,
+        SpaceStage.Moving => nodes > 0,
+        _ => false,
+    };
 }

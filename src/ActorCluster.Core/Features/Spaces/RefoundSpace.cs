@@ -14,11 +14,17 @@ internal sealed record RefoundSpace(CreateSpace Settings, SpaceSeed Seed, long I
 {
     public const int Kind = 1790;
 
+    /// <summary>The time of the seed's last write, which identifies its tenant; null if it comes from a space of another name.</summary>
+    public long? SavedAtUnixMs { get; init; }
+
     public static RefoundSpace Decode(ReadOnlyMemory<byte> bytes)
     {
         var reader = new CompactReader(bytes);
         var settings = new CreateSpace(reader.Text(), (int)reader.Number(), reader.Number(), (int)reader.Number());
-        var operation = new RefoundSpace(settings, new(new(reader.Text()), reader.Number()), reader.Number(), (ulong)reader.Number());
+        var operation = new RefoundSpace(settings, new(new(reader.Text()), reader.Number()), reader.Number(), (ulong)reader.Number())
+        {
+            SavedAtUnixMs = reader.IsAtEnd ? null : reader.Number(),
+        };
         return reader.IsAtEnd ? operation : throw new FormatException("the restore of a space has an unknown part");
     }
 
@@ -29,6 +35,11 @@ internal sealed record RefoundSpace(CreateSpace Settings, SpaceSeed Seed, long I
         writer.Numbers(Settings.ReplicaCount, Settings.QuotaBytes, Settings.MaxSpaces);
         writer.Text(Seed.Node.Name);
         writer.Numbers(Seed.Id, Id, (long)Group);
+        if (SavedAtUnixMs is { } savedAt)
+        {
+            writer.Number(savedAt);
+        }
+
         return writer.Written;
     }
 
@@ -46,6 +57,7 @@ internal sealed record RefoundSpace(CreateSpace Settings, SpaceSeed Seed, long I
         var earlier = SpaceTable.Find(context.Store, Name);
         var layout = Layout.None with { Version = (earlier?.Layout.Version ?? 0) + 1, Stage = SpaceStage.Restoring };
         var space = new Space(earlier?.Id ?? context.Entry.Index.Value, Name, Settings.ReplicaCount, Settings.QuotaBytes, layout);
-        return SpaceTable.Put(context, space with { Seed = Seed, RefoundedAt = layout.Version });
+        var tenant = SpaceTable.NextTenantOf(context, Name, SavedAtUnixMs);
+        return SpaceTable.Put(context, space with { Seed = Seed, RefoundedAt = layout.Version, TenantSinceUnixMs = tenant });
     }
 }

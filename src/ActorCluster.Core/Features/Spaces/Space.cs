@@ -19,6 +19,12 @@ internal sealed record Space(long Id, string Name, int ReplicaCount, long QuotaB
     /// <summary>The layout's version at the last restore or rebuild; 0 without one. Earlier groups may have served.</summary>
     public long RefoundedAt { get; init; }
 
+    /// <summary>
+    /// When the name passed from an earlier tenant to this one; 0 for its first tenant. A rebuild keeps the tenant, and so does a restore
+    /// of the tenant's own backup, also after a deletion.
+    /// </summary>
+    public long TenantSinceUnixMs { get; init; }
+
     /// <summary>Names become folders, actor paths and schemas, so they are short and have one case.</summary>
     public static Rejection? CheckName(string name) =>
         name is [>= 'a' and <= 'z', ..] && name.Length <= MaxNameLength

@@ -70,9 +70,9 @@ internal static class SpaceCoding
         writer.Text(space.Name);
         writer.Numbers(space.ReplicaCount, space.QuotaBytes);
         Write(writer, space.Layout);
-        if (space.RefoundedAt > 0)
+        if (space.RefoundedAt > 0 || space.TenantSinceUnixMs > 0)
         {
-            writer.Number(space.RefoundedAt);
+            writer.Numbers(space.RefoundedAt, space.TenantSinceUnixMs);
         }
 
         if (space.Seed is { } seed)
@@ -90,6 +90,7 @@ internal static class SpaceCoding
         return new(reader.Number(), reader.Text(), (int)reader.Number(), reader.Number(), ReadLayout(ref reader))
         {
             RefoundedAt = reader.IsAtEnd ? 0 : reader.Number(),
+            TenantSinceUnixMs = reader.IsAtEnd ? 0 : reader.Number(),
             Seed = reader.IsAtEnd ? null : new(new(reader.Text()), reader.Number()),
         };
     }

@@ -17,6 +17,9 @@ internal abstract record SpaceOperation(string Name) : RuleOperation
 /// <summary>Creates a space without replicas. Repeating it with the same settings changes nothing.</summary>
 internal sealed record CreateSpace(string Name, int ReplicaCount, long QuotaBytes, int MaxSpaces) : SpaceOperation(Name)
 {
+    /// <summary>The first log format that records <see cref="Space.TenantSinceUnixMs"/>.</summary>
+    public const int TenantFormat = 7;
+
     public override Rejection? Check(RuleContext context) =>
         Space.CheckName(Name) ?? CheckQuota(QuotaBytes) ?? SpaceTable.Find(context.Store, Name) switch
         {
@@ -29,8 +32,14 @@ internal sealed record CreateSpace(string Name, int ReplicaCount, long QuotaByte
             _ => null,
         };
 
-    public override OperationResult Apply(RuleContext context) => SpaceTable.Put(
-        context, SpaceTable.Find(context.Store, Name) ?? new(context.Entry.Index.Value, Name, ReplicaCount, QuotaBytes, Layout.None));
+    public override OperationResult Apply(RuleContext context)
+    {
+        var space = SpaceTable.Find(context.Store, Name) ?? new(context.Entry.Index.Value, Name, ReplicaCount, QuotaBytes, Layout.None)
+        {
+            TenantSinceUnixMs = context.Format >= TenantFormat ? SpaceTable.NextTenantOf(context, Name, savedAtUnixMs: null) : 0,
+        };
+        return SpaceTable.Put(context, space);
+    }
 }
 
 internal sealed record SetSpaceQuota(string Name, long QuotaBytes) : SpaceOperation(Name)

@@ -12,7 +12,7 @@ internal static class SpaceTable
     /// <summary>A member's name → nothing.</summary>
     private static readonly Table Draining = new(209);
 
-    /// <summary>The name of a space that was deleted and not created again → nothing.</summary>
+    /// <summary>The name of a space that was deleted and not created again → its <see cref="Space.TenantSinceUnixMs"/>, unless 0.</summary>
     private static readonly Table Deleted = new(211);
 
     public static Space? Find(IStoreReader store, string name) => store.Get(Spaces, KeyOf(name)) is { } row ? SpaceCoding.Read(row) : null;
@@ -24,6 +24,17 @@ internal static class SpaceTable
         [.. store.Rows(Draining, [], []).Select(row => new NodeId(Encoding.UTF8.GetString(row.Key)))],
         store.Rows(Deleted, [], []).Select(row => Encoding.UTF8.GetString(row.Key)).ToHashSet(StringComparer.Ordinal));
 
+    /// <summary>The <see cref="Space.TenantSinceUnixMs"/> of the next space of a name.</summary>
+    /// <param name="context">The default log's.</param>
+    /// <param name="name">The name.</param>
+    /// <param name="savedAtUnixMs">When the space's data was saved under this name; null if it begins empty or with other data.</param>
+    public static long NextTenantOf(RuleContext context, string name, long? savedAtUnixMs) => LastTenantOf(context.Store, name) switch
+    {
+        null => 0,
+        { } last when savedAtUnixMs >= last => last,
+        { } last => Math.Max(context.NowUnixMs, last + 1),
+    };
+
     public static PlanChanged Put(RuleContext context, Space space)
     {
         context.Store.Put(Spaces, KeyOf(space.Name), SpaceCoding.Row(space).Span);
@@ -33,8 +44,14 @@ internal static class SpaceTable
 
     public static PlanChanged Delete(RuleContext context, string name)
     {
+        var tenant = new RecordWriter();
+        if (LastTenantOf(context.Store, name) is > 0 and var since)
+        {
+            tenant.Number(since);
+        }
+
         context.Store.Delete(Spaces, KeyOf(name));
-        context.Store.Put(Deleted, KeyOf(name), []);
+        context.Store.Put(Deleted, KeyOf(name), tenant.Written.Span);
         return Changed(context);
     }
 
@@ -51,6 +68,14 @@ internal static class SpaceTable
 
         return Changed(context);
     }
+
+    /// <summary>Null if no space has had the name.</summary>
+    private static long? LastTenantOf(IStoreReader store, string name) => store.Get(Deleted, KeyOf(name)) switch
+    {
+        null => Find(store, name)?.TenantSinceUnixMs,
+        [] => 0,
+        var row => new CompactReader(row).Number(),
+    };
 
     private static PlanChanged Changed(RuleContext context)
     {

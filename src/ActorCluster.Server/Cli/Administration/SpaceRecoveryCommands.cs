@@ -16,6 +16,13 @@ internal static class SpaceRecoveryCommands
         Description = "Add this to the revision of the keys and compact them there, so that no revision is used twice",
     };
 
+    public static Option<string?> Gone { get; } = new("--gone")
+    {
+        Description = "States that these members, like n2,n3, are stopped and not cut off. Needed if most of the space's nodes are silent",
+    };
+
+    public static string[] GoneIn(ParseResult parsed) => parsed.GetValue(Gone)?.Split(',') ?? [];
+
     public static Command Restore()
     {
         var file = new Argument<FileInfo>("file") { Description = "A backup of a cluster or a space, a manifest, or an etcd snapshot" };
@@ -25,24 +32,26 @@ internal static class SpaceRecoveryCommands
         var quota = EventOptions.Text("--quota", "The limit of all its data, like 10GiB. Default: as in the replaced space, else none");
         var command = new Command("restore", "Restores one space from a backup into the running cluster")
         {
-            Name, file, from, replace, replicas, quota, Bump, Confirmation.Yes,
+            Name, file, from, replace, replicas, quota, Bump, Gone, Confirmation.Yes,
         };
         return command.Printing(async (client, parsed, cancellation) =>
         {
             var name = parsed.GetValue(Name)!;
+            using var scratch = StoreFolder.TemporaryIn(Path.GetTempPath(), Warn);
+            var source = RestoreSource.Open(parsed.GetValue(file)!.FullName, mayLackChecksum: false, scratch);
+            source.Warnings.ToList().ForEach(Warn);
+            var asked = parsed.GetValue(from) ?? (source.IsFromEtcd ? Space.Default : null);
+            var chosen = SpaceExtract.Choose(source.Spaces, asked, name, parsed.GetValue(replace));
             var options = new SpaceRestoreOptions
             {
                 FromSpace = Space.Default, // An extract has its space as its only state.
+                ExtractOf = chosen,
+                GoneNodes = GoneIn(parsed),
                 Replace = parsed.GetValue(replace),
                 Replicas = parsed.GetValue(replicas),
                 QuotaBytes = parsed.Size(quota),
                 BumpRevision = parsed.GetValue(Bump),
             };
-            using var scratch = StoreFolder.TemporaryIn(Path.GetTempPath(), Warn);
-            var source = RestoreSource.Open(parsed.GetValue(file)!.FullName, mayLackChecksum: false, scratch);
-            source.Warnings.ToList().ForEach(Warn);
-            var asked = parsed.GetValue(from) ?? (source.IsFromEtcd ? Space.Default : null);
-            var chosen = SpaceExtract.Choose(source.Spaces, asked, name, options.Replace);
             if (options.Replace && Confirmation.IsNeeded(parsed))
             {
                 Confirmation.Require(name, $"This replaces all data of space {name} with that of {chosen} in the backup.");
@@ -58,7 +67,7 @@ internal static class SpaceRecoveryCommands
         var dryRun = new Option<bool>("--dry-run") { Description = "Only say what may be lost" };
         var command = new Command("rebuild", "Rebuilds a space that has lost its majority for good from a surviving replica")
         {
-            Name, dryRun, Bump, Confirmation.Yes,
+            Name, dryRun, Bump, Gone, Confirmation.Yes,
         };
         return command.Printing(async (client, parsed, cancellation) =>
         {
@@ -66,11 +75,11 @@ internal static class SpaceRecoveryCommands
             var spaces = new SpacesClient(client);
             if (!parsed.GetValue(dryRun) && Confirmation.IsNeeded(parsed))
             {
-                var expected = await spaces.RebuildAsync(name, dryRun: true, cancellationToken: cancellation);
-                Confirmation.Require(name, [.. Describe(expected, "would be"), "Nodes that are down must be stopped, not merely cut off."]);
+                var expected = await spaces.RebuildAsync(name, dryRun: true, goneNodes: GoneIn(parsed), cancellationToken: cancellation);
+                Confirmation.Require(name, Describe(expected, "would be"));
             }
 
-            var result = await spaces.RebuildAsync(name, parsed.GetValue(dryRun), parsed.GetValue(Bump), cancellation);
+            var result = await spaces.RebuildAsync(name, parsed.GetValue(dryRun), parsed.GetValue(Bump), GoneIn(parsed), cancellation);
             return new Printout(result, Describe(result, parsed.GetValue(dryRun) ? "would be" : "is"));
 
             IEnumerable<string> Describe(SpaceRebuild rebuild, string verb) =>

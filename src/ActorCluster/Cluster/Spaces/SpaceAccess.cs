@@ -8,6 +8,9 @@ namespace ActorCluster.Spaces;
 /// <summary>Finds the replica for a request to a space, and serves the requests that other nodes relay. Thread-safe.</summary>
 internal sealed class SpaceAccess(NodeSpaces spaces)
 {
+    /// <summary>Ends the refusal of a call to a group that a node lacks, also in release 0.6.</summary>
+    public const string NotHeld = "no longer holds the space, or not yet";
+
     private readonly ConcurrentDictionary<RelayProtocol, Func<Replica, RelayCall, Task>> _protocols = new()
     {
         [RelayProtocol.Members] = ReplicaStart.ServeMembersAsync,
@@ -16,6 +19,7 @@ internal sealed class SpaceAccess(NodeSpaces spaces)
         [RelayProtocol.Topic] = TopicSpreading.ServeAsync,
         [RelayProtocol.Seed] = (_, call) => spaces.Seeds.ServeAsync(call),
         [RelayProtocol.Salvage] = (_, call) => Survivor.ServeAsync(spaces, call),
+        [RelayProtocol.Retire] = (_, call) => GroupRetirement.ServeAsync(spaces, call),
     };
 
     /// <summary>Lets other nodes relay a client protocol to this one.</summary>
@@ -58,7 +62,7 @@ internal sealed class SpaceAccess(NodeSpaces spaces)
         var (root, hasBegun) = (spaces.Root, false);
         try
         {
-            var replica = group == 0 ? null : spaces.Replicas.Find(group) ?? throw Refusal("no longer holds the space, or not yet");
+            var replica = group == 0 ? null : spaces.Replicas.Find(group) ?? throw Refusal(NotHeld);
             var serve = _protocols.GetValueOrDefault(protocol) ?? throw Refusal($"holds the space, but serves no {protocol} clients");
             using var use = replica is null ? new(root, null) : await replica.UseAsync();
             hasBegun = true;

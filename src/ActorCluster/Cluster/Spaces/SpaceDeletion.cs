@@ -12,7 +12,8 @@ internal static class SpaceDeletion
 {
     /// <returns>The roles that lose access.</returns>
     /// <exception cref="CommandFailedException">The space cannot be deleted, or the outcome is unknown.</exception>
-    public static async Task<IReadOnlyList<string>> RunAsync(NodeSpaces spaces, string name, bool isDryRun, CancellationToken cancellation)
+    public static async Task<IReadOnlyList<string>> RunAsync(
+        NodeSpaces spaces, string name, bool isDryRun, IReadOnlyList<string> gone, CancellationToken cancellation)
     {
         var root = spaces.Root;
         var deletion = new DeleteSpace(name);
@@ -24,6 +25,10 @@ internal static class SpaceDeletion
         var changes = SpaceRoles.Revoking(root.View.Auth.Current.State, name).ConvertAll(ToWire);
         if (!isDryRun)
         {
+            var plan = await spaces.Plan.ReadAsync(Consistency.Local, cancellation);
+            var space = plan.Find(name) ?? throw new CommandFailedException(Failures.Of(Code.NotFound, plan.AbsenceOf(name)).Failure);
+            var retirement = new GroupRetirement(spaces, space, gone);
+            await retirement.RequirePossibleAsync(cancellation);
             foreach (var change in changes)
             {
                 await RevokeAsync(root, change);
@@ -31,6 +36,7 @@ internal static class SpaceDeletion
 
             await spaces.Plan.ChangeAsync(deletion, CancellationToken.None);
             await spaces.Plan.ReadAsync(Consistency.Local, cancellation);
+            await retirement.ConfirmAsync(cancellation);
         }
 
         return [.. changes.Select(change => change.Role).Distinct()];

@@ -54,6 +54,11 @@ internal static class SpaceServices
         public NodeSpaces? Spaces => replica.Services.Find<NodeSpaces>();
     }
 
+    extension(Core.Spaces.Space space)
+    {
+        public Client.Incarnation Incarnation => new(space.Layout.Cluster, space.TenantSinceUnixMs, space.Layout.Group);
+    }
+
     extension(LocalNode node)
     {
         public NodeSpaces Spaces => node.Default.Services.Get<NodeSpaces>();

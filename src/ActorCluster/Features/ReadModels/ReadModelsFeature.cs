@@ -28,7 +28,7 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
         var models = replica.Services.Add<IReadOnlyList<IReadModel>>(
         [
             .. from model in replica.DeclaredModels
-               select model is ProjectionClass code && replica.Scope.Space is { } space ? code.In(space) : model,
+               select model is ProjectionClass code && replica.Scope.Binding is { } space ? code.In(space) : model,
         ]);
         var file = DataDirectory.ReadModelsFile(settings);
         if (settings.ReadModelStore is null)

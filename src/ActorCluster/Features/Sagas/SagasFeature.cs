@@ -141,7 +141,7 @@ internal sealed class SagasFeature : ServedFeature
         var setup = replica.System.Settings.Setup;
         var calls = new CodeCalls(log)
         {
-            Space = replica.Scope.Space,
+            Binding = replica.Scope.Binding,
             KeyPrefix = replica.Scope.KeyPrefix,
             AskMembers = () => ActionsQuestion.AskAsync(replica.PeerCalls),
             Fatal = replica.IsSimulated ? null : new FatalCalls(DataDirectory.SagaCallsFile(replica.Settings), warnings, time, log),

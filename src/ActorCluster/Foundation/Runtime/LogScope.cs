@@ -38,6 +38,9 @@ internal sealed class LogScope
     /// <summary>The space's name; null for the default log.</summary>
     public string? Space { get; }
 
+    /// <summary>Binds the requests of the application's code to this incarnation of the space; null for the default log.</summary>
+    public Client.SpaceBinding? Binding { get; private init; }
+
     /// <summary>Begins the IDs by which outside services recognize a repeated call, because two spaces can have the same names.</summary>
     public string KeyPrefix => Space is null ? "" : $"{Space}/";
 
@@ -61,10 +64,10 @@ internal sealed class LogScope
     public static ILoggingAdapter LoggerOf(IActorContext context) => Of(context).Naming(context.GetLogger());
 
     /// <summary>Begins a space's scope. An earlier one of the same group must have stopped.</summary>
-    public static LogScope Begin(ActorSystem system, string space, ulong group)
+    public static LogScope Begin(ActorSystem system, string space, Client.Incarnation incarnation)
     {
-        var prefix = $"space.{space}.{group:x}{PrefixEnd}";
-        return Open.GetOrCreateValue(system)[prefix] = new(system, space, prefix);
+        var prefix = $"space.{space}.{incarnation.Group:x}{PrefixEnd}";
+        return Open.GetOrCreateValue(system)[prefix] = new(system, space, prefix) { Binding = new(space, incarnation) };
     }
 
     /// <summary>The path of a top-level actor, here or at another node, or of its descendant.</summary>

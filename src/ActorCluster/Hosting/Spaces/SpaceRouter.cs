@@ -9,6 +9,7 @@ using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+using Incarnation = ActorCluster.Client.Incarnation;
 using Route = ActorCluster.Http.Routing.Route;
 
 namespace ActorCluster.Hosting.Spaces;
@@ -38,8 +39,7 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
         {
             var name = await ChooseAsync(context, route.Scope, target.CertificateOf(context));
             var isEntered = name != Space.Default && (Root.Gate.IsOpenTo(context) || await MayEnterAsync(context, target, name));
-            var space = !isEntered ? null : await spaces.Plan.FindServedAsync(name, context.RequestAborted)
-                ?? throw new FormatException(PlainText.OneLine(spaces.Plan.Current.AbsenceOf(name)));
+            var space = !isEntered ? null : await FindAsync(context, name);
             answering = space is null ? answer(context, route, target)
                 : spaces.Access.LocalOf(space) is { } replica ? AnswerAsync(context, route, target, await replica.UseAsync())
                 : RelayAsync(context, route, target, spaces.Access.Open(space, RelayProtocol.Http));
@@ -50,6 +50,37 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
         }
 
         await answering;
+    }
+
+    /// <summary>The request then goes to the result's group, so it cannot reach a later incarnation than the one checked here.</summary>
+    private async ValueTask<Space> FindAsync(HttpContext context, string name)
+    {
+        string? header = context.Request.Headers[Incarnation.Header];
+        var required = header is null or Incarnation.Any ? null : Incarnation.Parse(header);
+        var space = await spaces.Plan.FindServedAsync(name, context.RequestAborted);
+        if (space is not null && required?.Allows(space.Incarnation) == false)
+        {
+            // The caller may know a newer plan than this node.
+            await spaces.Plan.ReadAsync(Consistency.Linearizable, context.RequestAborted);
+            space = await spaces.Plan.FindServedAsync(name, context.RequestAborted);
+        }
+
+        if (space is null)
+        {
+            throw new FormatException(PlainText.OneLine(spaces.Plan.Current.AbsenceOf(name)));
+        }
+
+        if (required?.Allows(space.Incarnation) == false)
+        {
+            throw new FormatException($"space '{name}' {Incarnation.Replaced}");
+        }
+
+        if (header is not null)
+        {
+            context.Response.Headers[Incarnation.Header] = space.Incarnation.ToString();
+        }
+
+        return space;
     }
 
     private async ValueTask<bool> MayEnterAsync(HttpContext context, RequestTarget target, string name)

@@ -116,6 +116,44 @@ public sealed class SpaceOperationsTests
         starts,
         GroupFence.AllowsUnconfirmedStart([.. others.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Enum.Parse<GroupWitness>)]));
 
+    [Theory]
+    [InlineData(3, false, 2)]
+    [InlineData(5, false, 3)]
+    [InlineData(2, false, 2)]
+    [InlineData(3, true, 1)]
+    public void Silent_nodes_may_serve_if_they_could_be_a_majority(int replicas, bool isMoving, int fewest)
+    {
+        Seat[] seats = [.. Enumerable.Range(1, replicas).Select(number => new Seat(new($"n{number}"), 1))];
+        var layout = Layout.None with { Stage = isMoving ? SpaceStage.Moving : SpaceStage.Settled, Replicas = seats };
+
+        Assert.Equal(fewest, Enumerable.Range(0, replicas + 1).First(nodes => GroupFence.MayServeAlone(layout, nodes)));
+    }
+
+    [Theory]
+    [InlineData(6, 0)]
+    [InlineData(7, 1000)]
+    public void A_reused_name_has_a_new_tenant_once_the_format_records_that(int format, long since)
+    {
+        _state.Context.Format = format;
+        Assert.Null(Apply(new DeleteSpace("a")) ?? Apply(new CreateSpace("a", 3, 0, 2)));
+
+        Assert.Equal([since, 0], Plan.Spaces.Select(space => space.TenantSinceUnixMs));
+    }
+
+    [Theory]
+    [InlineData(1000L, 1000)]
+    [InlineData(999L, 1001)]
+    [InlineData(null, 1001)]
+    public void Only_the_last_tenants_own_backup_continues_that_tenant(long? savedAt, long since)
+    {
+        var restore = new RefoundSpace(new("a", 3, 0, 2), new(new("n1"), 42), Id: 0, Group: 0);
+        Assert.Null(Apply(new DeleteSpace("a")) ?? Apply(restore) ?? Apply(new DeleteSpace("a")));
+
+        Assert.Null(Apply(restore with { SavedAtUnixMs = savedAt }));
+
+        Assert.Equal(since, Plan.Find("a")!.TenantSinceUnixMs);
+    }
+
     private Rejection? Apply(params Operation[] operations)
     {
         var decoded = operations.Select(operation => operation switch

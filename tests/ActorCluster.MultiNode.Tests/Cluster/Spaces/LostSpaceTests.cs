@@ -16,6 +16,8 @@ public sealed class LostSpaceTests : IAsyncLifetime
 
     private IActorCluster Lost => _cluster.Client.InSpace("lost");
 
+    private string Gone => string.Join(',', _stopped.Select(node => node.Node.Name.Name));
+
     private string Backup => Path.Combine(_survivor.Folder, "all.backup");
 
     public async Task InitializeAsync()
@@ -73,16 +75,18 @@ public sealed class LostSpaceTests : IAsyncLifetime
         var expected = await _cluster.Client.Spaces.RebuildAsync("lost", dryRun: true);
         Assert.Equal(_stopped.Select(node => node.Node.Name.Name), expected.LostNodes);
         Assert.Equal(SpaceState.Unavailable, (await _cluster.FindAsync("lost")).State);
+        Assert.EndsWith($"--gone {Gone}", expected.Warnings[^1]);
 
-        var rebuilt = await RunAsync(0, "space", "rebuild", "lost");
+        var rebuilt = await RunAsync(0, "space", "rebuild", "lost", "--gone", Gone);
 
         Assert.Contains($"reached only {string.Join(", ", expected.LostNodes)} is lost", rebuilt.Output);
         await Lost.CommitAsync(new AtomicCommit().IfValue("k", "before").Put("k", "after"));
         ServedNode[] others = [.. _cluster.Nodes.Except(_stopped)];
         await Task.WhenAll(others.Select(node => node.StopAsync()));
         await Task.WhenAll(_stopped.Select(node => node.StartAsync()));
-        var stale = await MemberCommands.ToolAsync(1, "kv", "put", "k", "stale", "--space", "lost", "-e", _stopped[0].Client);
-        Assert.Contains("whether the space was rebuilt", stale.Error);
+        await Eventually.HoldsAsync("each write fails, and names the cause once the node has read its plan", async () =>
+            (await MemberCommands.ToolAsync(1, "kv", "put", "k", "stale", "--space", "lost", "-e", _stopped[0].Client))
+                .Error.Contains("whether the space was rebuilt"));
 
         await Task.WhenAll(others.Select(node => node.StartAsync()));
         foreach (var node in _cluster.Nodes)
@@ -90,6 +94,21 @@ public sealed class LostSpaceTests : IAsyncLifetime
             using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
             Assert.Equal("after", $"{(await client.InSpace("lost").Keys.GetAsync("k"))?.Value}");
         }
+    }
+
+    [Theory]
+    [InlineData("delete")]
+    [InlineData("restore")]
+    public async Task It_is_deleted_or_replaced_only_if_all_silent_nodes_are_stated_to_be_gone(string verb)
+    {
+        string[] command = verb == "delete" ? ["space", verb, "lost"] : ["space", verb, "lost", Backup, "--replace"];
+
+        Assert.Contains($"--gone {Gone}", (await RunAsync(1, command)).Error);
+        Assert.Contains("is unchanged", (await RunAsync(1, [.. command, "--gone", _stopped[0].Node.Name.Name])).Error);
+        Assert.Equal(SpaceState.Unavailable, (await _cluster.FindAsync("lost")).State);
+
+        await RunAsync(0, [.. command, "--gone", Gone]);
+        Assert.DoesNotContain(await _cluster.Client.Spaces.ListAsync(), space => space.State == SpaceState.Unavailable);
     }
 
     private Task<ToolResult> RunAsync(int exitCode, params string[] arguments) =>

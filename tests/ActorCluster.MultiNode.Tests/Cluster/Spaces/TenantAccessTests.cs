@@ -90,6 +90,25 @@ public sealed class TenantAccessTests(TenantAccessTests.Fixture fixture) : IClas
         Assert.Contains("no permission in space 'reused'", await DeniedAsync(client.Keys.GetAsync("k")));
     }
 
+    [Fact]
+    [Long]
+    public async Task A_key_from_a_users_default_space_cannot_be_committed_after_a_restore()
+    {
+        using var client = await AddTenantAsync("implied");
+        await MemberCommands.ToolAsync(0, ["user", "default-space", "implied", "implied", .. AsRoot]);
+        await client.Keys.PutAsync("k", "v");
+        var commit = new AtomicCommit().IfUnchanged((await client.Keys.GetAsync("k"))!).Delete("k");
+        using var backup = new MemoryStream();
+        await fixture.Own.InSpace("implied").Backups.SaveAsync(backup);
+
+        await fixture.Own.Spaces.RestoreAsync("implied", new MemoryStream(backup.ToArray()), new() { Replace = true });
+
+        Assert.EndsWith(Incarnation.Replaced, (await Record.ExceptionAsync(() => client.CommitAsync(commit)))?.Message);
+        using var http = HttpOf("implied");
+        http.DefaultRequestHeaders.Add(Incarnation.Header, "1-2");
+        Assert.Contains("from an earlier response", await (await http.GetAsync("/v1/topics")).Content.ReadAsStringAsync());
+    }
+
     [FactNeeding("script")]
     [Long]
     public async Task A_terminal_is_asked_before_a_deletion()

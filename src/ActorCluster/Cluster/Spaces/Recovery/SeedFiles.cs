@@ -136,9 +136,11 @@ internal sealed class SeedFiles
 
         /// <summary>Checks the file, raises its revision, and makes it survive a power cut.</summary>
         /// <exception cref="FormatException">It is damaged, or the amount is out of range.</exception>
-        public async Task CompleteAsync(long bumpRevision)
+        /// <returns>The time of its last write; null if it records none.</returns>
+        public async Task<DateTimeOffset?> CompleteAsync(long bumpRevision)
         {
-            var blocks = RestoreSource.Of(new BackupFile(FilePath)).BumpedBy(bumpRevision);
+            var source = RestoreSource.Of(new BackupFile(FilePath));
+            var blocks = source.BumpedBy(bumpRevision);
             if (bumpRevision > 0)
             {
                 await ReplaceAsync(write => BackupWriter.WriteAsync(blocks, write));
@@ -147,6 +149,7 @@ internal sealed class SeedFiles
             DiskFlush.FlushFolder(Folder);
             DiskFlush.FlushFolder(files.Parent);
             DiskFlush.FlushFolder(files.Root.Settings.DataDirectory);
+            return source.LastWrite;
         }
 
         public void Dispose()

@@ -36,17 +36,28 @@ internal sealed class SpaceRecovery(NodeSpaces spaces, string name, Cancellation
                 throw new CommandFailedException(Failures.Of(rejection));
             }
 
-            await BlockingThreads.RunAsync(() => ReceiveAsync(backup, draft, options));
+            await BlockingThreads.RunAsync(async () =>
+            {
+                refound = refound with { SavedAtUnixMs = await ReceiveAsync(backup, draft, options) };
+            });
+
+            // The replaced space may have moved during the upload.
+            plan = await spaces.Plan.ReadAsync(Consistency.Linearizable, cancellation);
+            var retirement = plan.Find(name) is { } old ? new GroupRetirement(spaces, old, options.GoneNodes) : null;
+            await (retirement?.RequirePossibleAsync(cancellation) ?? Task.CompletedTask);
             await spaces.Plan.ChangeAsync(refound, CancellationToken.None);
+            await (retirement?.ConfirmAsync(cancellation) ?? Task.CompletedTask);
         }
 
         Root.Scope.Log.Info("Space {0} is restored from a backup.", name);
         await WaitUntilServedAsync();
     }
 
-    public async Task<SpaceRebuild> RebuildAsync(long bumpRevision, bool isDryRun)
+    public async Task<SpaceRebuild> RebuildAsync(long bumpRevision, bool isDryRun, IReadOnlyList<string> gone)
     {
         var space = await FindWithoutMajorityAsync();
+        var retirement = new GroupRetirement(spaces, space, gone);
+        await (isDryRun ? Task.CompletedTask : retirement.RequirePossibleAsync(cancellation));
         List<Survivor> survivors = [.. NodesOf(space).Where(spaces.Beats.IsUp).Select(node => new Survivor(spaces, node))];
         try
         {
@@ -57,12 +68,20 @@ internal sealed class SpaceRecovery(NodeSpaces spaces, string name, Cancellation
             {
                 var settings = new CreateSpace(name, space.ReplicaCount, space.QuotaBytes, Root.Settings.Spaces.MaxCount);
                 var seed = new SpaceSeed(best.Node, best.Remains.SeedId!.Value);
-                await spaces.Plan.ChangeAsync(new RefoundSpace(settings, seed, space.Id, space.Layout.Group), CancellationToken.None);
+                var refound = new RefoundSpace(settings, seed, space.Id, space.Layout.Group) { SavedAtUnixMs = space.TenantSinceUnixMs };
+                await spaces.Plan.ChangeAsync(refound, CancellationToken.None);
                 Root.Scope.Log.Warning("Space {0} is rebuilt from {1}: {2}", name, best.Node, string.Join("; ", result.Warnings));
             }
 
             await Task.WhenAll(survivors.Select(each => each.ReleaseAsync()));
-            await (isDryRun ? Task.CompletedTask : WaitUntilServedAsync());
+            if (isDryRun)
+            {
+                var obstacle = await retirement.FindObstacleAsync(cancellation);
+                return obstacle is null ? result : result with { Warnings = [.. result.Warnings, obstacle] };
+            }
+
+            await retirement.ConfirmAsync(cancellation);
+            await WaitUntilServedAsync();
             return result;
         }
         finally
@@ -106,7 +125,8 @@ internal sealed class SpaceRecovery(NodeSpaces spaces, string name, Cancellation
             ?? throw Refusal(Code.Conflict, $"no running node has data of space '{name}': use 'space restore --replace'{problems}");
     }
 
-    private async Task ReceiveAsync(Stream backup, SeedFiles.Draft draft, SpaceRestoreOptions options)
+    /// <returns>The seed's <see cref="RefoundSpace.SavedAtUnixMs"/>.</returns>
+    private async Task<long?> ReceiveAsync(Stream backup, SeedFiles.Draft draft, SpaceRestoreOptions options)
     {
         try
         {
@@ -120,7 +140,8 @@ internal sealed class SpaceRecovery(NodeSpaces spaces, string name, Cancellation
             var source = RestoreSource.Of(new BackupFile(draft.FilePath));
             var chosen = SpaceExtract.Choose(source.Spaces, options.FromSpace, name, options.Replace);
             await draft.ReplaceAsync(write => SpaceExtract.WriteAsync(source, chosen, write));
-            await draft.CompleteAsync(options.BumpRevision);
+            var lastWrite = await draft.CompleteAsync(options.BumpRevision);
+            return (options.ExtractOf ?? chosen) == name ? lastWrite?.ToUnixTimeMilliseconds() ?? 0 : null;
         }
         catch (FormatException wrong)
         {

@@ -11,6 +11,7 @@ internal sealed class LocalReplicas
     private const int MaxChecks = 2;
 
     private readonly ConcurrentDictionary<ulong, HostedSpace> _byGroup = [];
+    private readonly ConcurrentDictionary<HostedSpace, bool> _stopping = [];
     private readonly NodeSpaces _spaces;
     private readonly RunningTask _cleaning;
     private readonly ReplicaDisposal _disposal;
@@ -40,6 +41,9 @@ internal sealed class LocalReplicas
     private Replica Root => _spaces.Root;
 
     public HostedSpace? Find(ulong group) => _byGroup.TryGetValue(group, out var hosted) ? hosted : null;
+
+    /// <summary>Whether this node holds a replica of a group, or is still stopping one.</summary>
+    public bool MayRun(ulong group) => Find(group) is not null || _stopping.Keys.Any(hosted => hosted.Folder.Group == group);
 
     /// <summary>Why a replica's group may have been replaced, so that it must not start; null if it may.</summary>
     public string? FenceOf(Space space)
@@ -140,14 +144,36 @@ internal sealed class LocalReplicas
                     _disposal.NoteDeleted(group);
                 }
 
+                _stopping[hosted] = true;
                 _byGroup.TryRemove(group, out _);
-                _retiring.Add(stopping[group] = hosted.RetireAsync());
+                _retiring.Add(stopping[group] = RetireAsync(hosted));
             }
         }
 
-        foreach (var (group, (space, folder)) in held.Where(each => Find(each.Key) is null && (isConfirmed || each.Value.Folder.Exists)))
+        foreach (var (group, (space, folder)) in held.Where(each => Find(each.Key) is null && (isConfirmed || each.Value.Folder.IsLive)))
         {
             _byGroup[group] = new(_spaces, space, folder, stopping.GetValueOrDefault(group, Task.CompletedTask), lifetime);
+        }
+    }
+
+    /// <summary>A restarted node may have an older plan, so the folder records the retirement until it is disposed of.</summary>
+    private async Task RetireAsync(HostedSpace hosted)
+    {
+        await hosted.RetireAsync();
+        try
+        {
+            if (!Root.IsSimulated && _spaces.Plan.IsConfirmed && !_spaces.Plan.HasGroupOf(hosted.Space))
+            {
+                await BlockingThreads.RunAsync(() =>
+                {
+                    hosted.Folder.MarkRetired();
+                    return Task.CompletedTask;
+                });
+            }
+        }
+        finally
+        {
+            _stopping.TryRemove(hosted, out _);
         }
     }
 

@@ -25,6 +25,9 @@ internal sealed record ReplicaFolder(string Path)
 
     public bool Exists => Directory.Exists(Path);
 
+    /// <summary>Whether it exists, and this node has not seen its group replaced.</summary>
+    public bool IsLive => Exists && !File.Exists(RetiredMark);
+
     /// <summary>This replica's folder while it is deleted. The replica's events stay in the journal no longer than this folder.</summary>
     public ReplicaFolder AsDeleted => new(System.IO.Path.Combine(Parent, PlainName + DeletedSuffix));
 
@@ -51,12 +54,23 @@ internal sealed record ReplicaFolder(string Path)
 
     private string PlainName => string.Join('.', Parts.Take(3));
 
+    private string RetiredMark => System.IO.Path.Combine(Path, "retired");
+
     private string SleepMark => System.IO.Path.Combine(Path, "asleep");
 
     public static ReplicaFolder Of(string nodeFolder, Space space, Seat replica) =>
         new(System.IO.Path.Combine(DataDirectory.SpacesFolder(nodeFolder), $"{space.Name}.{space.Layout.Group:x}.{replica.MemberId:x}"));
 
     public void MarkAsleep(long stateBytes, long? sizeBytes) => File.WriteAllText(SleepMark, $"{stateBytes} {sizeBytes}");
+
+    public void MarkRetired()
+    {
+        if (Exists)
+        {
+            File.WriteAllBytes(RetiredMark, []);
+            DiskFlush.FlushFolder(Path);
+        }
+    }
 
     public void MarkAwake()
     {

@@ -16,7 +16,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
     public async Task<Replica> StartAsync(Space space, ReplicaFolder folder, ReplicaRoom room, Func<long> quotaBytes)
     {
         var (settings, group) = (SettingsOf(space, folder, room), space.Layout.Group);
-        var scope = LogScope.Begin(Root.System, space.Name, group);
+        var scope = LogScope.Begin(Root.System, space.Name, space.Incarnation);
         IDisposable? claim = null;
         try
         {

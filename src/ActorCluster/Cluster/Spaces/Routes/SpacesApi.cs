@@ -17,6 +17,10 @@ internal sealed class SpacesApi(Replica replica)
     private static readonly TimeSpan CreateWithin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
     private static readonly QueryParameter Bump = new("bumpRevision", typeof(long));
+    private static readonly QueryParameter Gone = new("gone", typeof(string))
+    {
+        Description = "Members that are stopped and not cut off, separated by commas. Needed if most of the space's nodes are silent",
+    };
 
     private NodeSpaces Spaces => replica.Node.Spaces;
 
@@ -35,17 +39,21 @@ internal sealed class SpacesApi(Replica replica)
         web.Strict("DELETE", "/v1/spaces/{space}", api => api.DeleteAsync, Root,
             new("deleteSpace", "Deletes a space with all its data and permissions", typeof(SpaceDeleted))
             {
-                Query = [new("dryRun", typeof(bool)) { Description = "true: only name the roles that would lose access" }],
+                Query = [new("dryRun", typeof(bool)) { Description = "true: only name the roles that would lose access" }, Gone],
             });
         web.Strict("POST", "/v1/spaces/{space}/restore", api => api.RestoreAsync, Root,
             new("restoreSpace", "Creates or replaces a space with one from a backup", typeof(SpaceReply), typeof(byte[]))
             {
-                Query = ["fromSpace", new("replace", typeof(bool)), new("replicas", typeof(int)), new("quotaBytes", typeof(long)), Bump],
+                Query =
+                [
+                    "fromSpace", new("replace", typeof(bool)), new("replicas", typeof(int)), new("quotaBytes", typeof(long)), Bump, Gone,
+                    new("extractOf", typeof(string)) { Description = "The space's original name, if the body no longer has it" },
+                ],
             });
         web.Strict("POST", "/v1/spaces/{space}/rebuild", api => api.RebuildAsync, Root,
             new("rebuildSpace", "Rebuilds a space that has lost its majority from a surviving replica", typeof(SpaceRebuild))
             {
-                Query = [new("dryRun", typeof(bool)) { Description = "true: only say what may be lost" }, Bump],
+                Query = [new("dryRun", typeof(bool)) { Description = "true: only say what may be lost" }, Bump, Gone],
             });
         (web with { Scope = RouteScope.Space }).Strict("PUT", "/v1/topics/{topic}/spread", api => api.SpreadAsync, Root,
             new("spreadTopic", "Creates a topic whose partitions are in several spaces", typeof(SpreadBody), typeof(SpreadBody)));
@@ -72,6 +80,12 @@ internal sealed class SpacesApi(Replica replica)
     {
         var (name, body) = (context.NameInPath("space"), await context.BodyAsync<NewSpaceBody>());
         var create = new CreateSpace(name, body.Replicas, body.QuotaBytes, replica.Settings.Spaces.MaxCount);
+        if (Spaces.Plan.Current.Deleted.Contains(name))
+        {
+            // Records the members' agreement, if the name was deleted before their upgrade.
+            await replica.Formats.CanUseAsync(CreateSpace.TenantFormat, context.RequestAborted);
+        }
+
         await Spaces.Plan.ChangeAsync(create, context.RequestAborted);
         await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
         for (var waited = TimeSpan.Zero; !Find(name).Layout.IsServedIn(replica.ClusterId); waited += LookAgain)
@@ -99,7 +113,7 @@ internal sealed class SpacesApi(Replica replica)
         }
 
         var isDryRun = QueryParameters.Flag(context.Request, "dryRun") == true;
-        var roles = await SpaceDeletion.RunAsync(Spaces, name, isDryRun, context.RequestAborted);
+        var roles = await SpaceDeletion.RunAsync(Spaces, name, isDryRun, GoneIn(context), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new SpaceDeleted(name, roles));
     }
 
@@ -113,6 +127,8 @@ internal sealed class SpacesApi(Replica replica)
         var options = new SpaceRestoreOptions
         {
             FromSpace = context.Request.Query["fromSpace"],
+            ExtractOf = context.Request.Query["extractOf"],
+            GoneNodes = GoneIn(context),
             Replace = QueryParameters.Flag(context.Request, "replace") == true,
             Replicas = (int?)NumberOf(context, "replicas", int.MaxValue),
             QuotaBytes = NumberOf(context, "quotaBytes", long.MaxValue),
@@ -131,12 +147,15 @@ internal sealed class SpacesApi(Replica replica)
     {
         var bump = NumberOf(context, Bump.Name, RevisionBump.MaxRevision) ?? 0;
         var isDryRun = QueryParameters.Flag(context.Request, "dryRun") == true;
-        await HttpReplies.WriteAsync(context, await RecoveryOf(context).RebuildAsync(bump, isDryRun));
+        await HttpReplies.WriteAsync(context, await RecoveryOf(context).RebuildAsync(bump, isDryRun, GoneIn(context)));
     }
 
     private SpaceRecovery RecoveryOf(HttpContext context) => context.NameInPath("space") is var name && name != Space.Default
         ? new(Spaces, name, context.RequestAborted)
         : throw new BadRequestException("the default space holds the cluster itself: use 'snapshot salvage' and 'snapshot restore'");
+
+    private static string[] GoneIn(HttpContext context) =>
+        context.Request.Query[Gone.Name].ToString().Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     private static long? NumberOf(HttpContext context, string name, long max) =>
         !context.Request.Query.TryGetValue(name, out var text) ? null

@@ -42,18 +42,19 @@ internal sealed class UsableSpacesApi(Replica replica)
         var pattern = PatternOf(context.Request);
         var plan = Spaces.Plan.IsConfirmed ? Spaces.Plan.Current : await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
         var caller = context.Features.Get<Caller>();
-        List<UsableSpace> usable = IsListed(Space.Default) ? [new(Space.Default, $"{replica.ClusterId:x}", 0)] : [];
+        List<UsableSpace> usable = IsListed(Space.Default) ? [new(Space.Default, $"{new Incarnation(replica.ClusterId, 0, 0)}", 0)] : [];
         usable.AddRange(
             from space in plan.Spaces
             where space.Layout.IsServedIn(replica.ClusterId) && IsListed(space.Name)
-            select new UsableSpace(space.Name, $"{space.Layout.Group:x}", AppliedIn(space.Layout)));
+            select new UsableSpace(space.Name, $"{space.Incarnation}", AppliedIn(space.Layout)));
         var digest = $"{StableId.Of([.. usable.Select(space => $"{space.Incarnation}/{space.Applied}")]):x}";
         await HttpReplies.WriteAsync(context, new UsableSpaces(
             context.Request.Query["known"] == digest ? null : usable,
             digest,
             SpaceRoles.DefaultSpaceOf(replica.View.Auth.Current.State, caller?.Login.User),
             (long)replica.Settings.Spaces.SleepAfter.TotalMilliseconds,
-            HasLeader: Spaces.Plan.IsConfirmed && replica.View.Member.Leader is not null));
+            HasLeader: Spaces.Plan.IsConfirmed && replica.View.Member.Leader is not null,
+            replica.System.Scheduler.Now.ToUnixTimeMilliseconds()));
 
         bool IsListed(string name) => pattern.Matches(name) && caller?.MayUse(name) != false;
     }

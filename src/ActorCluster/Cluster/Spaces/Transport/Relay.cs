@@ -15,6 +15,7 @@ internal enum RelayProtocol : byte
     Topic = 6,
     Seed = 16,
     Salvage = 17,
+    Retire = 18,
 }
 
 /// <summary>

@@ -42,14 +42,14 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
     }
 
     /// <summary>The class for a named space's replica. It runs in that space's scope, and a call that hangs blocks no other.</summary>
-    public ProjectionClass In(string space) => this with
+    public ProjectionClass In(Client.SpaceBinding space) => this with
     {
         Earlier = [.. Earlier.Select(version => version.In(space))],
         Progress = new(BlockedAfter),
         Warning = null,
         Use = work =>
         {
-            using var scope = Client.SpaceScope.Enter(space);
+            using var scope = Client.SpaceScope.Begin(space);
             Use(work);
         },
     };

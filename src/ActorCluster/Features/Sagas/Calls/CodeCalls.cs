@@ -16,7 +16,10 @@ internal sealed class CodeCalls(ILoggingAdapter log)
     public string KeyPrefix { get; init; } = "";
 
     /// <inheritdoc cref="LogScope.Space"/>
-    public string? Space { get; init; }
+    public string? Space => Binding?.Space;
+
+    /// <inheritdoc cref="LogScope.Binding"/>
+    public Client.SpaceBinding? Binding { get; init; }
 
     /// <summary>Null without a host.</summary>
     public ApplicationLifetime? Application { get; init; }
@@ -71,7 +74,7 @@ internal sealed class CodeCalls(ILoggingAdapter log)
             // Unlike Task.Run, this stays in the context of a seeded run.
             await Task.Yield();
             cancellation.ThrowIfCancellationRequested();
-            using var scope = Client.SpaceScope.Replace(Space);
+            using var scope = Client.SpaceScope.Begin(Binding);
             using var mark = Fatal?.Begin(step, cancellation);
             try
             {
