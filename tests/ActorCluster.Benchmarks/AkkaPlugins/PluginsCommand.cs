@@ -25,17 +25,21 @@ internal sealed class PluginsCommand(ActorSystem system, TimeSpan duration)
     {
         var seconds = new Option<int>("--seconds") { Description = "Of each timed load", DefaultValueFactory = _ => 3 };
         var ids = new Option<int>("--ids") { Description = "Persistence IDs to write to", DefaultValueFactory = _ => 100_000 };
-        var command = new Command("akka", "Measures the plugins for Akka.NET beside Akka.Persistence.Sql") { seconds, ids };
+        var recovery = new Option<bool>("--recovery") { Description = "Measures only the cluster's recovery, to compare two builds" };
+        var command = new Command("akka", "Measures the plugins for Akka.NET beside Akka.Persistence.Sql") { seconds, ids, recovery };
         command.SetAction(async (parsed, _) =>
         {
             var duration = TimeSpan.FromSeconds(parsed.GetValue(seconds));
-            await OnClusterAsync(duration, parsed.GetValue(ids));
-            await OnPostgresAsync(duration);
+            await OnClusterAsync(duration, parsed.GetValue(ids), parsed.GetValue(recovery));
+            if (!parsed.GetValue(recovery))
+            {
+                await OnPostgresAsync(duration);
+            }
         });
         return command;
     }
 
-    private static async Task OnClusterAsync(TimeSpan duration, int ids)
+    private static async Task OnClusterAsync(TimeSpan duration, int ids, bool onlyRecovers)
     {
         await using var cluster = await LocalCluster.StartAsync("actorcluster.actors.max-bytes-per-id = 0");
         var leader = await cluster.LeaderAsync();
@@ -46,7 +50,12 @@ internal sealed class PluginsCommand(ActorSystem system, TimeSpan duration)
             akka.persistence.snapshot-store.plugin = {ActorClusterPlugins.SnapshotStore}
             """).WithFallback(ActorClusterPlugins.DefaultConfig));
         var loads = new PluginsCommand(system, duration);
-        await loads.JournalAsync("ActorCluster, three nodes");
+        await loads.JournalAsync("ActorCluster, three nodes", onlyRecovers);
+        if (onlyRecovers)
+        {
+            return;
+        }
+
         await loads.LeaseAsync(leader.Client);
         await loads.ManyAsync(ids);
         await loads.SpaceAsync(cluster);
@@ -68,16 +77,20 @@ internal sealed class PluginsCommand(ActorSystem system, TimeSpan duration)
 
     private IActorRef Start(string id) => system.ActorOf(Props.Create(() => new Writer(id)));
 
-    private async Task JournalAsync(string name)
+    private async Task JournalAsync(string name, bool onlyRecovers = false)
     {
         await WriteAsync(Start("old"), 1);
         await WriteAsync(Start("old"), 19_999);
         foreach (var round in new[] { "cold", "warm-up", "measured" })
         {
             Console.WriteLine($"{name}, {round}");
-            await WritersAsync("Persist, 1 actor", 1, 1);
-            await WritersAsync("Persist, 100 actors", 100, 1);
-            await WritersAsync("PersistAsync in bursts of 1,000, 1 actor", 1, 1000);
+            if (!onlyRecovers)
+            {
+                await WritersAsync("Persist, 1 actor", 1, 1);
+                await WritersAsync("Persist, 100 actors", 100, 1);
+                await WritersAsync("PersistAsync in bursts of 1,000, 1 actor", 1, 1000);
+            }
+
             await TimeAsync("recovery of 20,000 events", 1, 20_000, _ => VisitAsync("old", 0, 20_000));
         }
     }
