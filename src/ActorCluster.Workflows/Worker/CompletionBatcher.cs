@@ -12,7 +12,7 @@ internal sealed class CompletionBatcher(CallInvoker invoker, TimeProvider time)
     public const int MaxResponseBytes = 64 << 10;
 
     /// <summary>A call that takes longer no longer holds up other responses.</summary>
-    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(20);
 
     private const int MaxSenders = 2;
 
@@ -89,7 +89,11 @@ internal sealed class CompletionBatcher(CallInvoker invoker, TimeProvider time)
         {
             var sent = CallAsync(batch.Request).ContinueWith(
                 batch.Statuses.SetFromTask, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
-            await sent.WaitAsync(MaxWait, time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // WaitAsync would build an exception with a stack trace for each slow call.
+            var overdue = new TaskCompletionSource();
+            using var timer = time.CreateTimer(_ => overdue.SetResult(), null, MaxWait, Timeout.InfiniteTimeSpan);
+            await Task.WhenAny(sent, overdue.Task).ConfigureAwait(false);
         }
     }
 

@@ -109,9 +109,15 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
                 break;
             case WorkKind.Activity when Refusal is null
                 && response is [{ Kind: WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ActivityFailed } result]:
-                var early = NextTurn?.Fits(workflows, Token) == true ? NextTurn : null;
-                workflows.Activities.Report(lease, Token, result);
-                early?.Record(workflows, lease);
+                if (NextTurn?.Fits(workflows, Token) == true)
+                {
+                    NextTurn.Record(workflows, lease, result);
+                }
+                else
+                {
+                    workflows.Activities.Report(lease, Token, result);
+                }
+
                 break;
             default:
                 FailActivity(workflows, lease, Refusal ?? WorkflowFailure.OfAction("an activity needs one result"));

@@ -13,7 +13,7 @@ namespace ActorCluster.Core.Workflows;
 /// <item><term>104</term>An instance with events in its inbox has a turn, unless it is suspended or has ended.</item>
 /// <item><term>105</term>An action is performed only under a number that no open item has.</item>
 /// <item><term>106</term>A worker gets only items of its hub, filters and versions, and only within its limits.</item>
-/// <item><term>107</term>An early turn replaces only a turn that no worker has, and whose only event is the activity's result.</item>
+/// <item><term>107</term>An early turn counts only while its instance has no other turn and no unread event.</item>
 /// </list>
 /// </summary>
 internal static class WorkflowInvariants
@@ -45,8 +45,11 @@ internal static class WorkflowInvariants
     public static void CheckLease(WorkItem item, WorkerSlots worker) =>
         Require(worker.CanTake(QueueName.Of(item)), 106, "a worker gets an item that it cannot take", item.Key);
 
-    public static void CheckEarlyTurn(WorkItem? turn, Instance instance) => Require(
-        turn is { State: WorkState.Ready } && instance.Inbox.Count == 1, 107, "an early turn is outdated", WorkKey.TurnOf(instance.Id));
+    public static void CheckEarlyTurn(Dispatcher work, Instance instance)
+    {
+        var key = WorkKey.TurnOf(instance.Id);
+        Require(work.Find(key) is null && instance.Inbox.Count == 0, 107, "an early turn overtakes another turn or an event", key);
+    }
 
     private static void Require(bool holds, int rule, string what, WorkKey key)
     {

@@ -31,6 +31,9 @@ internal sealed class Dispatcher
     private readonly HashSet<WorkerSlots> _reserved = [];
     private long _dueUnixMs = long.MaxValue;
 
+    /// <summary>A key that has no row. Several rules look for a new action's key, and each miss searches all levels of the store.</summary>
+    private WorkKey? _lastMissing;
+
     public Dispatcher(RuleContext context, Totals totals)
     {
         (_context, _store, _totals) = (context, context.Store, totals);
@@ -87,7 +90,12 @@ internal sealed class Dispatcher
     /// <summary>Like <see cref="Find(WorkToken)"/>, but also finds an activity by an earlier attempt that has not reported.</summary>
     public WorkItem? FindByAttempt(WorkToken token) => Find(token) ?? (Late.KeyOf(token) is { } key ? Find(key) : null);
 
-    public WorkItem? Find(WorkKey key) => _ready.GetValueOrDefault(key) ?? WorkItem.Find(_store, key.Encode());
+    public WorkItem? Find(WorkKey key)
+    {
+        var item = _ready.GetValueOrDefault(key) ?? (key == _lastMissing ? null : WorkItem.Find(_store, key.Encode()));
+        _lastMissing = item is null ? key : _lastMissing;
+        return item;
+    }
 
     public List<WorkItem> ItemsOf(string id) =>
     [
@@ -105,16 +113,16 @@ internal sealed class Dispatcher
 
     public void Delay(WorkItem item, long dueUnixMs, WorkState state = WorkState.Delayed)
     {
-        (Detach(item) with { State = state, Number = dueUnixMs, SinceUnixMs = _context.NowUnixMs }).Save(_store);
+        Write(Detach(item) with { State = state, Number = dueUnixMs, SinceUnixMs = _context.NowUnixMs });
         _timers.Add(dueUnixMs, item.Key.Encode());
         _dueUnixMs = Math.Min(_dueUnixMs, dueUnixMs);
     }
 
-    public void AwaitChild(WorkItem item) => (item with { State = WorkState.AwaitingChild }).Save(_store);
+    public void AwaitChild(WorkItem item) => Write(item with { State = WorkState.AwaitingChild });
 
     public void Park(WorkItem item, string reason)
     {
-        (Detach(item) with { State = WorkState.Parked, Reason = reason, SinceUnixMs = SinceOf(item) }).Save(_store);
+        Write(Detach(item) with { State = WorkState.Parked, Reason = reason, SinceUnixMs = SinceOf(item) });
         _store.Put(WorkflowTables.Parked, item.Key.Encode(), []);
         _totals.Parked++;
         ParkingChanged(item.Key.Id);
@@ -147,7 +155,7 @@ internal sealed class Dispatcher
             _workers[item.Worker].Add(item);
         }
 
-        item.Save(_store);
+        Write(item);
     }
 
     public void Save(Worker worker)
@@ -243,6 +251,12 @@ internal sealed class Dispatcher
         }
     }
 
+    private void Write(WorkItem item)
+    {
+        _lastMissing = null;
+        _store.Put(WorkflowTables.Work, item.Key.Encode(), WorkItemCoding.Encode(item).Span);
+    }
+
     private void Reweigh() =>
         _context.Heap.Set(HeapKind.WorkflowTasks, (_queues.Count * (long)QueueBytes) + Workers.Sum(each => each.Count * (long)LeaseBytes));
 
@@ -267,7 +281,7 @@ internal sealed class Dispatcher
     private void Enqueue(WorkItem item)
     {
         var queued = item with { State = WorkState.Queued, Number = _totals.NextNumber(), SinceUnixMs = SinceOf(item) };
-        queued.Save(_store);
+        Write(queued);
         _queues.Add(queued);
         _totals.Queued++;
     }
@@ -287,7 +301,7 @@ internal sealed class Dispatcher
             HeartbeatUnixMs = 0,
             HeldUntilUnixMs = 0,
         };
-        leased.Save(_store);
+        Write(leased);
         _store.Put(WorkflowTables.Leases, WorkflowTables.KeyOf(leased.Number), item.Key.Encode());
         worker.Add(leased);
         _changed.Add(leased.Worker);

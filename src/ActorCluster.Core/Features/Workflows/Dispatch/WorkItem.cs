@@ -159,6 +159,4 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
         store.Get(WorkflowTables.Work, key) is { } row ? Decode(key, row) : null;
 
     public static WorkItem Decode(ReadOnlySpan<byte> key, byte[] row) => WorkItemCoding.Decode(WorkKey.Decode(key), row);
-
-    public void Save(IStore store) => store.Put(WorkflowTables.Work, Key.Encode(), WorkItemCoding.Encode(this).Span);
 }

@@ -30,7 +30,7 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
     {
         // If an early turn kills its worker, the next attempt must still deliver the result.
         var isFirstAttempt = activity is { Kind: WorkKind.Activity, Losses: 0, Abandons: 0, LateAttempts.Count: 0 };
-        var isAwaitedAlone = instance.ExecutionId == activity.Key.ExecutionId && instance is
+        var isAwaitedAlone = activity.UndoAtUnixMs == 0 && instance.ExecutionId == activity.Key.ExecutionId && instance is
         {
             Status: WorkflowStatus.Running, OpenTasks: 1, Inbox.Count: 0, Cancel: CancelStage.None, TentativeRewind: RewindReach.None,
         };
@@ -40,7 +40,7 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
             && worker.Worker.TakesWork && worker.Matches(QueueName.Of(Inboxes.TurnOf(instance)));
     }
 
-    /// <summary>Whether the turn counts. Ask before the result is delivered. Changed code is left to an ordinary turn.</summary>
+    /// <summary>Whether the turn counts. Changed code is left to an ordinary turn.</summary>
     public bool Fits(WorkflowStore workflows, WorkToken attempt) =>
         workflows.Work.Find(attempt) is { } activity
         && workflows.Instances.Find(activity.Key.Id) is { } instance
@@ -49,13 +49,15 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
         && AtUnixMs >= Math.Max(instance.UpdatedUnixMs, workflows.NowUnixMs - MaxAgeMs) && AtUnixMs <= workflows.NowUnixMs
         && ChangedCode.ErrorIn(Response, instance, workflows.Store) is null;
 
-    /// <summary>Takes the place of the turn that the activity's result has just made ready.</summary>
-    public void Record(WorkflowStore workflows, WorkItem activity)
+    /// <summary>Closes the activity. Its result goes straight into the history, so the inbox and the turn need no rows.</summary>
+    public void Record(WorkflowStore workflows, WorkItem activity, WorkflowEvent result)
     {
         var instance = workflows.Instances.Find(activity.Key.Id)!;
-        var ready = workflows.Work.Find(WorkKey.TurnOf(instance.Id));
-        WorkflowInvariants.CheckEarlyTurn(ready, instance);
-        var turn = workflows.Inboxes.TakeMessages(ready!) with { Worker = activity.Worker, SinceUnixMs = AtUnixMs };
-        new Turn(workflows, instance).Record(turn, Response, refusal: null);
+        WorkflowInvariants.CheckEarlyTurn(workflows.Work, instance);
+        workflows.Work.Remove(activity);
+        instance.OpenTasks--;
+        var message = result with { TaskId = activity.Key.TaskId, AtUnixMs = workflows.NowUnixMs };
+        var turn = Inboxes.TurnOf(instance) with { Worker = activity.Worker, SinceUnixMs = AtUnixMs };
+        new Turn(workflows, instance).RecordFitting(turn, [message], Response, refusal: null);
     }
 }

@@ -16,16 +16,19 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
     /// <param name="refusal">Why the response is not accepted, if that is known already.</param>
     public void Record(WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
     {
-        if (workflows.IsRevised && !FitsHistory(lease, response))
+        if (!workflows.IsRevised || FitsHistory(lease, response))
         {
-            return;
+            RecordFitting(lease, instance.Inbox.Take(workflows.Store, lease.Messages), response, refusal);
         }
+    }
 
+    /// <summary>Records a response that fits the history. An <see cref="EarlyTurn"/> passes an item that was never leased.</summary>
+    public void RecordFitting(WorkItem lease, List<WorkflowEvent> messages, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
+    {
         var (store, now) = (workflows.Store, workflows.NowUnixMs);
         var limits = workflows.Work.FindWorker(lease.Worker)!.Worker.Limits;
         var end = response.LastOrDefault(each => each.Kind is WorkflowEventKind.Ended or WorkflowEventKind.Continued);
         List<WorkflowEvent> actions = [.. response.Where(each => each.IsAction).Select(each => each with { AtUnixMs = now })];
-        var messages = instance.Inbox.Take(store, lease.Messages);
         List<WorkflowEvent> read = [StartOf(lease), .. messages.Select(RetryDecisions.RemoveFrom)];
         (instance.Status, instance.HasHadTurn, instance.UpdatedUnixMs) = (WorkflowStatus.Running, true, now);
         if ((refusal ?? Check(actions, end) ?? (end is null ? CheckSize([.. read, .. actions], limits) : null)) is { } failure)
@@ -46,7 +49,11 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
         instance.History.Append(store, [.. read, .. actions.Select(each => each with { Commit = null, Failure = null })]);
         Note(response);
         actions.ForEach(action => Perform(action, state, isContinuing: end?.Kind == WorkflowEventKind.Continued));
-        workflows.Work.Remove(lease);
+        if (lease.State == WorkState.Leased)
+        {
+            workflows.Work.Remove(lease);
+        }
+
         Conclude(end, actions);
     }
 
