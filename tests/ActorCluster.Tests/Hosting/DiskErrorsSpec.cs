@@ -37,6 +37,20 @@ public sealed class DiskErrorsSpec : IDisposable
     }
 
     [Fact]
+    public void An_unreadable_sector_of_an_event_file_is_damage()
+    {
+        var folder = new Snapshots.SeededFolder("n1");
+        using var part = new EventFilePart(folder, "new");
+        part.AppendChunk("1234"u8);
+        var file = part.Complete();
+
+        folder.MakeUnreadable(file.Name, 0);
+
+        Assert.False(file.Matches(folder.Open(file.Name)));
+        Assert.Contains("is unreadable", Assert.Throws<DamagedFileException>(() => file.Read(0, 4)).Problem);
+    }
+
+    [Fact]
     public async Task Shared_data_and_the_SQL_plugin_ask_for_a_full_flush()
     {
         using var shared = new ActorCluster.Shared.SharedFile(Database);

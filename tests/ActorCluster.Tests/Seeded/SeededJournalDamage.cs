@@ -17,6 +17,9 @@ internal sealed class SeededJournalDamage(SeededCluster cluster, Action<SeededNo
     {
         kill(node);
         var (folder, what) = DamagedCopy(node);
+
+        // The copy has no bad sectors. With them and without its promises, a node waits for its disk.
+        folder = folder.Copy();
         folder.Delete(JournalMark.Name);
         if (new JournalScan(folder).Damage is not null)
         {

@@ -33,6 +33,16 @@ internal sealed class LogRepair(NodeId self, Promises promises)
 
     private EntryId[] Ends => _otherEnd is { } other ? [promises.Last, other] : [promises.Last];
 
+    /// <summary>The last entry that the damaged journal still has.</summary>
+    public EntryId LastRecovered { get; private set; }
+
+    /// <summary>Takes the damaged journal's next intact entries.</summary>
+    public void Recover(EntriesAppended piece)
+    {
+        Add(piece);
+        LastRecovered = piece.Entries is [.., var last] ? last.Id : piece.Previous;
+    }
+
     /// <summary>Takes intact entries, whether or not they belong to the log.</summary>
     /// <returns>Whether one of them is new.</returns>
     public bool Add(EntriesAppended piece)

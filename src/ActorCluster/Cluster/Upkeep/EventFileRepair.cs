@@ -76,9 +76,9 @@ internal sealed class EventFileRepair(Replica replica, EventFile file)
         {
             using var damaged = replica.Log.Snapshots.Open(file.Name);
             var buffer = new byte[64 << 10];
-            for (damaged.Position = part.Length; damaged.Read(buffer, 0, (int)Math.Min(buffer.Length, end - part.Length)) is > 0 and var n;)
+            while (BadSectors.Read(damaged, part.Length, buffer).Count is > 0 and var count && part.Length < end)
             {
-                part.Append(buffer.AsSpan(0, n));
+                part.Append(buffer.AsSpan(0, (int)Math.Min(count, end - part.Length)));
             }
         }
 

@@ -45,9 +45,16 @@ internal sealed class JournalScrub(Replica replica, Func<int, Task> pace)
 
         var hash = new XxHash128();
         var buffer = new byte[64 << 10];
-        for (int read; (read = file.Read(buffer, 0, (int)Math.Min(buffer.Length, length - file.Position))) > 0; await pace(read))
+        for (var position = 0L; position < length; position += buffer.Length)
         {
+            var (read, areReadable) = BadSectors.Read(file, position, buffer.AsSpan(0, (int)Math.Min(buffer.Length, length - position)));
+            if (!areReadable)
+            {
+                return true;
+            }
+
             hash.Append(buffer.AsSpan(0, read));
+            await pace(read);
         }
 
         return !hash.GetCurrentHash().AsSpan().SequenceEqual(expected);

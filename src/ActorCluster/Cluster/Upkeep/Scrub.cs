@@ -44,13 +44,19 @@ internal sealed class Scrub(ISnapshotFolder folder, Func<int, Task> pace)
             return expected == LogIndex.Zero ? [] : null;
         }
 
-        using var file = _snapshots.Open(newest);
-        return SnapshotFiles.ChecksumOf(file) is null ? null : EventManifest.Read(file, folder);
+        try
+        {
+            using var file = _snapshots.Open(newest);
+            return SnapshotFiles.ChecksumOf(file) is null ? null : EventManifest.Read(file, folder);
+        }
+        catch (IOException cause) when (BadSectors.AreReportedBy(cause))
+        {
+            return null;
+        }
     }
 
     private async Task<bool> MatchesAsync(EventFile file)
     {
-        const int unreadableSector = 5;
         try
         {
             using var content = folder.Open(file.Name);
@@ -62,7 +68,7 @@ internal sealed class Scrub(ISnapshotFolder folder, Func<int, Task> pace)
 
             return hash.Names(file);
         }
-        catch (IOException cause) when (cause is FileNotFoundException or DirectoryNotFoundException or { HResult: unreadableSector })
+        catch (IOException cause) when (cause is FileNotFoundException or DirectoryNotFoundException || BadSectors.AreReportedBy(cause))
         {
             return false;
         }

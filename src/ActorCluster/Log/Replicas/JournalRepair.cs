@@ -33,6 +33,13 @@ internal sealed class JournalRepair
             return;
         }
 
+        if (damaged.Damage.IsUnreadable)
+        {
+            // No peer can help, but the disk may work again later.
+            journal.Tell(new Status.Failure(new IOException(damaged.Damage.Problem)), ActorRefs.NoSender);
+            return;
+        }
+
         var what = DataErrorMessages.Damaged(_replica.Settings, $"The journal cannot be read: {damaged.Damage.Problem}");
         _replica.Fault.Report(what, null, NodeFailureKind.Damaged);
     }
@@ -43,7 +50,7 @@ internal sealed class JournalRepair
         var (repair, damage) = damaged;
         if (repair.IsAlone)
         {
-            return repair.Rebuild() ?? (damage.IntactEnd is { } end ? RebuildWithLoss(repair, PromiseCopy.EntryOf(end)) : null);
+            return repair.Rebuild() ?? (damage.EndsEarly ? RebuildWithLoss(repair) : null);
         }
 
         var members = repair.Promises.Members.Members.Concat(repair.Promises.Known.Members).Select(member => member.Name);
@@ -67,9 +74,9 @@ internal sealed class JournalRepair
     }
 
     /// <summary>The files of the only voter end too early, for example in a copy that was made while it ran.</summary>
-    private IReadOnlyList<JournalEvent>? RebuildWithLoss(LogRepair repair, EntryId intact)
+    private IReadOnlyList<JournalEvent>? RebuildWithLoss(LogRepair repair)
     {
-        var kept = repair.AcceptLossAfter(intact);
+        var kept = repair.AcceptLossAfter(repair.LastRecovered);
         if (repair.Rebuild() is not { } events)
         {
             return null;

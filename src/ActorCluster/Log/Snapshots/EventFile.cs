@@ -50,7 +50,6 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
     /// <summary>Whether a stream has exactly this file's content. It reads all of it.</summary>
     public bool Matches(Stream content)
     {
-        content.Position = 0;
         if (content.Length != length)
         {
             return false;
@@ -58,7 +57,7 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
 
         using var actual = ContentHash.Like(this);
         var buffer = new byte[64 << 10];
-        for (int read; (read = content.Read(buffer)) > 0;)
+        for (var at = 0L; BadSectors.Read(content, at, buffer) is (var read and > 0, true); at += read)
         {
             actual.Append(buffer.AsSpan(0, read));
         }
@@ -78,11 +77,8 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
         }
     }
 
-    private static int Fill(byte[] bytes, long position, Stream file)
-    {
-        file.Position = position;
-        return file.ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false);
-    }
+    private int Fill(byte[] bytes, long position, Stream file) =>
+        BadSectors.Read(file, position, bytes) is (var count, true) ? count : throw Damaged($"is unreadable after byte {position}");
 
     /// <summary>
     /// Each read opens the file anew. So a slow read delays no other, and a repaired file is used at once, even if the damaged one is held.

@@ -26,8 +26,15 @@ internal sealed class SeededJournalFolder(string path) : IJournalFolder
 
     public IReadOnlyList<string> Names() => [.. _files.Keys.Where(name => name != JournalMark.Name)];
 
-    public Stream? Read(string name) =>
-        _files.TryGetValue(name, out var file) ? new MemoryStream(file.Cached.GetBuffer(), 0, (int)file.Cached.Length, false) : null;
+    public Stream? Read(string name) => _files.GetValueOrDefault(name) switch
+    {
+        null => null,
+        { BadPosition: { } bad } => new BadPageStream(BytesOf(name), bad),
+        var file => new MemoryStream(file.Cached.GetBuffer(), 0, (int)file.Cached.Length, false),
+    };
+
+    /// <summary>Reads of one page fail, until the file is deleted or truncated before it.</summary>
+    public void MakeUnreadable(string name, long position) => _files[name].BadPosition = position;
 
     public byte[] BytesOf(string name) => _files[name].Cached.ToArray();
 
@@ -73,13 +80,13 @@ internal sealed class SeededJournalFolder(string path) : IJournalFolder
         return copy;
     }
 
-    /// <summary>Flips a bit of a segment, clears a sector, truncates the segment or deletes it, and says which.</summary>
+    /// <summary>Flips a bit, clears a sector or makes it unreadable, or truncates or deletes a segment, and says which.</summary>
     public string Damage(Random random)
     {
         var name = Names()[random.Next(Names().Count)];
         var bytes = BytesOf(name);
         var at = random.Next(bytes.AsSpan().LastIndexOfAnyExcept((byte)0) + 1);
-        switch (bytes.Length == 0 ? 0 : random.Next(6))
+        switch (bytes.Length == 0 ? 0 : random.Next(7))
         {
             case 0:
                 _files.Remove(name);
@@ -91,6 +98,9 @@ internal sealed class SeededJournalFolder(string path) : IJournalFolder
                 Array.Clear(bytes, at, Math.Min(SectorBytes, bytes.Length - at));
                 Set(name, bytes);
                 return $"{name} has zeros at {at}";
+            case 3:
+                MakeUnreadable(name, at);
+                return $"{name} is unreadable at {at}";
             default:
                 bytes[at] ^= (byte)(1 << random.Next(8));
                 Set(name, bytes);
@@ -111,6 +121,8 @@ internal sealed class SeededJournalFolder(string path) : IJournalFolder
         /// <summary>The sectors that have changed since the last flush.</summary>
         private readonly SortedSet<long> _dirty = [];
 
+        public long? BadPosition { get; set; }
+
         public MemoryStream Cached { get; } = new();
 
         public MemoryStream Stored { get; } = new();
@@ -130,6 +142,7 @@ internal sealed class SeededJournalFolder(string path) : IJournalFolder
         {
             folder.Count();
             Cached.SetLength(length);
+            BadPosition = BadPosition < length ? BadPosition : null;
         }
 
         public void Flush()

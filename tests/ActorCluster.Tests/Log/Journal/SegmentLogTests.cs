@@ -27,7 +27,8 @@ public sealed class SegmentLogTests
         for (var at = 0; at < whole.Length; at++)
         {
             _folder.Set(name, [.. whole[..at], (byte)(whole[at] ^ 4), .. whole[(at + 1)..]]);
-            Assert.True(new JournalScan(_folder) is { Rows.Count: 2, Highest: 3, Damage: { Summary: not null, IntactEnd: null } }, $"{at}");
+            var scan = new JournalScan(_folder);
+            Assert.True(scan is { Rows.Count: 2, Highest: 3, Damage: { Summary: not null, EndsEarly: false } }, $"{at}");
 
             _folder.Set(name, whole[..at]);
             var damage = new JournalScan(_folder).Damage!;
@@ -142,6 +143,83 @@ public sealed class SegmentLogTests
 
         Assert.Equal(-1, _folder.BytesOf(Assert.Single(_folder.Names())).AsSpan().IndexOf("secret"u8));
         Assert.Equal("kept"u8.ToArray(), Assert.Single(log.Open().Rows).Message);
+    }
+
+    [Fact]
+    public void An_unreadable_page_loses_only_its_records()
+    {
+        var log = Filled([.. Enumerable.Repeat(new string('x', 5000), 6)]);
+        var segment = log.Seal(log.Find(1)!.Value.Segment)!;
+        for (var at = 0; at < segment.Length; at += BadPageStream.PageBytes)
+        {
+            _folder.MakeUnreadable(segment.Name, at);
+            Assert.True(log.Open() is { Rows.Count: 4 or 5, Highest: 6, Damage: { Summary: not null, IsUnreadable: true } }, $"{at}");
+        }
+    }
+
+    [Fact]
+    public void An_unreadable_record_beyond_the_mark_is_no_torn_write()
+    {
+        var log = Filled("one");
+        var beforePowerFailure = _folder.BytesOf(JournalMark.Name);
+        Append(log, 2, new byte[10_000]);
+        _folder.Set(JournalMark.Name, beforePowerFailure);
+
+        _folder.MakeUnreadable(_folder.Names()[0], 5000);
+
+        Assert.Equal(2u, log.Open().Damage?.Summary?.End);
+    }
+
+    [Fact]
+    public void An_unreadable_mark_or_spare_page_loses_nothing_and_an_unreadable_disk_is_no_damage()
+    {
+        var log = Filled("one", "two");
+        _folder.MakeUnreadable(_folder.Names()[0], 5000);
+        Assert.True(log.Open() is { Rows.Count: 2, Damage: null });
+
+        _folder.MakeUnreadable(JournalMark.Name, 0);
+        log.Open();
+        Append(log, 3, new byte[1]);
+        Assert.True(log.Open() is { Rows.Count: 3, Damage: null, HasMark: true });
+
+        _folder.MakeUnreadable(JournalMark.Name, 0);
+        _folder.MakeUnreadable(_folder.Names()[0], 0);
+        Assert.Throws<IOException>(log.Open);
+    }
+
+    [Fact]
+    public void A_purge_keeps_a_segment_whose_live_events_it_cannot_read()
+    {
+        var log = Filled("secret", new string('x', 10_000), "last");
+        _folder.MakeUnreadable(_folder.Names()[0], 5000);
+
+        Assert.Throws<IOException>(() => log.Delete(1, leavesNoTrace: true));
+
+        Assert.Null(new JournalScan(_folder.Copy()).Damage);
+    }
+
+    [Fact]
+    public void A_repair_that_keeps_failing_leaves_nothing_behind()
+    {
+        var log = Filled("one", "two");
+        var damaged = _folder.Names()[0];
+        _folder.Set(damaged, [0, .. _folder.BytesOf(damaged)[1..]]);
+        for (var changes = 0; changes < 20; changes++)
+        {
+            log.Open();
+            Assert.Equal([damaged], _folder.Names());
+            _folder.ChangesUntilFailure = changes;
+            Assert.Throws<IOException>(WriteReplacement);
+            _folder.ChangesUntilFailure = null;
+        }
+
+        log.Open();
+        WriteReplacement();
+        log.Delete(2);
+        _folder.LosePower(new Random(1));
+        Assert.True(log.Open() is { Rows.Count: 20, Damage: null, Segments.Count: 1 });
+
+        void WriteReplacement() => Enumerable.Range(3, 20).ToList().ForEach(number => Append(log, number, new byte[5000]));
     }
 
     private static void Append(SegmentLog log, long first, params byte[][] messages) => log.Append(

@@ -26,9 +26,14 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
 
     public IReadOnlyList<string> Names() => [.. _files.Keys];
 
-    public Stream Open(string file) => _files.TryGetValue(file, out var found)
-        ? new MemoryStream(found.Content.ToArray(), writable: false)
-        : throw new FileNotFoundException($"{file} is not there");
+    public Stream Open(string file) => _files.GetValueOrDefault(file) switch
+    {
+        null => throw new FileNotFoundException($"{file} is not there"),
+        { BadPosition: { } bad } found => new Journal.BadPageStream(found.Content.ToArray(), bad),
+        var found => new MemoryStream(found.Content.ToArray(), writable: false),
+    };
+
+    public void MakeUnreadable(string file, long position) => _files[file].BadPosition = position;
 
     public Stream Create(string file)
     {
@@ -60,12 +65,12 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
 
     public void Delete(string file) => _files.Remove(file);
 
-    /// <summary>Flips a bit of a file, truncates it or deletes it, and says which.</summary>
+    /// <summary>Flips a bit of a file, makes a sector unreadable, truncates it or deletes it, and says which.</summary>
     public string Damage(string file, Random random)
     {
         var content = _files[file].Content;
         var at = random.Next((int)content.Length);
-        switch (content.Length == 0 ? 0 : random.Next(3))
+        switch (content.Length == 0 ? 0 : random.Next(4))
         {
             case 0:
                 Delete(file);
@@ -73,6 +78,9 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
             case 1:
                 content.SetLength(_files[file].Flushed = at);
                 return $"truncated at {at}";
+            case 2 when file.EndsWith(EventFile.Suffix):
+                MakeUnreadable(file, at);
+                return $"unreadable at {at}";
             default:
                 content.GetBuffer()[at] ^= (byte)(1 << random.Next(8));
                 return $"a bit is flipped at {at}";
@@ -119,6 +127,8 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
     private sealed class SeededFile(SeededFolder folder) : Stream
     {
         public MemoryStream Content { get; } = new();
+
+        public long? BadPosition { get; set; }
 
         public int Flushed { get; set; }
 

@@ -111,6 +111,9 @@ internal sealed class SeededDisk(string name)
         var scan = LogOf(persistenceId).Open();
         Note(_inDoubt.Where(each => each.PersistenceId == persistenceId && each.SequenceNr <= scan.Highest));
         _inDoubt.RemoveAll(each => each.PersistenceId == persistenceId);
+
+        // An unfinished repair leaves nothing behind.
+        _stored.RemoveAll(each => IsDamaged && each.PersistenceId == persistenceId && each.SequenceNr > scan.Highest);
         var confirmed = _stored.FindLast(each => each.PersistenceId == persistenceId)?.SequenceNr ?? 0;
         if (!IsDamaged && (scan.Damage is not null || scan.Highest != confirmed))
         {

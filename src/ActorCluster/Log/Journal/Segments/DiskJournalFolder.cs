@@ -34,7 +34,8 @@ internal sealed record DiskJournalFolder(string Path, string MarkPath) : IJourna
 
     public IJournalFile Open(string name)
     {
-        if (!DiskPath.Exists(Path))
+        var isSegment = name != JournalMark.Name;
+        if (isSegment && !DiskPath.Exists(Path))
         {
             // A late write must not bring back the folder of a replica that was deleted.
             if (!DiskPath.Exists(Parent))
@@ -50,8 +51,12 @@ internal sealed record DiskJournalFolder(string Path, string MarkPath) : IJourna
             OwnerOnly.OpenFile(At(name), FileMode.CreateNew, Shared).Dispose();
         }
 
-        DiskFlush.FlushFolder(Path);
-        DiskFlush.FlushFolder(Parent);
+        DiskFlush.FlushFolder(System.IO.Path.GetDirectoryName(At(name))!);
+        if (isSegment)
+        {
+            DiskFlush.FlushFolder(Parent);
+        }
+
         return new DiskFile(new FileStream(At(name), FileMode.Open, FileAccess.Write, Shared, bufferSize: 0));
     }
 

@@ -19,19 +19,19 @@ internal readonly record struct JournalMark(long Flushed, long Deleted, JournalS
     private const int CheckedBytes = 40;
     private const int HeadBytes = CheckedBytes + sizeof(uint);
 
-    /// <returns>Null if it is missing or damaged. If only its promises are damaged, they are empty.</returns>
+    /// <returns>Null if it is missing, damaged or unreadable. If only its promises are damaged, they are empty.</returns>
     public static JournalMark? Read(IJournalFolder folder)
     {
-        using var file = folder.Read(Name);
+        using var file = folder.Read(Name) ?? Stream.Null;
         Span<byte> head = stackalloc byte[HeadBytes];
-        if (file?.ReadAtLeast(head, HeadBytes, throwOnEndOfStream: false) != HeadBytes
+        if (BadSectors.Read(file, 0, head) != (HeadBytes, true)
             || Crc32C.Of(head[..CheckedBytes]) != BinaryPrimitives.ReadUInt32LittleEndian(head[CheckedBytes..]))
         {
             return null;
         }
 
         var promises = new byte[BinaryPrimitives.ReadInt32LittleEndian(head[32..])];
-        var areIntact = file.ReadAtLeast(promises, promises.Length, throwOnEndOfStream: false) == promises.Length
+        var areIntact = BadSectors.Read(file, HeadBytes, promises).Count == promises.Length
             && Crc32C.Of(promises) == BinaryPrimitives.ReadUInt32LittleEndian(head[36..]);
         var summary = new JournalSummary(areIntact ? promises : [], BinaryPrimitives.ReadUInt128LittleEndian(head[16..]));
         return new(BinaryPrimitives.ReadInt64LittleEndian(head), BinaryPrimitives.ReadInt64LittleEndian(head[8..]), summary);

@@ -17,7 +17,10 @@ internal sealed class JournalScan
     private RecordHeader? _lastIntact;
     private bool _hasBadEnd;
     private bool _hasWrongBytes;
+    private bool _hasBadSectors;
+    private bool _hasUnreadableEnd;
 
+    /// <exception cref="IOException">The disk has failed.</exception>
     public JournalScan(IJournalFolder folder)
     {
         var found = JournalMark.Read(folder);
@@ -34,6 +37,18 @@ internal sealed class JournalScan
         if (!HasMark && _hasBadEnd && _lastIntact is { First: > 1 } intact)
         {
             Highest = Math.Max(Highest, intact.Last + 1);
+        }
+
+        if (!HasMark && _hasBadSectors)
+        {
+            // The whole disk may be away for a moment, which is no reason to give up the member's identity.
+            throw new IOException($"the disk fails to read {folder.Path}");
+        }
+
+        if (_hasUnreadableEnd)
+        {
+            // After a power failure, an acknowledged record can lie beyond the mark.
+            Highest = Math.Max(Highest, _endsOfBad.Keys.Append(Math.Max(mark.Deleted, _lastIntact?.Last ?? 0) + 1).Max());
         }
 
         // Without a mark, the files begin where the deletions have ended, unless their beginning is damaged.
@@ -71,16 +86,7 @@ internal sealed class JournalScan
     /// <exception cref="SerializationException">An event is lost, and the actor cannot repair that.</exception>
     public void Replay(ReplayMessages replay, ActorSystem system)
     {
-        if (Damage is { Summary: null })
-        {
-            throw new SerializationException(Damage.Problem);
-        }
-
-        if (Damage is not null)
-        {
-            replay.PersistentActor.Tell(new ReplayedMessage(new Persistent(Damage, 0, replay.PersistenceId)), ActorRefs.NoSender);
-        }
-
+        Damage?.Report(replay);
         var serializer = new EventSerializer((ExtendedActorSystem)system, null);
         var wanted = Rows.Where(row => row.SequenceNr >= replay.FromSequenceNr && row.SequenceNr <= replay.ToSequenceNr);
         foreach (var row in wanted.Take((int)Math.Min(replay.Max, int.MaxValue)))
@@ -112,7 +118,9 @@ internal sealed class JournalScan
         }
 
         _hasBadEnd = reader.HasBadEnd || (_hasBadEnd && segment.Last == 0);
+        _hasUnreadableEnd = reader.HasUnreadableEnd || (_hasUnreadableEnd && segment.Last == 0);
         _hasWrongBytes |= reader.HasWrongBytes;
+        _hasBadSectors |= reader.HasBadSectors;
     }
 
     private JournalDamage Describe(IJournalFolder folder)
@@ -120,9 +128,13 @@ internal sealed class JournalScan
         var intact = Rows.TakeWhile((row, i) => row.SequenceNr == Mark.Deleted + 1 + i).Count();
         var first = Mark.Deleted + 1 + intact;
         var last = intact < Rows.Count ? Rows[intact].SequenceNr - 1 : Highest;
-        var endsEarly = intact == Rows.Count && !_hasWrongBytes;
+        var endsEarly = intact == Rows.Count && !_hasWrongBytes && !_hasBadSectors;
         var events = first == last ? $"event {first}" : $"events {first} to {last}";
-        var problem = endsEarly ? $"{folder.Path} has lost its end, with {events}" : $"{folder.Path} is damaged at {events}";
-        return new(problem, first, Mark.Summary.Promises.Length > 0 ? Mark.Summary : null, endsEarly ? _lastIntact?.End : null);
+        var problem = _hasBadSectors ? "has unreadable sectors at" : endsEarly ? "has lost its end, with" : "is damaged at";
+        return new($"{folder.Path} {problem} {events}", first, Mark.Summary.Promises.Length > 0 ? Mark.Summary : null, Highest)
+        {
+            EndsEarly = endsEarly && _lastIntact is not null,
+            IsUnreadable = _hasBadSectors,
+        };
     }
 }

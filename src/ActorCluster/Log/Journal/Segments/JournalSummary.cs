@@ -1,4 +1,6 @@
+using System.Runtime.Serialization;
 using Akka.Actor;
+using Akka.Persistence;
 
 namespace ActorCluster.Journal;
 
@@ -15,10 +17,30 @@ internal sealed record Summarized(object Event, JournalSummary Summary) : INoSer
 
 /// <summary>
 /// Flushed events are damaged or missing. If the summary is known, this record is replayed before the intact events, and otherwise the
-/// replay fails. The journal is intact again once its actor has deleted all events from before the replay.
+/// replay fails. The actor then writes a replacement, and deletes all events from before the replay. Only that deletion makes the
+/// replacement durable, so a failed attempt leaves nothing behind.
 /// </summary>
 /// <param name="Problem">Names the first lost events.</param>
 /// <param name="FirstLost">The sequence number of the first one.</param>
-/// <param name="Summary">That of the last flushed write; null if it is lost too.</param>
-/// <param name="IntactEnd">If the files merely end too early: the end after their last write. Otherwise null.</param>
-internal sealed record JournalDamage(string Problem, long FirstLost, JournalSummary? Summary, UInt128? IntactEnd);
+/// <param name="Summary">The last stored one; null if it is lost too.</param>
+/// <param name="SummarizedThrough">The last event that the summary includes. All later ones are intact.</param>
+internal sealed record JournalDamage(string Problem, long FirstLost, JournalSummary? Summary, long SummarizedThrough)
+{
+    /// <summary>The journal has only lost its last events, as does a copy that is made while a node runs.</summary>
+    public bool EndsEarly { get; init; }
+
+    /// <summary>The disk has reported an error, so a later read may succeed.</summary>
+    public bool IsUnreadable { get; init; }
+
+    /// <summary>Begins a replay with this record.</summary>
+    /// <exception cref="SerializationException">The actor cannot repair the damage.</exception>
+    public void Report(ReplayMessages replay)
+    {
+        if (Summary is null)
+        {
+            throw new SerializationException(Problem);
+        }
+
+        replay.PersistentActor.Tell(new ReplayedMessage(new Persistent(this, 0, replay.PersistenceId)), ActorRefs.NoSender);
+    }
+}

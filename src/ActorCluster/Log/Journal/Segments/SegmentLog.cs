@@ -18,9 +18,11 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     private readonly Lock _gate = new();
     private List<Segment> _segments = [];
     private JournalMark _mark;
-    private IJournalFile? _markFile;
-    private bool _hasMark;
-    private bool _isMarkFlushed = true;
+    private MarkFile _markFile = new(folder, isIntact: false);
+
+    /// <summary>Takes the writes to a damaged log. It is a part, which <see cref="Open"/> deletes, until the repair is complete.</summary>
+    private Segment? _replacement;
+    private bool _isDamaged;
     private bool _isOpen;
     private long _lastNumber;
 
@@ -37,7 +39,8 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         var scan = new JournalScan(folder);
         _segments = [.. scan.Segments.Where(segment => segment.Suffix != Segment.PartSuffix)];
         _lastNumber = _segments is [.., var newest] ? newest.Number : 0;
-        _hasMark = scan.HasMark;
+        _markFile = new(folder, scan.HasMark);
+        _isDamaged = scan.Damage is not null;
         _mark = scan.Mark;
         foreach (var part in scan.Segments.Except(_segments))
         {
@@ -53,11 +56,18 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         return scan;
     }
 
-    /// <summary>Writes all of the events or none. They are on disk when this returns.</summary>
+    /// <summary>Writes all of the events or none. They are on disk when this returns, unless the log is damaged.</summary>
     public void Append(long firstSequenceNr, ReadOnlySpan<PendingEvent> events, JournalSummary summary)
     {
         using var turn = _gate.EnterScope();
         BeginChange();
+        if (_isDamaged)
+        {
+            Replacement().Append(firstSequenceNr, events, summary.End);
+            _isOpen = true;
+            return;
+        }
+
         if (_mark.Flushed == 0)
         {
             // A journal that is moved here keeps its sequence numbers.
@@ -67,7 +77,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         {
             throw new IOException($"event {firstSequenceNr} cannot follow event {_mark.Flushed} in {folder.Path}");
         }
-        else if (!_hasMark)
+        else if (!_markFile.IsIntact)
         {
             // Otherwise this write would count as damage if it is torn.
             WriteMark(_mark, flushes: true);
@@ -88,7 +98,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     public void FlushMark()
     {
         using var turn = _gate.EnterScope();
-        if (_isOpen && !_isMarkFlushed)
+        if (_isOpen && !_markFile.IsFlushed)
         {
             BeginChange();
             WriteMark(_mark, flushes: true);
@@ -103,6 +113,15 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     {
         using var turn = _gate.EnterScope();
         BeginChange();
+        if (_replacement is not null)
+        {
+            _replacement.Seal(folder);
+            _segments.Add(_replacement);
+            _mark = _mark with { Flushed = _replacement.Last };
+            _replacement = null;
+            _isDamaged = false;
+        }
+
         var deleted = Math.Clamp(through, _mark.Deleted, _mark.Flushed);
         WriteMark(_mark with { Deleted = deleted }, flushes: true);
         _isOpen = true;
@@ -164,8 +183,9 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         _isOpen = false;
         _segments.ForEach(segment => segment.Dispose());
         _segments = [];
-        _markFile?.Dispose();
-        _markFile = null;
+        _markFile.Dispose();
+        _replacement?.Dispose();
+        _replacement = null;
     }
 
     /// <summary>The log stays closed unless the caller reaches the end of its change.</summary>
@@ -177,6 +197,19 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         }
 
         _isOpen = false;
+    }
+
+    private Segment Replacement()
+    {
+        if (_replacement is null)
+        {
+            // If the mark cannot be written, the repair must fail before its segment is sealed.
+            WriteMark(_mark, flushes: true);
+            _replacement = Segment.New(++_lastNumber, random, Segment.PartSuffix);
+            _replacement.Create(folder);
+        }
+
+        return _replacement;
     }
 
     private Segment WritableSegment()
@@ -205,17 +238,8 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
 
     private void WriteMark(JournalMark mark, bool flushes)
     {
-        var hasNewPromises = _markFile is null || mark.Summary.Promises != _mark.Summary.Promises;
-        _markFile ??= folder.Open(JournalMark.Name);
-        mark.Write(_markFile, hasNewPromises);
-        _isMarkFlushed = flushes || hasNewPromises;
-        if (_isMarkFlushed)
-        {
-            _markFile.Flush();
-        }
-
+        _markFile.Write(mark, flushes);
         _mark = mark;
-        _hasMark = true;
     }
 
     /// <summary>Replaces the oldest segment with a copy that lacks its deleted events.</summary>
@@ -232,6 +256,12 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
                 {
                     copy.Append(first.SequenceNr, [.. rows.Select(row => new PendingEvent(row))], record.Header.End);
                 }
+            }
+
+            if (copy.First > _mark.Deleted + 1 || copy.Last < oldest.Last)
+            {
+                // A copy with a gap would hide the damage from the scrub.
+                throw new IOException($"{oldest.Name} in {folder.Path} is damaged, and cannot be rewritten");
             }
 
             copy.Seal(folder);

@@ -16,6 +16,13 @@ internal sealed class SegmentReader(Stream file, Segment segment, long deleted)
 
     private readonly long _length = file.Length;
     private byte[] _buffer = new byte[SearchedBytes];
+    private bool _hasReadFailed;
+
+    /// <summary>Whether the disk has failed to read a part of the file.</summary>
+    public bool HasBadSectors { get; private set; }
+
+    /// <summary>Whether the bytes directly after the last intact record cannot be read. They may be an intact record too.</summary>
+    public bool HasUnreadableEnd { get; private set; }
 
     /// <summary>Whether the file has bytes other than intact records, zeros, and a last record that is cut short.</summary>
     public bool HasWrongBytes { get; private set; }
@@ -29,6 +36,7 @@ internal sealed class SegmentReader(Stream file, Segment segment, long deleted)
         {
             if (RecordHeader.Read(ReadAt(position, RecordHeader.Bytes), segment.Id, position) is not { } header)
             {
+                HasUnreadableEnd |= _hasReadFailed && position == segment.Length;
                 position = NextCandidate(position + 1);
                 continue;
             }
@@ -36,6 +44,7 @@ internal sealed class SegmentReader(Stream file, Segment segment, long deleted)
             var end = position + RecordHeader.Bytes + header.BodyBytes;
             var rows = end <= _length ? RowsOf(header, position) : null;
             HasBadEnd = header.Last > segment.Last;
+            HasUnreadableEnd = HasBadEnd && (HasUnreadableEnd || _hasReadFailed);
             yield return new(header, position, rows);
             position = end;
         }
@@ -91,8 +100,14 @@ internal sealed class SegmentReader(Stream file, Segment segment, long deleted)
             _buffer = new byte[count + (count / 4)];
         }
 
-        file.Position = position;
-        file.ReadExactly(_buffer, 0, count);
+        var read = BadSectors.Read(file, position, _buffer.AsSpan(0, count));
+        if (read.Count < count)
+        {
+            throw new EndOfStreamException($"{segment.Name} was truncated while it was read");
+        }
+
+        _hasReadFailed = !read.AreReadable;
+        HasBadSectors |= _hasReadFailed;
         return _buffer.AsSpan(0, count);
     }
 }

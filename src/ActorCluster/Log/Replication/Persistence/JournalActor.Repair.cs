@@ -19,10 +19,12 @@ internal sealed partial class JournalActor
         switch (message)
         {
             case JournalDamage damage:
+                // A running member has applied the lost entries, so it cannot go on without them.
+                damage = damage with { EndsEarly = damage.EndsEarly && !isAgain };
                 _damaged = new(new LogRepair(settings.Name, PromiseCopy.Decode(damage.Summary!.Value)), damage);
                 break;
             case JournalEvent.EntriesAppended piece:
-                _damaged!.Repair.Add(piece);
+                _damaged!.Repair.Recover(piece);
                 break;
             case RecoveryCompleted:
                 _member.Tell(_damaged!);
@@ -44,6 +46,9 @@ internal sealed partial class JournalActor
                 break;
             case DeleteMessagesFailure failure:
                 Fail("the journal could not delete its damaged events", failure.Cause);
+                break;
+            case Status.Failure unreadable:
+                OnRecoveryFailure(unreadable.Cause);
                 break;
             case PurgeJournal:
                 Sender.Tell(false);
