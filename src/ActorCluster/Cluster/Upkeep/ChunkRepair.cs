@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Snapshots;
+using Akka.Actor;
 
 namespace ActorCluster.Upkeep;
 
@@ -10,14 +11,15 @@ internal sealed record WantedEvents([property: JsonPropertyName("Name")] string 
 
 /// <summary>
 /// Frees the state from damaged event files that cannot be rebuilt byte for byte. Other members supply the events of the unreadable chunks,
-/// which then stay in memory until the next snapshot moves all chunks of the file to a new one. This works even if every member has damage.
+/// which go to new files a few megabytes at a time. The next snapshot moves the rest. This works even if every member has damage.
 /// </summary>
-internal sealed class ChunkRepair(Replica replica)
+internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
 {
-    /// <summary>No further file is begun after so many fetched bytes.</summary>
-    private const long MaxFetchedBytes = 64 << 20;
+    /// <summary>Nothing more is fetched while so many bytes wait for a file. A snapshot would not file much fewer.</summary>
+    private readonly long _maxUnfiledBytes = Math.Clamp(replica.Settings.Snapshot.Bytes, 512 << 10, 16 << 20);
 
-    private long _fetchedBytes;
+    private long _unfiledBytes;
+    private WantedEvents? _lastFetched;
 
     /// <summary>Returns no bytes if this node lacks the events, or may have erased some that the asking member still needs.</summary>
     public static async Task<byte[]> EncodeAsync(Replica replica, WantedEvents wanted)
@@ -40,8 +42,13 @@ internal sealed class ChunkRepair(Replica replica)
     public async Task<List<BadFile>> RepairAsync(IEnumerable<BadFile> bad)
     {
         List<BadFile> repaired = [];
-        foreach (var file in bad.TakeWhile(_ => _fetchedBytes < MaxFetchedBytes))
+        foreach (var file in bad)
         {
+            if (!await MakeRoomAsync())
+            {
+                break;
+            }
+
             if (file.Listed is { StoreName: null } events && await TryAsync(events.Name))
             {
                 repaired.Add(file);
@@ -77,7 +84,7 @@ internal sealed class ChunkRepair(Replica replica)
         var mayAsk = await replica.InspectOwnOrSpareAsync(state => state.Get<EventStore>().Archive.KeepsBatches);
         foreach (var (chunk, wanted) in chunks)
         {
-            if (!IsReadable(chunk) && !(mayAsk && await TryFetchAsync(chunk, wanted)))
+            if (!IsReadable(chunk) && !(mayAsk && await MakeRoomAsync() && await TryFetchAsync(chunk, wanted)))
             {
                 return false;
             }
@@ -87,6 +94,35 @@ internal sealed class ChunkRepair(Replica replica)
         {
             chunks.ForEach(each => state.Get<EventStore>().Archive.Usage.Retire(each.Chunk.Place!.Value.File));
             return true;
+        });
+    }
+
+    /// <returns>False if too many fetched events stay in memory, for example because the disk is full.</returns>
+    private async Task<bool> MakeRoomAsync()
+    {
+        if (_unfiledBytes < _maxUnfiledBytes || _lastFetched is not { } last)
+        {
+            return true;
+        }
+
+        // A snapshot files the events first, even if it then fails over a missing file.
+        await (replica.View.Damage.Fatal is null ? replica.Log.SnapshotAsync() : FileSpareEventsAsync());
+        var isInMemory = await replica.InspectOwnOrSpareAsync(state => state.Get<EventStore>().TopicOf(last.Topic).Log.Chunks
+            .Any(chunk => chunk is { Place: null, Kept.Count: > 0 } && chunk.First <= last.Last && chunk.Last >= last.First));
+        _unfiledBytes = isInMemory ? _unfiledBytes : 0;
+        return !isInMemory;
+    }
+
+    /// <summary>A node without a state begins no snapshot, which would delete these files as unused.</summary>
+    private async Task FileSpareEventsAsync()
+    {
+        var chunks = replica.Log.Spare.Inspect(state => state.Get<EventStore>().Archive.InMemory());
+        var request = new SnapshotMessage.FileEvents(chunks, IsFormatAgreed: true);
+        var filed = await replica.Log.SnapshotActor.Ask<SnapshotMessage.EventsFiled>(request, stopping);
+        replica.Log.Spare.Inspect(state =>
+        {
+            state.Get<EventStore>().Archive.Moved(filed.Places);
+            return filed;
         });
     }
 
@@ -106,7 +142,8 @@ internal sealed class ChunkRepair(Replica replica)
             var events = new EventChunk(new(wanted.First, wanted.Last), 0, new(reader.Number(), 0), reader.Bytes()).Decode();
             if (await replica.InspectOwnOrSpareAsync(state => state.Get<EventStore>().TopicOf(wanted.Topic).Log.TryHeal(damaged, events)))
             {
-                _fetchedBytes += reply.Length;
+                _unfiledBytes += reply.Length;
+                _lastFetched = wanted;
                 return true;
             }
         }

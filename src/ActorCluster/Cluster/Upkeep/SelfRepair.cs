@@ -18,6 +18,7 @@ internal sealed class SelfRepair(Replica replica, CancellationToken stopping)
 
     private readonly StateRefetch _refetch = new(replica, stopping);
     private readonly StateRebuild _rebuild = new(replica, stopping);
+    private readonly ChunkRepair _chunks = new(replica, stopping);
     private long _scrubAtMs = replica.Log.NowMs + FirstScrubAfterMs;
     private int _failedRepairs;
     private long? _hopelessSinceMs;
@@ -76,7 +77,7 @@ internal sealed class SelfRepair(Replica replica, CancellationToken stopping)
         }
 
         await EventFileRepair.RepairAsync(replica, bad);
-        await new ChunkRepair(replica).RepairAsync(bad);
+        await _chunks.RepairAsync(bad);
         Show(bad);
         var found = Damage.Problem;
         if (Damage.OfStore is not null || (bad.Count > 0 && !(await replica.Log.SnapshotAsync() && await ScrubAsync() is [])))

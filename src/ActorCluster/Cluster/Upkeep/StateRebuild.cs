@@ -16,7 +16,7 @@ internal sealed class StateRebuild(Replica replica, CancellationToken stopping)
 {
     private SnapshotInfo? _loaded;
     private List<BadFile> _bad = [];
-    private ChunkRepair _chunks = new(replica);
+    private ChunkRepair _chunks = new(replica, stopping);
     private bool _hasReplayFailed;
 
     /// <summary>Returns whether a file or the whole state was repaired.</summary>
@@ -72,7 +72,7 @@ internal sealed class StateRebuild(Replica replica, CancellationToken stopping)
             var (info, state) = files.Load(newest);
             Close(replica.Log.Spare.Exchange(state));
             _bad = await new Scrub(replica.Log.Snapshots, _ => Task.CompletedTask).RunAsync(newest.Last.Index);
-            _chunks = new(replica);
+            _chunks = new(replica, stopping);
             _loaded = info;
             return true;
         }
