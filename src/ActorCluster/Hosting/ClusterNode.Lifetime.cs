@@ -79,7 +79,7 @@ public sealed partial class ClusterNode
             settings = Upkeep.DiskReserve.Fit(settings);
             var move = new JournalMove(settings, line => HostLoggerSetup.WriteEarly(setups, line));
             settings = settings with { Journal = move.Run() };
-            setups = settings.Journal.IsSegments ? [.. setups, SegmentLogs.OnDisk(settings)] : setups;
+            setups = [.. setups, settings.Journal.IsSegments ? SegmentLogs.OnDisk(settings) : new SqlMarks(settings)];
             DataDirectory.MakeJournal(settings);
             if (settings.Journal.IsPostgreSql)
             {

@@ -14,7 +14,7 @@ internal static class DamageFaults
         new("a damaged journal", target => DamageJournalAsync(target.Cluster, target.AnyNode, (FileDamage)target.Random.Next(3))),
         new("damaged journals at two followers", async target =>
         {
-            // Only the segment journal is repaired without a majority.
+            // A member whose database is corrupt needs a majority to rejoin.
             var leader = await target.Cluster.LeaderAsync();
             var nodes = target.Shuffled.Where(node => node != leader).Take(SegmentsOf(leader).Exists ? 2 : 1).ToList();
             await Task.WhenAll(nodes.Select(node => node.KillAsync()));
@@ -24,7 +24,7 @@ internal static class DamageFaults
         {
             var nodes = target.Shuffled[..2];
             await Task.WhenAll(nodes.Select(node => node.KillAsync()));
-            string[] names = ["applied", "promises", "read-models.db"];
+            string[] names = ["applied", "promises", "sql-promises", "read-models.db"];
             var files = nodes.SelectMany(node => names.Select(name => Path.Combine(node.DataFolder, name)));
             foreach (var file in files.Where(File.Exists))
             {

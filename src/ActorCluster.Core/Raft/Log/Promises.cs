@@ -37,6 +37,14 @@ internal sealed class Promises
 
     public ulong ClusterId => _peers.ClusterId;
 
+    /// <summary>Whether an event shows that its journal is not the one with these promises.</summary>
+    public bool IsOfOtherData(JournalEvent journalEvent) => journalEvent switch
+    {
+        Started started => started.DataId != _peers.DataId,
+        Compacted compacted => compacted.Met.Any(IsOfOtherData),
+        _ => false,
+    };
+
     public static Promises Of(PersistedState state)
     {
         var log = state.Log;

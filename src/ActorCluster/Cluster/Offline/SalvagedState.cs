@@ -118,8 +118,10 @@ internal static class SalvagedState
         try
         {
             using var stored = new StoredSqlite(file, SqliteOpenMode.ReadOnly);
-            return StoppedJournal.Fold(stored.Read(persistenceId), whole => whole) is { Log.Last.Index.Value: > 0 } journal
-                ? (journal, null)
+            var mark = JournalMark.Read(SqlMarks.FolderOf(folder, persistenceId)) ?? default;
+            var rows = stored.Read(persistenceId).Where(row => row.SequenceNr > mark.Deleted).ToList();
+            return StoppedJournal.Fold(rows, whole => whole) is { Log.Last.Index.Value: > 0 } journal
+                ? (journal, rows[^1].SequenceNr < mark.Flushed ? $"{file} has lost its end, after entry {journal.Log.Last.Index}" : null)
                 : (null, $"{file} has no entries");
         }
         catch (Exception cause) when (cause is SqliteException or SerializationException or InvariantViolation)

@@ -38,6 +38,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
     public AcceptorActor(NodeSettings settings, NodeFault fault, HeapTally heap)
     {
+        JournalPluginId = ActorCluster.Journal.SqlMarks.PluginOf(Context.System);
         _heap = heap;
         (_settings, _fault, _began) = (settings, fault, _clock.HighResMonotonicClock);
         _turns = new AcceptorTurns(_rules.Step, PatienceTicks);

@@ -76,13 +76,14 @@ public sealed class LastCopyTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_replica_with_a_damaged_journal_is_replaced_and_put_aside()
+    public async Task A_replica_with_a_damaged_journal_and_no_promises_is_replaced_and_put_aside()
     {
         var victim = _holders[0];
         await Space.Keys.PutAsync("k", new string('x', 10_000));
         await victim.RunAsync("kv", "get", "k", "--space", "a");
         await victim.StopAsync();
         var aside = $"{SpaceCluster.FoldersOf(victim, "a").Single()}.put-aside";
+        File.Delete(Path.Combine(SpaceCluster.FoldersOf(victim, "a").Single(), "sql-promises"));
         var damaged = DamagedRow.FlipABit(Path.Combine(victim.Node.Settings.DataDirectory, "journal.db"));
 
         await victim.StartAsync();
@@ -143,6 +144,7 @@ public sealed class LastCopyTests : IAsyncLifetime
         await Task.WhenAll(keeper.StopAsync(), loser.StopAsync());
         InJournal(loser, $"DELETE FROM journal WHERE {OfSpace} AND sequence_number > {kept}");
         File.Delete(Path.Combine(SpaceCluster.FoldersOf(loser, "a").Single(), "applied"));
+        File.Delete(Path.Combine(SpaceCluster.FoldersOf(loser, "a").Single(), "sql-promises"));
 
         await Task.WhenAll(loser.StartAsync(), _holders[2].StartAsync());
         await PutAsync(loser, "leader", "another");

@@ -42,6 +42,7 @@ public sealed class PutAsideTests
         await WriteUntilSnapshotAsync(node, 20);
         await node.StopAsync();
         File.Move($"{journal}.earlier", journal, overwrite: true);
+        File.Delete(Path.Combine(node.Folder, "n1", "sql-promises"));
 
         await node.StartAsync();
         await node.Node.WhenServing.WaitAsync(ServedNode.Patience);

@@ -17,9 +17,9 @@ public sealed class RejoinTests
     private const string InSqlite = "actorcluster.journal.database = sqlite\n";
 
     [Theory]
-    [InlineData("", "The journal is repaired")]
-    [InlineData(InSqlite, "n3 rejoins as a new member")]
-    public async Task A_process_with_a_damaged_journal_returns_by_itself(string journal, string expected)
+    [InlineData("")]
+    [InlineData(InSqlite)]
+    public async Task A_process_with_a_damaged_journal_returns_by_itself(string journal)
     {
         await using var cluster = await FaultCluster.StartAsync(settings: journal + FaultCluster.FewEntries);
         var load = Workload.Start(cluster);
@@ -30,11 +30,11 @@ public sealed class RejoinTests
         }
 
         Assert.Null(await load.StopAndJudgeAsync());
-        Assert.Contains(expected, cluster.Log);
+        Assert.Contains(cluster.Nodes[2].Output, line => line.Contains("The journal is repaired"));
     }
 
     [Fact]
-    public async Task A_process_that_has_lost_its_write_ahead_log_rejoins_by_itself()
+    public async Task A_process_that_has_lost_its_write_ahead_log_fetches_its_entries()
     {
         await using var cluster = await FaultCluster.StartAsync(settings: InSqlite);
         var node = cluster.Nodes[2];
@@ -44,17 +44,26 @@ public sealed class RejoinTests
         node.Start();
         await cluster.WhenServingAsync();
         await using var client = new ActorClusterClient(node.Client);
-        await client.Keys.PutAsync("k", "v");
-        await client.Keys.GetAsync("k");
-        var marked = await File.ReadAllBytesAsync(Path.Combine(node.DataFolder, "applied"));
         await client.Keys.PutAsync("k", "last");
-        await Eventually.HoldsAsync(
-            "the mark has moved", () => !File.ReadAllBytes(Path.Combine(node.DataFolder, "applied")).SequenceEqual(marked));
 
         await DamageFaults.DamageJournalAsync(cluster, node, FileDamage.Missing, "journal.db-wal");
 
-        Assert.Contains("n3 rejoins as a new member", cluster.Log);
+        Assert.Contains("The journal is repaired", cluster.Log);
         Assert.Equal("last", (await client.Keys.GetAsync("k"))?.Value.ToString());
+    }
+
+    [Fact]
+    public async Task A_process_whose_database_is_corrupt_rejoins_by_itself()
+    {
+        await using var cluster = await FaultCluster.StartAsync(settings: FaultCluster.SqlJournal);
+        var node = cluster.Nodes[2];
+        await node.KillAsync();
+        Array.ForEach(Directory.GetFiles(node.DataFolder, "journal.db*"), file => File.WriteAllText(file, new string('x', 8192)));
+
+        node.Start();
+
+        await cluster.WhenServingAsync(cluster.Nodes);
+        Assert.Contains("n3 rejoins as a new member", cluster.Log);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace ActorCluster.Tests.Replication;
 /// <summary>What a restarted node applies before it has a leader.</summary>
 public sealed class AppliedMarkSpec
 {
-    /// <summary>The segment journal finds a lost end by itself: see <see cref="JournalRepairTests"/>.</summary>
+    /// <summary>These tests delete the promises, which would reveal a lost end first: see <see cref="SqlJournalRepairTests"/>.</summary>
     private const string InSqlite = "journal.database = sqlite";
 
     private static readonly NodeId[] Names = [new("n1"), new("n2"), new("n3")];
@@ -68,7 +68,7 @@ public sealed class AppliedMarkSpec
         Copy(journal, $"{journal}.copy");
         await cluster.Nodes[0].Keys.PutAsync("k", "only applied");
         await KillAsync(cluster, cluster.Nodes);
-        Copy($"{journal}.copy", journal);
+        RollBack(journal);
 
         Assert.Equal(2, await RevisionAsync(cluster.Start(Names[0]), Consistency.Local));
     }
@@ -166,6 +166,12 @@ public sealed class AppliedMarkSpec
 
     private static bool WarnsOfJournal(ClusterNode node) => node.Replica.Status().Warnings.Any(text => text.Contains("the journal lacks"));
 
+    private static void RollBack(string journal)
+    {
+        Copy($"{journal}.copy", journal);
+        File.Delete(Path.Combine(Path.GetDirectoryName(journal)!, "sql-promises"));
+    }
+
     private static void Copy(string from, string to)
     {
         using var source = new Microsoft.Data.Sqlite.SqliteConnection($"Data Source={from};Pooling=False");
@@ -187,7 +193,7 @@ public sealed class AppliedMarkSpec
         Array.ForEach(journals, journal => Copy(journal, $"{journal}.copy"));
         await PutEverywhereAsync(cluster);
         await KillAsync(cluster, cluster.Nodes);
-        Array.ForEach(journals, journal => Copy($"{journal}.copy", journal));
+        Array.ForEach(journals, RollBack);
     }
 
     /// <summary>A write is answered once a majority has it. This waits until all have stored and applied it.</summary>

@@ -37,8 +37,7 @@ public sealed class DamagedJournalSpec
 
         var what = node.Failed!.What;
         Assert.Contains($"database {database}, table journal, persistence id raft", what);
-        // Akka.NET's journal does not say which row it was, so that the last one that was read has to do.
-        Assert.Matches($"sequence number {damaged} of persistence id raft|after sequence number {damaged - 1}: ", what);
+        Assert.Contains($"sequence number {damaged}: ", what);
         Assert.Contains("has a wrong checksum", what);
         Assert.Contains("must not be used; the other members go on without it", what);
         Assert.Contains("If it is the only member, or the majority is lost, restore a backup", what);

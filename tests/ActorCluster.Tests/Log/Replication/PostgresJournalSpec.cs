@@ -74,7 +74,7 @@ public sealed class PostgresJournalSpec(PostgresServer server)
         var node = cluster.Start(new("n1"));
 
         await Task.WhenAny(node.WhenServing, node.WhenTerminated).WaitAsync(LocalCluster.Patience);
-        Assert.Contains("names an entry: its log is lost", node.Failed?.What);
+        Assert.Contains("is empty: its log is lost", node.Failed?.What);
         Assert.Contains("change it back", node.Failed?.What);
     }
 
@@ -128,7 +128,7 @@ public sealed class PostgresJournalSpec(PostgresServer server)
 
     /// <summary>As after a failover to a standby that lacks the last commits.</summary>
     [FactNeeding("postgres")]
-    public async Task A_node_stops_if_its_journal_has_lost_confirmed_writes()
+    public async Task A_running_node_fetches_the_confirmed_writes_that_its_journal_has_lost()
     {
         var database = server.NewDatabase();
         await using var cluster = await LocalCluster.StartAsync($"journal {{ database = postgresql, connection-string = \"{database}\" }}");
@@ -140,9 +140,15 @@ public sealed class PostgresJournalSpec(PostgresServer server)
             return PostgresServer.Query(database, $"SELECT count(*) > 1 FROM {table} WHERE ordering > {kept}") is true;
         });
 
-        PostgresServer.Execute(database, $"ALTER TABLE {table} ADD CHECK (false) NOT VALID; DELETE FROM {table} WHERE ordering > {kept}");
+        PostgresServer.Execute(
+            database, $"ALTER TABLE {table} ADD CONSTRAINT down CHECK (false) NOT VALID; DELETE FROM {table} WHERE ordering > {kept}");
         _ = cluster.Nodes[1].Topics.PublishAsync("t", [new NewEvent("type", "key", "next"u8.ToArray())]);
 
-        await Eventually.HoldsAsync("it stops", () => struck.Failed?.Kind == NodeFailureKind.Damaged);
+        await Eventually.HoldsAsync("a write fails", () => struck.Replica.Status().Warnings.Any(text => text.Contains("the journal")));
+        PostgresServer.Execute(database, $"ALTER TABLE {table} DROP CONSTRAINT down");
+
+        var hasLost = $"SELECT count(*) > 0 FROM {table} WHERE position('lost' IN message) > 0";
+        await Eventually.HoldsAsync("it has the writes again", () => PostgresServer.Query(database, hasLost) is true);
+        await struck.Replica.Log.WaitUntilServingAsync().WaitAsync(LocalCluster.Patience);
     }
 }

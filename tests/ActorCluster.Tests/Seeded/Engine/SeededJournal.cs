@@ -30,7 +30,7 @@ public sealed class SeededJournal : UntypedActor
                     ? new DeleteMessagesFailure(failure, delete.ToSequenceNr)
                     : new DeleteMessagesSuccess(delete.ToSequenceNr));
                 break;
-            case SegmentJournal.Purge purge:
+            case JournalRouter.Purge purge:
                 Sender.Tell(_process.Disk.Delete(purge.PersistenceId, purge.Through, leavesNoTrace: true) is null);
                 break;
             default:

@@ -83,9 +83,9 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
 
         protected override void OnRecover(object message)
         {
-            if (message is JournalDamage || read.Task.IsCompleted)
+            if (message is JournalDamage or DamagedEvent || read.Task.IsCompleted)
             {
-                read.TrySetResult(new([], null));
+                read.TrySetResult(new([.. _events], null));
                 Context.Stop(Self);
             }
             else if (message is JournalEvent journalEvent)

@@ -62,6 +62,24 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
         }
     }
 
+    /// <summary>A journal that has lost its end must be repaired first, because its copy would look complete.</summary>
+    private static IEnumerable<EventRow> Checked(IEnumerable<EventRow> rows, JournalMark mark)
+    {
+        var last = 0L;
+        foreach (var row in rows.Where(row => row.SequenceNr > mark.Deleted))
+        {
+            last = row.SequenceNr;
+            yield return row;
+        }
+
+        if (last < mark.Flushed)
+        {
+            throw new SerializationException($"it has lost its end, with event {mark.Flushed}");
+        }
+    }
+
+    private JournalMark MarkOf(string id) => JournalMark.Read(SqlMarks.FolderOf(settings.DataDirectory, id)) ?? default;
+
     private IEnumerable<JournalSettings> OtherJournals()
     {
         var wanted = settings.Journal;
@@ -99,7 +117,13 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
         List<string> copied = [];
         try
         {
-            foreach (var id in source.Ids().OrderBy(id => id == SegmentLogs.DefaultId))
+            var ids = source.Ids();
+            if (ids.Count > 0 && new StoredSegments(settings).PossibleIds().Except(ids).Except(present).Any(id => MarkOf(id).Flushed > 0))
+            {
+                throw new SerializationException("it has lost all events of a log or of the registers");
+            }
+
+            foreach (var id in ids.OrderBy(id => id == SegmentLogs.DefaultId))
             {
                 if (present.Contains(id))
                 {
@@ -108,7 +132,7 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
                 else
                 {
                     report($"Moving the journal of '{id}' from {source.Place} to {target.Place}");
-                    target.Write(id, WithProgress(source.Read(id)));
+                    target.Write(id, WithProgress(Checked(source.Read(id), MarkOf(id))));
                 }
 
                 copied.Add(id);
@@ -130,6 +154,11 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
 
         if (copied.Count > 0)
         {
+            foreach (var id in settings.Journal.IsSegments ? copied : [])
+            {
+                SqlMarks.FolderOf(settings.DataDirectory, id).Delete(JournalMark.Name);
+            }
+
             source.Delete(copied);
             new StoredSegments(settings).ClearParts(present);
             report($"The journal is now in {target.Place}");

@@ -17,7 +17,10 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
         return scan.Damage is null ? scan.Rows : throw new SerializationException(scan.Damage.Problem);
     }
 
-    public IReadOnlyList<string> Ids()
+    public IReadOnlyList<string> Ids() => [.. PossibleIds().Where(id => FolderOf(id).Exists)];
+
+    /// <summary>The IDs of the registers and of all replicas that have a folder.</summary>
+    public IEnumerable<string> PossibleIds()
     {
         var spaces = new DirectoryInfo(DataDirectory.SpacesFolder(settings.DataDirectory));
         string[] all =
@@ -25,7 +28,7 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
             SegmentLogs.DefaultId, SegmentLogs.RegistersId,
             .. (spaces.Exists ? spaces.GetDirectories() : []).Select(folder => SegmentLogs.SpacePrefix + folder.Name),
         ];
-        return [.. all.Where(id => SegmentLogs.IsOfNode(id) && FolderOf(id).Exists)];
+        return all.Where(SegmentLogs.IsOfNode);
     }
 
     public IEnumerable<EventRow> Read(string persistenceId) => Read(FolderOf(persistenceId));

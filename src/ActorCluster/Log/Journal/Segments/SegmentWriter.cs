@@ -7,7 +7,7 @@ namespace ActorCluster.Journal;
 /// <summary>Answers the journal protocol for one persistence ID, on a thread that may wait for the disk.</summary>
 internal sealed class SegmentWriter(SegmentLog log) : UntypedActor, IWithTimers
 {
-    private static readonly TimeSpan MarkFlushDelay = TimeSpan.FromSeconds(1);
+    public static readonly TimeSpan MarkFlushDelay = TimeSpan.FromSeconds(1);
 
     private bool _isMarkFlushDue;
 
@@ -81,16 +81,16 @@ internal sealed class SegmentWriter(SegmentLog log) : UntypedActor, IWithTimers
                     ? new DeleteMessagesFailure(undeleted, delete.ToSequenceNr)
                     : new DeleteMessagesSuccess(delete.ToSequenceNr));
                 break;
-            case SegmentJournal.Purge purge:
+            case JournalRouter.Purge purge:
                 var failure = FailureOf(() => log.Delete(purge.Through, leavesNoTrace: true));
                 Sender.Tell(failure is null ? true : new Status.Failure(failure));
                 break;
             case MarkFlushDue:
                 FlushMark();
                 break;
-            case SegmentJournal.Close close:
+            case JournalRouter.Close close:
                 PostStop();
-                Context.Parent.Tell(new SegmentJournal.Closed(close));
+                Context.Parent.Tell(new JournalRouter.Closed(close));
                 break;
             default:
                 Unhandled(message);

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Journal;
+using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
@@ -23,12 +24,34 @@ internal sealed partial class JournalActor
                 damage = damage with { EndsEarly = damage.EndsEarly && !isAgain };
                 _damaged = new(new LogRepair(settings.Name, PromiseCopy.Decode(damage.Summary!.Value)), damage);
                 break;
-            case JournalEvent.EntriesAppended piece:
-                _damaged!.Repair.Recover(piece);
+            case JournalEvent intact when !_hasFailed:
+                RecoverIntact(intact, _damaged!.Repair);
                 break;
-            case RecoveryCompleted:
+            case RecoveryCompleted when !_hasFailed:
                 _member.Tell(_damaged!);
                 break;
+        }
+    }
+
+    private void RecoverIntact(JournalEvent intact, LogRepair repair)
+    {
+        if (repair.Promises.IsOfOtherData(intact))
+        {
+            // A repair would delete that journal.
+            _hasFailed = true;
+            var what = $"do not belong to the journal in {DataDirectory.JournalPlace(settings)}, which is another member's or cluster's";
+            fault.Report(DataErrorMessages.Text(settings, what), null, NodeFailureKind.Refused);
+            return;
+        }
+
+        if (LastSequenceNr > _damaged!.Damage.SummarizedThrough)
+        {
+            repair.Promises.Apply(intact);
+        }
+
+        if (intact is JournalEvent.EntriesAppended piece)
+        {
+            repair.Recover(piece);
         }
     }
 
@@ -37,7 +60,7 @@ internal sealed partial class JournalActor
         switch (message)
         {
             case JournalRebuilt rebuilt:
-                WriteRebuilt(new(rebuilt.Events), replaced: LastSequenceNr);
+                WriteRebuilt(new(rebuilt.Events), new PromiseCopy(_damaged!.Repair.Promises).Summary, replaced: LastSequenceNr);
                 break;
             case DeleteMessagesSuccess:
                 _log.Warning("The journal is repaired: {0}. It now has {1}", _damaged!.Damage.Problem, _recovered);
@@ -45,7 +68,7 @@ internal sealed partial class JournalActor
                 OnRecover(RecoveryCompleted.Instance);
                 break;
             case DeleteMessagesFailure failure:
-                Fail("the journal could not delete its damaged events", failure.Cause);
+                Fail("the journal could not replace its damaged events", failure.Cause);
                 break;
             case Status.Failure unreadable:
                 OnRecoveryFailure(unreadable.Cause);
@@ -57,7 +80,7 @@ internal sealed partial class JournalActor
     }
 
     /// <summary>Each event is a write of its own, so that no buffer holds the whole log.</summary>
-    private void WriteRebuilt(Queue<JournalEvent> events, long replaced)
+    private void WriteRebuilt(Queue<JournalEvent> events, JournalSummary summary, long replaced)
     {
         if (!events.TryDequeue(out var next))
         {
@@ -65,10 +88,10 @@ internal sealed partial class JournalActor
             return;
         }
 
-        PersistAsync(new Summarized(next, _damaged!.Damage.Summary!.Value), _ =>
+        PersistAsync(new Summarized(next, summary), _ =>
         {
             Stored(next);
-            WriteRebuilt(events, replaced);
+            WriteRebuilt(events, summary, replaced);
         });
     }
 }

@@ -65,6 +65,12 @@ internal sealed partial class JournalActor(
 
     public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
 
+    public override void AroundPreStart()
+    {
+        JournalPluginId = SqlMarks.PluginOf(Context.System);
+        base.AroundPreStart();
+    }
+
     /// <summary>If the first configuration cannot be found, the node stops.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
@@ -235,7 +241,8 @@ internal sealed partial class JournalActor(
         _isWriting = true;
         var left = events.Count;
         var began = _clock.HighResMonotonicClock;
-        IEnumerable<object> payloads = Files is null ? events : (_promises ??= new(_recovered!)).Summarize(events);
+        var hasMark = Files is not null || JournalPluginId.Length > 0;
+        IEnumerable<object> payloads = hasMark ? (_promises ??= new(Promises.Of(_recovered!))).Summarize(events) : events;
         PersistAllAsync(payloads, _ =>
         {
             Stored(events[^left]);
@@ -266,7 +273,7 @@ internal sealed partial class JournalActor(
     {
         if (settings.Journal.IsBuiltIn)
         {
-            Journal.Forward(Files is null ? new SqliteJournal.Purge() : new SegmentJournal.Purge(PersistenceId, _deleted));
+            Journal.Forward(Files is null ? new SqliteJournal.Purge() : new JournalRouter.Purge(PersistenceId, _deleted));
         }
         else if (settings.Journal.IsFile)
         {

@@ -55,7 +55,8 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
         var body = bytes.AsMemory(RowFrame.HeaderSize);
         if (!RowFrame.IsIntact(bytes))
         {
-            throw new SerializationException($"the journal is damaged: {Place(body, manifest)} has a wrong checksum");
+            var problem = $"the journal is damaged: {Place(body, manifest)} has a wrong checksum";
+            return SqlMarks.Of(system) is null ? throw new SerializationException(problem) : new DamagedEvent(problem);
         }
 
         try

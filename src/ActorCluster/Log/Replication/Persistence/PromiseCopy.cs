@@ -5,13 +5,14 @@ using ActorCluster.Raft;
 
 namespace ActorCluster.Replication;
 
-/// <summary>Keeps a member's <see cref="Promises"/> as the summary that the segment journal stores apart from the events.</summary>
-internal sealed class PromiseCopy(PersistedState state)
+/// <summary>Keeps a member's <see cref="Promises"/> as the summary that the journal stores apart from the events.</summary>
+internal sealed class PromiseCopy(Promises promises)
 {
     private static readonly JournalSerializer Serializer = new(null!);
 
-    private readonly Promises _promises = Promises.Of(state);
     private byte[]? _encoded;
+
+    public JournalSummary Summary => new(_encoded ??= Encode(), new((ulong)promises.Last.Term.Value, (ulong)promises.Last.Index.Value));
 
     public static Promises Decode(JournalSummary summary)
     {
@@ -29,22 +30,21 @@ internal sealed class PromiseCopy(PersistedState state)
         for (var i = 0; i < payloads.Length; i++)
         {
             payloads[i] = events[i];
-            _encoded = _promises.Apply(events[i]) ? null : _encoded;
+            _encoded = promises.Apply(events[i]) ? null : _encoded;
         }
 
-        var end = new UInt128((ulong)_promises.Last.Term.Value, (ulong)_promises.Last.Index.Value);
-        payloads[^1] = new Summarized(payloads[^1], new(_encoded ??= Encode(), end));
+        payloads[^1] = new Summarized(payloads[^1], Summary);
         return payloads;
     }
 
     private byte[] Encode()
     {
-        var head = _promises.Head;
+        var head = promises.Head;
         var writer = new RecordWriter();
         writer.Bytes(Serializer.ToBinary(head));
         writer.Text(Serializer.Manifest(head));
-        writer.Bytes(_promises.Known.Encode().Span);
-        writer.Bytes(_promises.Members.Encode().Span);
+        writer.Bytes(promises.Known.Encode().Span);
+        writer.Bytes(promises.Members.Encode().Span);
         return writer.Written.ToArray();
     }
 }

@@ -1,0 +1,30 @@
+using ActorCluster.Settings;
+using Akka.Actor;
+using Akka.Actor.Setup;
+
+namespace ActorCluster.Journal;
+
+/// <summary>Locates the marks of an SQL journal. An actor system has this setup if its node uses such a journal.</summary>
+internal sealed class SqlMarks(NodeSettings settings) : Setup
+{
+    private const string Plugin = "akka.persistence.journal.marked";
+
+    /// <returns>Null for the segment journal.</returns>
+    public static SqlMarks? Of(ActorSystem? system) => system?.Settings.Setup.Get<SqlMarks>().GetOrElse(null!);
+
+    /// <summary>The plugin of the logs and the registers; empty for the default one.</summary>
+    public static string PluginOf(ActorSystem system) => Of(system) is null ? "" : Plugin;
+
+    /// <summary>The mark has a name of its own, so that it is not taken for a segment journal that has lost its files.</summary>
+    public static DiskJournalFolder FolderOf(string nodeFolder, string persistenceId)
+    {
+        var segments = SegmentLogs.FolderOf(nodeFolder, persistenceId);
+        return segments with { MarkPath = Path.Combine(segments.Parent, $"sql-{Path.GetFileName(segments.MarkPath)}") };
+    }
+
+    public DiskJournalFolder FolderOf(string persistenceId) => FolderOf(settings.DataDirectory, persistenceId);
+
+    /// <summary>Names an ID's events in messages.</summary>
+    public string PlaceOf(string persistenceId) =>
+        $"{DataDirectory.JournalPlace(settings)}, table {settings.Journal.Table}, persistence id {persistenceId}";
+}
