@@ -131,7 +131,7 @@ public sealed class EarlierPlatformTests
     }
 
     /// <summary>A response may have gained fields. The proof of a read names the log's present position.</summary>
-    private static void AssertKept(string path, JsonNode? recorded, JsonNode? current)
+    internal static void AssertKept(string path, JsonNode? recorded, JsonNode? current)
     {
         if (recorded is JsonObject fields && current is JsonObject currentFields)
         {

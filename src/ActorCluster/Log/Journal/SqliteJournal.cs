@@ -33,7 +33,10 @@ public sealed class SqliteJournal : AsyncWriteJournal
     public SqliteJournal(Config config)
     {
         var flushesData = OperatingSystem.IsLinux() && config.GetBoolean("flush-data-only", false);
-        _file = new SqliteJournalFile(config.GetString("connection-string", string.Empty), flushesData ? DiskFlush.FlushJournal : null);
+        _file = new SqliteJournalFile(config.GetString("connection-string", string.Empty), flushesData ? DiskFlush.FlushJournal : null)
+        {
+            PrivateFile = SegmentLogs.Of(Context.System)?.ApplicationFile,
+        };
         _serializer = new EventSerializer((ExtendedActorSystem)Context.System, config.GetString("serializer", null));
         _commit = new FileWork(CommitWaiting);
     }

@@ -52,6 +52,9 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
     private bool _isInMemory;
     private bool _isDisposed;
 
+    /// <summary>If the connection string names this file, only its owner may read it when it is created.</summary>
+    public string? PrivateFile { get; init; }
+
     /// <summary>The highest sequence number that was ever stored; 0 where none was.</summary>
     public long HighestSequenceNr(string persistenceId) => Use(() =>
     {
@@ -225,6 +228,11 @@ internal sealed class SqliteJournalFile(string connectionString, Action<SafeFile
         if (settings.DataSource.Length == 0)
         {
             throw new ConfigurationException("a SQLite journal needs connection-string = \"Data Source=/path/to/journal.db\"");
+        }
+
+        if (settings.DataSource == PrivateFile && !DiskPath.Exists(PrivateFile))
+        {
+            OwnerOnly.OpenFile(PrivateFile, FileMode.OpenOrCreate).Dispose();
         }
 
         WriteAheadLogCheck.Run(settings.DataSource);

@@ -103,6 +103,43 @@ public sealed class JournalMoveTests(PostgresServer server) : IDisposable
         Assert.DoesNotContain("start 1", await File.ReadAllTextAsync(Database), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_log_leaves_an_applications_file_even_if_the_move_was_killed_before_its_purge()
+    {
+        await RunAsync(Sqlite, async node =>
+        {
+            await node.Topics.PublishAsync("t", [new Core.Events.NewEvent("", "", Enumerable.Repeat((byte)'7', 50_000).ToArray())]);
+            await node.System.ActorOf<Counter>().Ask<long>("count");
+        });
+        using (var source = new StoredSqlite(Database))
+        {
+            using var target = new StoredSegments(NodeSettings.Read(ConfigOf(Segments), new("n1")));
+            source.Ids().ToList().ForEach(id => target.Write(id, source.Read(id)));
+            source.Delete(source.Ids());
+        }
+
+        Assert.Contains(new string('7', 100), await File.ReadAllTextAsync(Database), StringComparison.Ordinal);
+        Assert.Null(await RunAsync(Segments, async node => Assert.Equal(2, await node.System.ActorOf<Counter>().Ask<long>("count"))));
+        Assert.DoesNotContain(new string('7', 100), await File.ReadAllTextAsync(Database), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_applications_new_file_is_private_and_its_event_adapters_apply()
+    {
+        var adapter = $$"""
+            akka.persistence.journal.actorcluster {
+              event-adapters.upper = "{{typeof(UpperCase).AssemblyQualifiedName}}"
+              event-adapter-bindings { "System.String" = upper }
+            }
+            """;
+        var node = ClusterNode.Start(HoconFile.Parse(adapter).WithFallback(ConfigOf(Segments)), new("n1"));
+        await node.System.ActorOf<Counter>().Ask<long>("adapted");
+        await node.StopAsync();
+
+        Assert.Contains("ADAPTED", await File.ReadAllTextAsync(Database), StringComparison.Ordinal);
+        Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(Database) == (UnixFileMode.UserRead | UnixFileMode.UserWrite));
+    }
+
     private Akka.Configuration.Config ConfigOf(string journal) => HoconFile.Parse($$"""
         actorcluster {
           data-directory = "{{_data}}"
@@ -132,6 +169,13 @@ public sealed class JournalMoveTests(PostgresServer server) : IDisposable
         {
             await node.StopAsync();
         }
+    }
+
+    public sealed class UpperCase : Akka.Persistence.Journal.IWriteEventAdapter
+    {
+        public string Manifest(object evt) => "";
+
+        public object ToJournal(object evt) => $"{evt}".ToUpperInvariant();
     }
 
     private sealed class Counter : ReceivePersistentActor

@@ -18,7 +18,7 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
 
     private readonly string _file = DataDirectory.JournalFile(settings.DataDirectory);
 
-    /// <summary>Why the node runs on its earlier journal; null if it does not.</summary>
+    /// <summary>A warning if the move is not finished; otherwise null.</summary>
     public string? Problem { get; private set; }
 
     /// <returns>The journal that has the node's events now.</returns>
@@ -43,7 +43,7 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
             }
         }
 
-        new StoredSegments(settings).ClearParts([SegmentLogs.DefaultId]);
+        ClearRemains();
         return settings.Journal;
     }
 
@@ -75,6 +75,24 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
         if (last < mark.Flushed)
         {
             throw new SerializationException($"it has lost its end, with event {mark.Flushed}");
+        }
+    }
+
+    private void ClearRemains()
+    {
+        try
+        {
+            new StoredSegments(settings).ClearRemains();
+            if (settings.Journal.IsSegments || settings.Journal.IsPostgreSql)
+            {
+                using var file = new StoredSqlite(_file);
+                file.ClearRemains();
+            }
+        }
+        catch (Exception cause) when (IsOfStorage(cause))
+        {
+            Problem = "remains of the earlier journal could not be deleted, and may have erased events: the node's log says why";
+            report($"Remains of the earlier journal stay until the next start: {cause.Message}");
         }
     }
 
@@ -160,7 +178,6 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
             }
 
             source.Delete(copied);
-            new StoredSegments(settings).ClearParts(present);
             report($"The journal is now in {target.Place}");
         }
 

@@ -57,8 +57,7 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
 
             Directory.Move(part.Path, folder.Path);
             DiskFlush.FlushFolder(folder.Parent);
-            File.Move(Path.Combine(folder.Path, JournalMark.Name), folder.MarkPath);
-            DiskFlush.FlushFolder(folder.Parent);
+            PlaceMark(folder);
         }
         finally
         {
@@ -88,12 +87,13 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
         }
     }
 
-    /// <summary>Deletes what an interrupted move has left of these IDs.</summary>
-    public void ClearParts(IEnumerable<string> persistenceIds)
+    /// <summary>Deletes the parts that an interrupted move has left, and puts its marks in their places.</summary>
+    public void ClearRemains()
     {
-        foreach (var id in persistenceIds)
+        foreach (var folder in PossibleIds().Select(FolderOf))
         {
-            ClearPart(FolderOf(id));
+            ClearPart(folder);
+            PlaceMark(folder);
         }
     }
 
@@ -131,6 +131,16 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
             log.Append(last - record.Count + 1, [.. record], JournalSummary.None);
             record.Clear();
             bytes = 0;
+        }
+    }
+
+    private static void PlaceMark(DiskJournalFolder folder)
+    {
+        var inside = Path.Combine(folder.Path, JournalMark.Name);
+        if (File.Exists(inside) && !DiskPath.Exists(folder.MarkPath))
+        {
+            File.Move(inside, folder.MarkPath);
+            DiskFlush.FlushFolder(folder.Parent);
         }
     }
 

@@ -12,7 +12,7 @@ internal class StoredTable(Func<DbConnection> connect, string table, string plac
 
     public string Place => place;
 
-    private DbConnection Connection => _connection ??= connect();
+    protected DbConnection Connection => _connection ??= connect();
 
     public IReadOnlyList<string> Ids() => IdsWhere("NOT deleted").FindAll(SegmentLogs.IsOfNode);
 

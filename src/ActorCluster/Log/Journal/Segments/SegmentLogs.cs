@@ -15,12 +15,18 @@ internal sealed class SegmentLogs(Func<string, SegmentLog> create) : Setup
 
     private readonly ConcurrentDictionary<string, SegmentLog> _logs = [];
 
+    /// <summary>The SQLite file for an application's own persistent actors; null in a simulation.</summary>
+    public string? ApplicationFile { get; private init; }
+
     public SegmentLog this[string persistenceId] => _logs.GetOrAdd(persistenceId, create);
 
     /// <returns>Null if the system's journal is in a database.</returns>
     public static SegmentLogs? Of(ActorSystem system) => system.Settings.Setup.Get<SegmentLogs>().GetOrElse(null!);
 
-    public static SegmentLogs OnDisk(NodeSettings settings) => new(id => Create(settings, id, FolderOf(settings.DataDirectory, id)));
+    public static SegmentLogs OnDisk(NodeSettings settings) => new(id => Create(settings, id, FolderOf(settings.DataDirectory, id)))
+    {
+        ApplicationFile = DataDirectory.JournalFile(settings.DataDirectory),
+    };
 
     /// <summary>A segment has room for the entries between two snapshots, so that bulk events get one file for each snapshot.</summary>
     public static SegmentLog Create(NodeSettings settings, string persistenceId, IJournalFolder folder) =>
