@@ -5,7 +5,7 @@ namespace ActorCluster.Benchmarks;
 
 /// <summary>
 /// <c>upgrade</c>: a cluster of another release becomes one of this build, node by node, under the loads of <c>chaos</c>. In each mix of
-/// releases every node is killed once, so that both releases send and receive snapshots.
+/// releases every node is killed once, so that both releases send and receive snapshots and large batches of events.
 /// </summary>
 internal static class UpgradeCommand
 {
@@ -27,6 +27,7 @@ internal static class UpgradeCommand
         }
 
         await cluster.WhenServingAsync();
+        var bulk = new BulkLoad(cluster);
         foreach (var upgraded in cluster.Nodes)
         {
             using var orders = await OrderLoad.StartAsync(cluster, upgraded.Number);
@@ -47,12 +48,16 @@ internal static class UpgradeCommand
                 return 1;
             }
 
+            await bulk.PublishAsync();
+            await bulk.AssertStoredAsync();
             Console.WriteLine($"{upgraded.Name}: {failed} requests for keys failed in its upgrade; {keys.Count + side.Count} operations, "
-                + $"{orders.Count} orders, {cluster.SnapshotsReceived} snapshots sent so far; every promise was kept");
+                + $"{orders.Count} orders, {bulk.Count} large events, "
+                + $"{cluster.SnapshotsReceived} snapshots sent so far; every promise was kept");
 
             async Task RestartAsync(FaultNode node, Task ending)
             {
                 await ending;
+                await bulk.PublishAsync();
                 await keys.WhenWritingAsync(200);
                 node.Start();
                 await cluster.WhenServingAsync();
