@@ -140,6 +140,12 @@ internal sealed class MarkWriter(IActorRef plugin, DiskJournalFolder folder, str
 
     private void Read(ReplayMessages replay)
     {
+        if (SqlMarks.Of(Context.System)!.FindSchemaDamage() is { } corrupt)
+        {
+            replay.PersistentActor.Tell(new ReplayMessagesFailure(corrupt));
+            return;
+        }
+
         Context.ActorOf(ActorProps.Of(() => new TableReader(plugin, replay.PersistenceId)));
         _onResponse = response =>
         {

@@ -1,6 +1,7 @@
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Actor.Setup;
+using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Journal;
 
@@ -23,6 +24,31 @@ internal sealed class SqlMarks(NodeSettings settings) : Setup
     }
 
     public DiskJournalFolder FolderOf(string persistenceId) => FolderOf(settings.DataDirectory, persistenceId);
+
+    /// <summary>Akka.Persistence.Sql never responds if it cannot read its file's schema, so it would not report that damage.</summary>
+    /// <returns>Null if the schema is intact, or cannot be read for another reason.</returns>
+    public SqliteException? FindSchemaDamage()
+    {
+        if (!settings.Journal.IsFileOfSqlPlugin)
+        {
+            return null;
+        }
+
+        try
+        {
+            using var connection = new SqliteConnection($"{settings.Journal.ConnectionString};Mode=ReadOnly;Pooling=False");
+            connection.Open();
+            using var command = new SqliteCommand("SELECT COUNT(*) FROM sqlite_master", connection);
+            command.ExecuteScalar();
+            return null;
+        }
+        catch (SqliteException cause)
+        {
+            return SqliteDamage.IsReportedBy(cause) && SqliteDamage.IsConfirmed(DataDirectory.JournalFile(settings.DataDirectory))
+                ? cause
+                : null;
+        }
+    }
 
     /// <summary>Names an ID's events in messages.</summary>
     public string PlaceOf(string persistenceId) =>
