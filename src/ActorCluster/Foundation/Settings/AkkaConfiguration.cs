@@ -63,6 +63,11 @@ internal static class AkkaConfiguration
                 ((SleepingScheduler)system.Scheduler).Clock = new ClusterClock(time);
             }
 
+            if (settings.Journal.IsFileOfSqlPlugin)
+            {
+                system.RegisterOnTermination(() => SqlPluginSetup.CloseConnections(settings.Journal));
+            }
+
             return system;
         }
         catch (AggregateException cause) when (cause.GetBaseException() is SocketException or RemoteTransportException)

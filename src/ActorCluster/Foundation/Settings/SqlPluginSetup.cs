@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using Akka.Actor.Setup;
 using Akka.Persistence.Sql.Config;
 using LinqToDB;
+using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Settings;
 
@@ -15,6 +16,7 @@ internal static class SqlPluginSetup
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static ActorSystemSetup AddTo(ActorSystemSetup setup, JournalSettings journal)
     {
+        CloseConnections(journal);
         var options = new DataOptions().UseConnectionString(journal.Provider, journal.ConnectionString);
         var plugins = new MultiDataOptionsSetup();
         plugins.AddDataOptions(PluginId, options.UseAfterConnectionOpened(connection =>
@@ -24,5 +26,12 @@ internal static class SqlPluginSetup
             command.ExecuteNonQuery();
         }));
         return setup.And(plugins);
+    }
+
+    /// <summary>Pooled connections outlive their node. The next node of the process would use them even if the file was moved.</summary>
+    public static void CloseConnections(JournalSettings journal)
+    {
+        using var connection = new SqliteConnection(journal.ConnectionString);
+        SqliteConnection.ClearPool(connection);
     }
 }

@@ -62,7 +62,7 @@ public sealed class RejoinTests
 
         node.Start();
 
-        await cluster.WhenServingAsync(cluster.Nodes);
+        Assert.True(await Record.ExceptionAsync(() => cluster.WhenServingAsync(cluster.Nodes)) is null, string.Join('\n', node.Output));
         Assert.Contains("n3 rejoins as a new member", cluster.Log);
     }
 
