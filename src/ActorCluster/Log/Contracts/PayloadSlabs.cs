@@ -1,18 +1,19 @@
+using System.Numerics;
 using System.Runtime.InteropServices;
 using ActorCluster.Settings;
 
 namespace ActorCluster.Machine;
 
 /// <summary>
-/// Cuts large payloads from arrays that several of them share. No memory is handed out twice, because the log, the state and readers keep
-/// slices of a payload. A slab lives as long as any of its payloads, so each log has its own slabs. Thread-safe.
+/// Cuts large payloads from pooled arrays that several of them share. A slab is in use as long as any of its payloads, so each log has its
+/// own slabs. Thread-safe.
 /// </summary>
 internal sealed class PayloadSlabs
 {
     /// <summary>An array of up to this size stays out of the large object heap.</summary>
     public const int SmallBytes = 64 << 10;
 
-    private const int PayloadsPerSlab = 8;
+    private const int MinPayloadsPerSlab = 4;
 
     private static readonly long MaxSlabBytes = Math.Min(8 << 20, HeapLimit.Bytes / 256);
 
@@ -40,7 +41,7 @@ internal sealed class PayloadSlabs
         {
             if (!_slab.TryGetTarget(out var slab) || slab.Length - _used < size)
             {
-                slab = GC.AllocateUninitializedArray<byte>(size * (int)Math.Clamp(MaxSlabBytes / size, 1, PayloadsPerSlab));
+                slab = SlabFor(size);
                 _slab.SetTarget(slab);
                 _spare.Clear();
                 _used = 0;
@@ -67,6 +68,13 @@ internal sealed class PayloadSlabs
         var copy = Take(payload.Length + moreBytes);
         payload.CopyTo(copy);
         return copy;
+    }
+
+    /// <summary>A payload that is large for this heap gets an array of its own.</summary>
+    private static byte[] SlabFor(int size)
+    {
+        var length = (long)BitOperations.RoundUpToPowerOf2((ulong)size * MinPayloadsPerSlab);
+        return length <= MaxSlabBytes ? SlabPool.OfProcess.Take((int)length) : GC.AllocateUninitializedArray<byte>(size);
     }
 
     private bool TryClaim(ArraySegment<byte> payload, int moreBytes)

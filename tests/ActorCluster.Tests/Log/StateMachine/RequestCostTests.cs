@@ -47,6 +47,16 @@ public sealed class RequestCostTests : PatientTestKit
     }
 
     [Fact]
+    public void The_store_and_the_caches_share_one_copy_of_a_value()
+    {
+        const int Size = 20_000;
+        var put = Given.Command("k", new string('v', Size));
+
+        // The other copy is the log entry.
+        Assert.InRange(BytesOf(() => Execute(put)), Size, (2 * Size) + 3_500);
+    }
+
+    [Fact]
     public void A_put_whose_entry_differs_from_the_request_is_applied_as_the_entry_says()
     {
         Execute(Given.Command("k", "request"), entry =>
@@ -76,8 +86,8 @@ public sealed class RequestCostTests : PatientTestKit
             Execute(CommandBytes.Of(DateTimeOffset.UnixEpoch, kind, [block], _requests.Slabs), NoteSlab);
         });
 
-        Assert.InRange(bytes, block.Length / 2, block.Length * 7 / 4);
-        Assert.InRange(slabs.Count, 1, 2 * Rounds / 8);
+        Assert.InRange(bytes, 1, block.Length * 7 / 4);
+        Assert.InRange(slabs.Count, 1, 2 * Rounds / 4);
         Assert.Equal(2 * Rounds, _kinds.Parses);
 
         ReadOnlyMemory<byte> NoteSlab(ReadOnlyMemory<byte> entry)
