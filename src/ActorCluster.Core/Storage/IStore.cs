@@ -25,6 +25,9 @@ internal interface IStore : IStoreReader
 
     void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
+    /// <summary>As <see cref="Put"/>, but the store may keep the array, so the caller must not change it.</summary>
+    void Share(Table table, ReadOnlySpan<byte> key, byte[] value) => Put(table, key, value);
+
     void Delete(Table table, ReadOnlySpan<byte> key);
 
     /// <summary>Deletes what <see cref="IStoreReader.Scan"/> would read. Meant for large ranges: each call slows later reads.</summary>

@@ -18,14 +18,16 @@ internal sealed class MemoryStore : IStore
     public IStoreCursor Scan(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to, bool isDescending = false) =>
         new Cursor(_tables.GetValueOrDefault(table.Number)?.ToImmutable() ?? Empty, from, to, isDescending);
 
-    public void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    public void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Share(table, key, value.ToArray());
+
+    public void Share(Table table, ReadOnlySpan<byte> key, byte[] value)
     {
         if (!_tables.TryGetValue(table.Number, out var rows))
         {
             _tables[table.Number] = rows = Empty.ToBuilder();
         }
 
-        var row = new Row(key.ToArray(), value.ToArray());
+        var row = new Row(key.ToArray(), value);
         if (!rows.Add(row))
         {
             Delete(table, key);

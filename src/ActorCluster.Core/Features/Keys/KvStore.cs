@@ -179,7 +179,7 @@ public sealed class KvStore
     internal KeyVersion? FindLive(ReadOnlyMemory<byte> key) =>
         Hot.Find(key, promotes: false) is { } hot ? hot.Pair.IsDeletion ? null : hot : Rows.FindLive(key);
 
-    /// <summary>Gives a key its next version. The caches keep the key and the value, so these must not be parts of larger arrays.</summary>
+    /// <summary>Gives a key its next version. The store and the caches share one copy of the key and the value.</summary>
     internal void Add(KeyValue pair, KeyVersion? previous)
     {
         if (!_isUnordered && _lastUnsealed?.Key.Span.SequenceCompareTo(pair.Key.Span) > 0)
@@ -188,13 +188,13 @@ public sealed class KvStore
             _isUnordered = true;
         }
 
+        var version = new KeyVersion(pair, (_lastUnsealed?.Place + 1) ?? 0, pair.Value.Length);
+        version = version with { Pair = _versions.Add(version, previous) };
         if (_recent.Keeps(pair.ModRevision))
         {
-            _recent.Add(new(pair, previous is { } replaced && (replaced.HasValue || LoadsPrevious) ? Reader.Load(replaced) : null));
+            _recent.Add(new(version.Pair, previous is { } replaced && (replaced.HasValue || LoadsPrevious) ? Reader.Load(replaced) : null));
         }
 
-        var version = new KeyVersion(pair, (_lastUnsealed?.Place + 1) ?? 0, pair.Value.Length);
-        _versions.Add(version, previous);
         Hot.Written(version);
         _compaction.Bytes += version.Bytes;
         _compaction.Creations.Note(version.Position, isCreation: previous is null && !pair.IsDeletion);

@@ -27,6 +27,7 @@ internal sealed class KvWriter(KvStore store)
 
     private PutResult Put(Put put)
     {
+        // The replaced version keeps this key, and must not keep the whole entry.
         var key = put.Key.ToArray();
         var previous = store.FindLive(key);
         var isReturned = put.WithPrevious && previous is not null && Room.TryTake(previous.Value);
@@ -37,7 +38,7 @@ internal sealed class KvWriter(KvStore store)
             before?.CreateRevision ?? revision,
             revision,
             (before?.Version ?? 0) + 1,
-            put.IgnoreValue ? before!.Value : put.Value.ToArray(),
+            put.IgnoreValue ? before!.Value : put.Value,
             put.IgnoreLease ? before!.Lease : put.Lease);
         store.Add(pair, previous);
         return isReturned ? new PutResult(before) : PutResult.Plain;

@@ -64,6 +64,8 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
 
     public void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Set(table, key, value.ToArray());
 
+    public void Share(Table table, ReadOnlySpan<byte> key, byte[] value) => Set(table, key, value);
+
     public void Delete(Table table, ReadOnlySpan<byte> key) => Set(table, key, null);
 
     public void DeleteRange(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)

@@ -8,12 +8,12 @@ internal sealed class VersionWriter(IStore store)
     private const int MaxNumberBytes = 100;
 
     private readonly StoreKey _key = new();
-    private byte[] _row = [];
 
     /// <summary>Gives a key its next version.</summary>
-    public void Add(in KeyVersion version, KeyVersion? previous)
+    /// <returns>The version's pair, with the row's own copy of the key and the value.</returns>
+    public KeyValue Add(in KeyVersion version, KeyVersion? previous)
     {
-        WriteChange(version, previous?.Position);
+        var stored = WriteChange(version, previous?.Position);
         WriteIndex(version);
         if (previous is { } replaced)
         {
@@ -26,23 +26,23 @@ internal sealed class VersionWriter(IStore store)
         }
 
         MoveToLease(version.Key.Span, previous?.Pair.Lease ?? 0, version.Pair.Lease);
+        return stored;
     }
 
-    public void WriteChange(in KeyVersion version, ChangePosition? previous)
+    public KeyValue WriteChange(in KeyVersion version, ChangePosition? previous)
     {
-        var size = MaxNumberBytes + version.Key.Length + version.ValueLength;
-        if (_row.Length < size)
-        {
-            _row = new byte[size];
-        }
-
-        var writer = CompactWriter.Into(_row);
+        Span<byte> numbers = stackalloc byte[MaxNumberBytes];
+        var writer = CompactWriter.Into(numbers);
         writer.Number(previous?.Revision.Value ?? 0);
         writer.Number(previous?.Place ?? 0);
-        writer.Bytes(version.Key.Span);
+        writer.Number(version.Key.Length);
+        var keyStart = writer.Length;
         KeyTables.WriteEntry(ref writer, version);
-        version.Pair.Value.Span.CopyTo(_row.AsSpan(writer.Length));
-        store.Put(KeyTables.Changes, _key.Clear().At(version.Position), _row.AsSpan(0, writer.Length + version.ValueLength));
+
+        var pair = version.Pair;
+        byte[] row = [.. numbers[..keyStart], .. pair.Key.Span, .. numbers[keyStart..writer.Length], .. pair.Value.Span];
+        store.Share(KeyTables.Changes, _key.Clear().At(version.Position), row);
+        return pair with { Key = row.AsMemory(keyStart, pair.Key.Length), Value = row.AsMemory(^pair.Value.Length) };
     }
 
     public void WriteIndex(in KeyVersion version)
