@@ -36,6 +36,28 @@ public sealed class MessageCountTests
         return [replica.Log.Requests.ExecuteAsync(CommandBytes.Of(DateTimeOffset.UnixEpoch, TopicService.OperationOf(publish)), default)];
     });
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(500)]
+    public void Puts_during_a_followers_flush_share_a_message_but_do_not_wait_for_a_slow_disk(int flushMs) => SeededThread.Run(1, random =>
+    {
+        var cluster = WritePathTests.IdleCluster(random);
+        var follower = cluster.Nodes.First(node => node != cluster.Leader);
+        follower.Disk.Profile = WritePathTests.Disk(flushMs);
+        var forwards = 0;
+        cluster.Loop.Trace.Taking += (_, _, message) => forwards += message is PeerEnvelope { Commands: not null } ? 1 : 0;
+
+        List<Task> puts = [cluster.Leader!.Running!.Replica.ExecuteAsync(PutOf(1), default)];
+        foreach (var number in Enumerable.Range(2, 4))
+        {
+            cluster.Loop.After(
+                TimeSpan.FromMilliseconds(0.18 * number), () => puts.Add(follower.Running!.Replica.ExecuteAsync(PutOf(number), default)));
+        }
+
+        Assert.True(cluster.Loop.Run(() => puts.Count(put => put.IsCompleted) == 5, TimeSpan.FromMilliseconds(20)));
+        Assert.Equal(1, forwards);
+    });
+
     private static ReadOnlyMemory<byte> PutOf(int number) => CommandBytes.Of(DateTimeOffset.UnixEpoch, new Operation
     {
         Put = new() { Key = ByteString.CopyFromUtf8("k"), Value = ByteString.CopyFrom(new CommandKey(1, number).Encode().Span) },

@@ -50,7 +50,7 @@ public sealed class WritePathTests
             string.Join('\n', taken));
     });
 
-    private static DiskProfile Disk(int flushMs) =>
+    internal static DiskProfile Disk(int flushMs) =>
         new(TimeSpan.FromMilliseconds(flushMs), TimeSpan.Zero) { MinFlush = TimeSpan.FromMilliseconds(flushMs) };
 
     /// <summary>Three members, shortly after a heartbeat.</summary>
