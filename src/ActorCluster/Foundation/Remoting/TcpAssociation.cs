@@ -57,6 +57,9 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
     /// <summary>Where this side has connected to; null if it has accepted the connection.</summary>
     public IPEndPoint? Dialled { get; init; }
 
+    /// <summary>Null if the thread pool reads this connection.</summary>
+    public ReadingThread? Reader { get; init; }
+
     /// <summary>Whether any byte has arrived.</summary>
     public bool HasReceived { get; private set; }
 
@@ -208,7 +211,8 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
         }
     }
 
-    private ValueTask<int> ReadAsync(Memory<byte> buffer) => _tls?.ReadAsync(buffer) ?? _socket.ReceiveAsync(buffer);
+    private ValueTask<int> ReadAsync(Memory<byte> buffer) =>
+        _tls?.ReadAsync(buffer) ?? Reader?.ReadAsync(buffer) ?? _socket.ReceiveAsync(buffer);
 
     private static bool IsBreak(Exception cause) =>
         cause is SocketException or ObjectDisposedException or IOException or AuthenticationException;
@@ -296,7 +300,7 @@ internal sealed class TcpAssociation : AssociationHandle, IThreadPoolWorkItem
             buffer.AsSpan(taken, filled - taken).CopyTo(buffer);
             filled -= taken;
             Deliver(listener, frames);
-            if (++reads % ReadsPerTurn == 0)
+            if (Reader is null && ++reads % ReadsPerTurn == 0)
             {
                 await Task.Yield();
             }

@@ -17,6 +17,9 @@ namespace ActorCluster.Remoting;
 /// </summary>
 internal sealed class TcpTransport : Transport
 {
+    /// <summary>Further connections, such as a port scanner's, get no thread of their own.</summary>
+    private const int MaxConnectionsWithThreads = 32;
+
     private static readonly TimeSpan AcceptPause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan Goodbye = TimeSpan.FromMilliseconds(200);
 
@@ -175,9 +178,12 @@ internal sealed class TcpTransport : Transport
             socket.ReceiveBufferSize = _settings.ReceiveBufferBytes;
         }
 
+        // Messages arrive on accepted connections. A TLS handshake has already given the socket to .NET's polling thread.
+        var hasThread = dialRound is null && tls is null && OperatingSystem.IsLinux() && _associations.Count < MaxConnectionsWithThreads;
         var association = new TcpAssociation(_localAddress!, remoteAddress, socket, tls, _settings, _flushWait, _log)
         {
             Dialled = dialRound is null ? null : (IPEndPoint?)socket.RemoteEndPoint,
+            Reader = hasThread ? new(socket) : null,
             OnGreeted = () => _ungreeted.Remove(socket),
             Admits = (made, greeting) => dialRound is { } round ? AdmitsAnswer(made, greeting, round) : _restarts.AdmitsCall(greeting),
         };
