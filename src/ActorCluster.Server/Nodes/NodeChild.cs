@@ -46,9 +46,6 @@ internal sealed class NodeChild
     internal static ProcessStartInfo CommandOf(ClusterLayout layout, RunningNode node)
     {
         var start = OwnProcess.Command("node", "--config", layout.SettingsFile, "--name", node.Name, "--data", layout.DataDirectory, "--stop-with-input");
-
-        // Profile-guided compilation gains a tenth in the end. But nodes that share a machine take 18 s instead of 5 to reach their speed.
-        start.Environment.TryAdd("DOTNET_TieredPGO", "0");
         start.StandardInputEncoding = start.StandardOutputEncoding = start.StandardErrorEncoding = Utf8;
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         if (layout.BypassesProxy)
