@@ -21,15 +21,7 @@ public interface ISpacesClient
     Task SetQuotaAsync(string name, long quotaBytes, CancellationToken cancellationToken = default);
 
     /// <summary>Deletes a space with all its data, and revokes the permissions for it alone; false if it does not exist.</summary>
-    /// <exception cref="ActorClusterException">Most of its nodes do not respond: see <see cref="DeleteLostAsync"/>.</exception>
     Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default);
-
-    /// <summary>Like <see cref="DeleteAsync"/>, for a space that has lost most of its nodes.</summary>
-    /// <param name="name">The space.</param>
-    /// <param name="goneNodes">See <see cref="SpaceRestoreOptions.GoneNodes"/>.</param>
-    /// <param name="cancellationToken">Gives up waiting.</param>
-    Task<bool> DeleteLostAsync(string name, IReadOnlyList<string> goneNodes, CancellationToken cancellationToken = default) =>
-        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(DeleteLostAsync)}");
 
     /// <summary>Creates or replaces a space with one from a backup of any cluster, and returns once it serves.</summary>
     /// <param name="name">The space's name in this cluster.</param>

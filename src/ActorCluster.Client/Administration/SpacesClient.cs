@@ -26,13 +26,9 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
     public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
         calls.DeleteAsync(PathOf(name), cancellationToken);
 
-    public Task<bool> DeleteLostAsync(string name, IReadOnlyList<string> goneNodes, CancellationToken cancellationToken = default) =>
-        calls.DeleteAsync(PathOf(name) + GoneParameter('?', goneNodes), cancellationToken);
-
-    public async Task<SpaceDeleted> DeleteInDetailAsync(
-        string name, bool isDryRun, IReadOnlyList<string> goneNodes, CancellationToken cancellation)
+    public async Task<SpaceDeleted> DeleteInDetailAsync(string name, bool isDryRun, CancellationToken cancellation)
     {
-        var request = new ApiRequest(HttpMethod.Delete, PathOf(name) + (isDryRun ? "?dryRun=true" : GoneParameter('?', goneNodes)));
+        var request = new ApiRequest(HttpMethod.Delete, PathOf(name) + (isDryRun ? "?dryRun=true" : ""));
         return (await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellation).ConfigureAwait(false)).Read<SpaceDeleted>();
     }
 
@@ -44,7 +40,7 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
         var path = $"{PathOf(name)}/restore?replace={options.Replace}&bumpRevision={options.BumpRevision}"
             + (options.FromSpace is { } source ? $"&fromSpace={Uri.EscapeDataString(source)}" : "")
             + (options.ExtractOf is { } original ? $"&extractOf={Uri.EscapeDataString(original)}" : "")
-            + GoneParameter('&', options.GoneNodes)
+            + GoneParameter(options.GoneNodes)
             + (options.Replicas is { } replicas ? $"&replicas={replicas}" : "")
             + (options.QuotaBytes is { } quota ? $"&quotaBytes={quota}" : "");
         var request = new ApiRequest(HttpMethod.Post, path) { Upload = new(backup) };
@@ -56,7 +52,7 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
         string name, bool dryRun = false, long bumpRevision = 0, IReadOnlyList<string>? goneNodes = null,
         CancellationToken cancellationToken = default)
     {
-        var path = $"{PathOf(name)}/rebuild?dryRun={dryRun}&bumpRevision={bumpRevision}{GoneParameter('&', goneNodes)}";
+        var path = $"{PathOf(name)}/rebuild?dryRun={dryRun}&bumpRevision={bumpRevision}{GoneParameter(goneNodes)}";
         var request = new ApiRequest(HttpMethod.Post, path);
         return (await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false)).Read<SpaceRebuild>();
     }
@@ -86,8 +82,8 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 
     private static string PathOf(string space) => $"/v1/spaces/{ApiRequest.Escape("space", space)}";
 
-    private static string GoneParameter(char separator, IReadOnlyList<string>? nodes) =>
-        nodes is { Count: > 0 } ? $"{separator}gone={Uri.EscapeDataString(string.Join(',', nodes))}" : "";
+    private static string GoneParameter(IReadOnlyList<string>? nodes) =>
+        nodes is { Count: > 0 } ? $"&gone={Uri.EscapeDataString(string.Join(',', nodes))}" : "";
 
     private static string DrainOf(string member) => $"/v1/members/{ApiRequest.Escape("member", member)}/drain";
 

@@ -23,7 +23,8 @@ internal sealed record SpaceList(IReadOnlyList<SpaceReply> Spaces, IReadOnlyList
 
 /// <param name="Name">The space.</param>
 /// <param name="Roles">The roles that lose their access to it. A node of release 0.6 revokes nothing, and leaves this out.</param>
-internal sealed record SpaceDeleted(string Name, IReadOnlyList<string>? Roles = null);
+/// <param name="Warning">Names the nodes that may still serve it.</param>
+internal sealed record SpaceDeleted(string Name, IReadOnlyList<string>? Roles = null, string? Warning = null);
 
 internal sealed record SpreadBody(int Partitions, IReadOnlyList<string> Spaces);
 

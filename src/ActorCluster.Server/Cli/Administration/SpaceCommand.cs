@@ -18,8 +18,7 @@ internal static class SpaceCommand
         new Command("list", "Shows the spaces, their replicas and the load of each node")
             .Calling((cluster, _) => cluster.Spaces.ListAsync(), Print),
         Quota(),
-        new Command("delete", "Deletes a space with all its data and permissions") { Name, SpaceRecoveryCommands.Gone, Confirmation.Yes }
-            .Printing(DeleteAsync),
+        new Command("delete", "Deletes a space with all its data and permissions") { Name, Confirmation.Yes }.Printing(DeleteAsync),
         SpaceRecoveryCommands.Restore(),
         SpaceRecoveryCommands.Rebuild(),
     };
@@ -27,14 +26,19 @@ internal static class SpaceCommand
     private static async Task<Printout> DeleteAsync(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)
     {
         var name = parsed.GetValue(Name)!;
-        var gone = SpaceRecoveryCommands.GoneIn(parsed);
         var spaces = new SpacesClient(client);
         if (Confirmation.IsNeeded(parsed))
         {
             Confirmation.Require(name, $"This deletes space {name} with all its data.", await DescribeRolesAsync());
         }
 
-        if (await spaces.DeleteInDetailAsync(name, isDryRun: false, gone, cancellation) is { Roles: [_, ..] revoked })
+        var deleted = await spaces.DeleteInDetailAsync(name, isDryRun: false, cancellation);
+        if (deleted.Warning is { } warning)
+        {
+            await Stdio.Error.WriteLineAsync(PlainText.OneLine($"warning: {warning}"));
+        }
+
+        if (deleted is { Roles: [_, ..] revoked })
         {
             await Stdio.Error.WriteLineAsync(PlainText.OneLine($"these roles have lost their access to it: {string.Join(", ", revoked)}"));
         }
@@ -45,7 +49,7 @@ internal static class SpaceCommand
         {
             try
             {
-                return await spaces.DeleteInDetailAsync(name, isDryRun: true, gone, cancellation) is { Roles: [_, ..] roles }
+                return await spaces.DeleteInDetailAsync(name, isDryRun: true, cancellation) is { Roles: [_, ..] roles }
                     ? $"These roles lose their access to it: {string.Join(", ", roles)}"
                     : "No role has permissions for it alone.";
             }

@@ -2,6 +2,7 @@ using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
+using Akka.Event;
 using ChangeAuth = ActorCluster.Auth.Wire.ChangeAuth;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
@@ -10,10 +11,10 @@ namespace ActorCluster.Spaces;
 /// <summary>Deletes a space. Its access ends first, so that an interrupted deletion leaves none to a later space of that name.</summary>
 internal static class SpaceDeletion
 {
-    /// <returns>The roles that lose access.</returns>
+    /// <returns>The roles that lose access, and a warning if nodes may still serve the space.</returns>
     /// <exception cref="CommandFailedException">The space cannot be deleted, or the outcome is unknown.</exception>
-    public static async Task<IReadOnlyList<string>> RunAsync(
-        NodeSpaces spaces, string name, bool isDryRun, IReadOnlyList<string> gone, CancellationToken cancellation)
+    public static async Task<(IReadOnlyList<string> Roles, string? Warning)> RunAsync(
+        NodeSpaces spaces, string name, bool isDryRun, CancellationToken cancellation)
     {
         var root = spaces.Root;
         var deletion = new DeleteSpace(name);
@@ -23,12 +24,11 @@ internal static class SpaceDeletion
         }
 
         var changes = SpaceRoles.Revoking(root.View.Auth.Current.State, name).ConvertAll(ToWire);
+        string? warning = null;
         if (!isDryRun)
         {
             var plan = await spaces.Plan.ReadAsync(Consistency.Local, cancellation);
             var space = plan.Find(name) ?? throw new CommandFailedException(Failures.Of(Code.NotFound, plan.AbsenceOf(name)).Failure);
-            var retirement = new GroupRetirement(spaces, space, gone);
-            await retirement.RequirePossibleAsync(cancellation);
             foreach (var change in changes)
             {
                 await RevokeAsync(root, change);
@@ -36,10 +36,15 @@ internal static class SpaceDeletion
 
             await spaces.Plan.ChangeAsync(deletion, CancellationToken.None);
             await spaces.Plan.ReadAsync(Consistency.Local, cancellation);
-            await retirement.ConfirmAsync(cancellation);
+            warning = await new GroupRetirement(spaces, space, gone: []).ConfirmDeletionAsync(cancellation);
         }
 
-        return [.. changes.Select(change => change.Role).Distinct()];
+        if (warning is not null)
+        {
+            root.System.Log.Warning("{0}", warning);
+        }
+
+        return ([.. changes.Select(change => change.Role).Distinct()], warning);
     }
 
     private static async Task RevokeAsync(Replica root, ChangeAuth change)

@@ -35,7 +35,7 @@ public sealed class CutOffSpaceTests
             network.Cut(outside, inside);
         }
 
-        Task[] attempts = [main.Spaces.RebuildAsync("a"), main.Spaces.DeleteAsync("a"), ReplaceAsync()];
+        Task[] attempts = [main.Spaces.RebuildAsync("a"), ReplaceAsync()];
         await Assert.AllAsync(attempts, async attempt =>
             Assert.EndsWith($"--gone {apart[0].Name},{learner.Name}", (await Record.ExceptionAsync(() => attempt))?.Message));
         await Eventually.HoldsAsync("the majority that is cut off serves", async () => await WriteAsync("kept") is null);

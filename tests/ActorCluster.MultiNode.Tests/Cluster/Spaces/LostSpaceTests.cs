@@ -96,12 +96,17 @@ public sealed class LostSpaceTests : IAsyncLifetime
         }
     }
 
-    [Theory]
-    [InlineData("delete")]
-    [InlineData("restore")]
-    public async Task It_is_deleted_or_replaced_only_if_all_silent_nodes_are_stated_to_be_gone(string verb)
+    [Fact]
+    public async Task A_script_deletes_it_and_is_warned_of_the_silent_nodes()
     {
-        string[] command = verb == "delete" ? ["space", verb, "lost"] : ["space", verb, "lost", Backup, "--replace"];
+        Assert.Contains("did not confirm the deletion", (await RunAsync(0, "space", "delete", "lost")).Error);
+        Assert.DoesNotContain(await _cluster.Client.Spaces.ListAsync(), space => space.Name == "lost");
+    }
+
+    [Fact]
+    public async Task It_is_replaced_only_if_all_silent_nodes_are_stated_to_be_gone()
+    {
+        string[] command = ["space", "restore", "lost", Backup, "--replace"];
 
         Assert.Contains($"--gone {Gone}", (await RunAsync(1, command)).Error);
         Assert.Contains("is unchanged", (await RunAsync(1, [.. command, "--gone", _stopped[0].Node.Name.Name])).Error);

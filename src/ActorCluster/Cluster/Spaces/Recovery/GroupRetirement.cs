@@ -20,7 +20,11 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
     /// <summary>A node reads the plan, may have to finish a replica's start, and stops it. Each step gets a request's time.</summary>
     private const int Steps = 3;
 
+    private static readonly TimeSpan DeletionTimeout = TimeSpan.FromSeconds(3);
+
     private Replica Root => spaces.Root;
+
+    private TimeSpan RecoveryTimeout => Steps * Root.Settings.Requests.Timeout;
 
     /// <summary>Answers <see cref="RelayProtocol.Retire"/>: ends the call once this node follows the latest plan for a group.</summary>
     public static async Task ServeAsync(NodeSpaces spaces, RelayCall call)
@@ -36,7 +40,7 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
 
     /// <summary>Why the group cannot be ended now; null if it can.</summary>
     public async Task<string?> FindObstacleAsync(CancellationToken cancellation) =>
-        await FindUnconfirmedAsync(isChanged: false, cancellation) is [_, ..] silent
+        await FindUnconfirmedAsync(isChanged: false, RecoveryTimeout, cancellation) is [_, ..] silent
             ? $"there is no response from {string.Join(", ", silent)}. Nodes that are only cut off would keep serving the old space. "
                 + $"Reconnect them, or make sure that they are stopped and add --gone {string.Join(',', silent)}"
             : null;
@@ -55,7 +59,7 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
     /// <exception cref="CommandFailedException">Nodes have fallen silent meanwhile.</exception>
     public async Task ConfirmAsync(CancellationToken cancellation)
     {
-        if (await FindUnconfirmedAsync(isChanged: true, cancellation) is [_, ..] silent)
+        if (await FindUnconfirmedAsync(isChanged: true, RecoveryTimeout, cancellation) is [_, ..] silent)
         {
             // Clients would repeat the request after an unknown outcome, and take the missing space for a success.
             throw Conflict($"the change is stored, but {string.Join(", ", silent)} did not confirm it, "
@@ -63,10 +67,18 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
         }
     }
 
+    /// <summary>A deletion succeeds without the space's nodes, because scripts delete lost spaces.</summary>
+    /// <returns>A warning; null if the group can commit nothing more.</returns>
+    public async Task<string?> ConfirmDeletionAsync(CancellationToken cancellation) =>
+        await FindUnconfirmedAsync(isChanged: true, DeletionTimeout, cancellation) is [_, ..] silent
+            ? $"{string.Join(", ", silent)} did not confirm the deletion of space '{space.Name}', and may still serve it: "
+                + "stop or reconnect them before you use that name again"
+            : null;
+
     private static CommandFailedException Conflict(string message) => new(Failures.Of(Code.Conflict, message).Failure);
 
     /// <summary>The silent nodes; none if they cannot serve by themselves, or are all gone.</summary>
-    private async Task<List<NodeId>> FindUnconfirmedAsync(bool isChanged, CancellationToken cancellation)
+    private async Task<List<NodeId>> FindUnconfirmedAsync(bool isChanged, TimeSpan within, CancellationToken cancellation)
     {
         if (!space.Layout.IsServedIn(Root.ClusterId))
         {
@@ -74,7 +86,7 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
         }
 
         var isUpgraded = await Root.Formats.CanUseAsync(LogFormat.SafeDeployments, cancellation);
-        using var timeout = new CancellationTokenSource(Steps * Root.Settings.Requests.Timeout, Root.Log.Time);
+        using var timeout = new CancellationTokenSource(within, Root.Log.Time);
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         var silent = space.Layout.All.Select(seat => seat.Node).Distinct().Order().ToList();
         var questions = silent.Where(node => spaces.Beats.IsUp(node) || !spaces.Beats.IsComplete).Select(ConfirmsAsync).ToList();

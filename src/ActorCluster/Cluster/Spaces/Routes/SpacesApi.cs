@@ -39,7 +39,7 @@ internal sealed class SpacesApi(Replica replica)
         web.Strict("DELETE", "/v1/spaces/{space}", api => api.DeleteAsync, Root,
             new("deleteSpace", "Deletes a space with all its data and permissions", typeof(SpaceDeleted))
             {
-                Query = [new("dryRun", typeof(bool)) { Description = "true: only name the roles that would lose access" }, Gone],
+                Query = [new("dryRun", typeof(bool)) { Description = "true: only name the roles that would lose access" }],
             });
         web.Strict("POST", "/v1/spaces/{space}/restore", api => api.RestoreAsync, Root,
             new("restoreSpace", "Creates or replaces a space with one from a backup", typeof(SpaceReply), typeof(byte[]))
@@ -113,8 +113,8 @@ internal sealed class SpacesApi(Replica replica)
         }
 
         var isDryRun = QueryParameters.Flag(context.Request, "dryRun") == true;
-        var roles = await SpaceDeletion.RunAsync(Spaces, name, isDryRun, GoneIn(context), context.RequestAborted);
-        await HttpReplies.WriteAsync(context, new SpaceDeleted(name, roles));
+        var (roles, warning) = await SpaceDeletion.RunAsync(Spaces, name, isDryRun, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new SpaceDeleted(name, roles, warning));
     }
 
     private async Task RestoreAsync(HttpContext context)
