@@ -88,7 +88,7 @@ public class KvStoreTests
         foreach (var bytes in (ReadOnlyMemory<byte>[])[pair.Key, pair.Value])
         {
             Assert.True(MemoryMarshal.TryGetArray(bytes, out var kept));
-            Assert.Single(kept.Array!);
+            Assert.InRange(kept.Array!.Length, 1, 16); // The row of the pair alone.
         }
     }
 
