@@ -12,7 +12,9 @@ namespace ActorCluster.Machine;
 /// <param name="maxLentBytes">A collection cannot free a lent array at once, so only a small part of the heap is lent.</param>
 internal sealed class SlabPool(ArrayPool<byte> arrays, long maxLentBytes)
 {
-    private readonly ConditionalWeakTable<byte[], Loan> _loans = [];
+    /// <summary>Static, because a table that is collected would end the loans of arrays that are still in use.</summary>
+    private static readonly ConditionalWeakTable<byte[], Loan> Loans = [];
+
     private long _lentBytes;
 
     public static SlabPool OfProcess { get; } = new(ArrayPool<byte>.Shared, Math.Min(256 << 20, HeapLimit.Bytes / 16));
@@ -28,7 +30,7 @@ internal sealed class SlabPool(ArrayPool<byte> arrays, long maxLentBytes)
 
         var array = arrays.Rent(length);
         Interlocked.Add(ref _lentBytes, array.Length);
-        _loans.Add(array, new(this, array));
+        Loans.Add(array, new(this, array));
 
         // Without allocations, the collector would have no reason to run.
         GC.AddMemoryPressure(array.Length);
@@ -37,7 +39,7 @@ internal sealed class SlabPool(ArrayPool<byte> arrays, long maxLentBytes)
 
     private void Return(byte[] array)
     {
-        _loans.Remove(array);
+        Loans.Remove(array);
         Interlocked.Add(ref _lentBytes, -array.Length);
         GC.RemoveMemoryPressure(array.Length);
         arrays.Return(array);
