@@ -38,7 +38,7 @@ public sealed class MessageCountTests
 
     [Theory]
     [InlineData(1)]
-    [InlineData(500)]
+    [InlineData(2000)]
     public void Puts_during_a_followers_flush_share_a_message_but_do_not_wait_for_a_slow_disk(int flushMs) => SeededThread.Run(1, random =>
     {
         var cluster = WritePathTests.IdleCluster(random);
@@ -54,7 +54,8 @@ public sealed class MessageCountTests
                 TimeSpan.FromMilliseconds(0.18 * number), () => puts.Add(follower.Running!.Replica.ExecuteAsync(PutOf(number), default)));
         }
 
-        Assert.True(cluster.Loop.Run(() => puts.Count(put => put.IsCompleted) == 5, TimeSpan.FromMilliseconds(20)));
+        // A follower that is still flushing hears of commits with the heartbeats.
+        Assert.True(cluster.Loop.Run(() => puts.Count(put => put.IsCompleted) == 5, TimeSpan.FromMilliseconds(400)));
         Assert.Equal(1, forwards);
     });
 

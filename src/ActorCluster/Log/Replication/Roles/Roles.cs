@@ -56,7 +56,7 @@ internal sealed class FollowerActor(RoleParts parts, RuleRunner rules) : RoleAct
     {
         var role = Rules.Role!;
         _awaited = _awaited < role.Log.Last.Index ? _awaited : role.Log.Last.Index;
-        return role.Disk.Last.Index < _awaited && role.Committed < _awaited;
+        return role.Log.Last.Term == role.Term && role.Disk.Last.Index < _awaited && role.Committed < _awaited;
     }
 
     private void Forward(List<ForwardedCommand> commands, bool isBulk)
