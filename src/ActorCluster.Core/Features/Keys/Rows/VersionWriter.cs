@@ -40,7 +40,11 @@ internal sealed class VersionWriter(IStore store)
         KeyTables.WriteEntry(ref writer, version);
 
         var pair = version.Pair;
-        byte[] row = [.. numbers[..keyStart], .. pair.Key.Span, .. numbers[keyStart..writer.Length], .. pair.Value.Span];
+        var row = new byte[writer.Length + pair.Key.Length + pair.Value.Length];
+        numbers[..keyStart].CopyTo(row);
+        pair.Key.Span.CopyTo(row.AsSpan(keyStart));
+        numbers[keyStart..writer.Length].CopyTo(row.AsSpan(keyStart + pair.Key.Length));
+        pair.Value.Span.CopyTo(row.AsSpan(^pair.Value.Length));
         store.Share(KeyTables.Changes, _key.Clear().At(version.Position), row);
         return pair with { Key = row.AsMemory(keyStart, pair.Key.Length), Value = row.AsMemory(^pair.Value.Length) };
     }
