@@ -45,7 +45,7 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
 
     private async Task<bool> ReplaceAsync(NodeId member)
     {
-        var taken = await PauseAsync().WaitAsync(stopping);
+        var taken = await replica.Log.PauseAsync(stopping);
         var own = new SnapshotFiles(replica.Log.Snapshots).List().Select(id => id.Last.Index).Append(taken).Max();
         if (await FetchAsync(member, own, isFinal: true) is not { Info: { } info, State: { } state })
         {
@@ -54,9 +54,6 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
 
         await replica.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
         return true;
-
-        // A cancellable wait for the actor's own task would continue on the thread pool, and so leave a seeded run.
-        async Task<LogIndex> PauseAsync() => await replica.Log.PauseAsync(CancellationToken.None);
     }
 
     private async Task<SnapshotMessage.Loaded?> FetchAsync(NodeId member, LogIndex through, bool isFinal)

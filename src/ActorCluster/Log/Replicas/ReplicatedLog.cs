@@ -134,11 +134,14 @@ internal sealed class ReplicatedLog : IReplica
         Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancellationToken);
 
     /// <inheritdoc cref="StateControl.Pause"/>
-    public Task<LogIndex> PauseAsync(CancellationToken cancellationToken)
+    public async Task<LogIndex> PauseAsync(CancellationToken cancellationToken)
     {
         var pause = new StateControl.Pause();
         StateMachine.Tell(pause);
-        return pause.Taken.Task.WaitAsync(cancellationToken);
+
+        // WaitAsync would pass through the thread pool, which seeded runs cannot order.
+        using var cancelled = cancellationToken.Register(() => pause.Taken.TrySetCanceled(cancellationToken));
+        return await pause.Taken.Task;
     }
 
     /// <summary>Begins to transfer leadership, without waiting for the outcome.</summary>

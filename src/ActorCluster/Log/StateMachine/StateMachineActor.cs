@@ -123,7 +123,7 @@ internal sealed class StateMachineActor(
                 break;
             case StateControl.Pause pause:
                 (_hasState, _isPaused) = (false, true);
-                pause.Taken.SetResult(_taken);
+                pause.Taken.TrySetResult(_taken);
                 break;
             case StateControl.Resume when _isPaused && view.Damage.Fatal is null:
                 GoOn();
