@@ -11,6 +11,7 @@ internal sealed class BlockedTurns(RuleContext context, Dispatcher work, Totals 
 {
     private const long NextWorkerPauseMs = 50;
     private const long MinPauseMs = 500;
+    private const long MaxPauseForUntriedMs = 5000;
     private const long MaxPauseMs = 3_600_000;
 
     /// <summary>Bounds the time for which one entry holds up the others.</summary>
@@ -43,9 +44,10 @@ internal sealed class BlockedTurns(RuleContext context, Dispatcher work, Totals 
             RunsAlone = false,
         };
 
-        // If the same worker has had it before, then the untried ones are busy.
-        var triesNextWorker = !lease.DroppedFrom.Contains(lease.Worker) && HasUntriedWorker(turn);
-        var pauseMs = Math.Clamp((now - turn.BlockedSinceUnixMs) / 4, MinPauseMs, MaxPauseMs);
+        // If the same worker has had it before, then the untried ones were busy, or have connected during the lease.
+        var hasUntried = HasUntriedWorker(turn);
+        var triesNextWorker = hasUntried && !lease.DroppedFrom.Contains(lease.Worker);
+        var pauseMs = Math.Clamp((now - turn.BlockedSinceUnixMs) / 4, MinPauseMs, hasUntried ? MaxPauseForUntriedMs : MaxPauseMs);
         work.Delay(turn, now + (triesNextWorker ? NextWorkerPauseMs : pauseMs));
     }
 
