@@ -8,9 +8,6 @@ namespace ActorCluster.Kafka.Apis;
 /// <summary>Tells clients which brokers and topics there are. A node without a majority does not answer, so clients leave it.</summary>
 internal static class MetadataApi
 {
-    /// <summary>The releases of librdkafka that forget brokers ask in this version. Older clients would call a dead broker.</summary>
-    private const int FirstVersionWithAbsentBrokers = 12;
-
     public static async Task<MetadataResponse> DescribeAsync(Session session, MetadataRequest request)
     {
         var cluster = session.Cluster;
@@ -23,11 +20,7 @@ internal static class MetadataApi
         var topics = await shapes.Where(shape => wanted is not null || session.MaySee(shape.Topic))
             .InTurnAsync(shape => DescribeTopicAsync(session, shape, brokers, request.CreatesTopics));
         var unknown = ids.Except(names.Keys).Select(id => new TopicMetadata(KafkaError.UnknownTopicId, "", id, IsInternal: false, []));
-
-        // librdkafka hangs in SendOffsetsToTransaction if its group's last coordinator is missing from the list. Producers name their
-        // topics. Tools name none, and call every broker that they get.
-        var absent = asked is [_, ..] && session.Request.Version >= FirstVersionWithAbsentBrokers ? brokers.Absent : [];
-        return new([.. brokers.All, .. absent], cluster.Id, brokers.Controller, [.. topics, .. unknown]);
+        return new(brokers.All, cluster.Id, brokers.Controller, [.. topics, .. unknown]);
     }
 
     private static async Task<TopicMetadata> DescribeTopicAsync(Session session, TopicShape shape, Brokers brokers, bool createsTopics)

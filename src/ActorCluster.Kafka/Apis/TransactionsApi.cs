@@ -50,7 +50,13 @@ internal static class TransactionsApi
     {
         MembersApi.RequireName(request.Group);
         var extend = new ExtendTransaction(SenderOf(session, request), [], [request.Group]);
-        return new((await ExecuteAsync(session, extend, fencedSince: 2)).Error);
+        var outcome = await ExecuteAsync(session, extend, fencedSince: 2);
+        if (outcome.Error == KafkaError.None)
+        {
+            session.Offsets.Expect(request.Id, outcome.Index);
+        }
+
+        return new(outcome.Error);
     }
 
     public static async Task<TxnPartitionsResponse> CommitOffsetsAsync(Session session, TxnOffsetCommitRequest request)
@@ -66,8 +72,11 @@ internal static class TransactionsApi
         }));
     }
 
-    public static async Task<TxnResponse> EndAsync(Session session, EndTxnRequest request) =>
-        new((await ExecuteAsync(session, new EndTransaction(SenderOf(session, request), request.Commits), fencedSince: 2)).Error);
+    public static async Task<TxnResponse> EndAsync(Session session, EndTxnRequest request)
+    {
+        session.Offsets.Forget();
+        return new((await ExecuteAsync(session, new EndTransaction(SenderOf(session, request), request.Commits), fencedSince: 2)).Error);
+    }
 
     public static async Task<DescribeTransactionsResponse> DescribeAsync(Session session, DescribeTransactionsRequest request) =>
         new(await request.Ids.Distinct().InTurnAsync(async id =>

@@ -25,9 +25,6 @@ internal sealed class BrokerDirectory(Replica replica)
     private static readonly TimeSpan AnswersWithin = TimeSpan.FromMilliseconds(250);
 
     private readonly Dictionary<NodeId, Sighting> _seen = [];
-
-    /// <summary>The last address of each member that has responded; null if it has never had one.</summary>
-    private readonly Dictionary<NodeId, BrokerAddress?> _addresses = [];
     private readonly Lock _gate = new();
     private (Task Asking, long BeganMs) _round = (Task.CompletedTask, long.MinValue);
 
@@ -45,10 +42,7 @@ internal sealed class BrokerDirectory(Replica replica)
             BrokerAddress[] healthy = [.. from each in seen where each.Value.KeepsUp && members.IsVoter(each.Key) select each.Value.Broker];
             var controller = seen.Where(each => each.Value.SilentSinceMs is null)
                 .MinBy(each => each.Key == replica.View.Member.Leader ? 0 : 1).Value.Broker;
-            return new(all, [.. members.Voters.Select(IdOf).Order()], healthy is [] ? [controller] : healthy, controller.Id)
-            {
-                Absent = [.. members.Members.Select(each => each.Name).Except(_seen.Keys).Select(LastAddressOf).OfType<BrokerAddress>()],
-            };
+            return new(all, [.. members.Voters.Select(IdOf).Order()], healthy is [] ? [controller] : healthy, controller.Id);
         }
     }
 
@@ -61,10 +55,6 @@ internal sealed class BrokerDirectory(Replica replica)
     public static int IdOf(NodeId member) => member.Name is ['n', >= '1' and <= '9', ..] && int.TryParse(member.Name[1..], out var number)
         ? number
         : Murmur2.Of(Encoding.UTF8.GetBytes(member.Name)) | HashedIds;
-
-    /// <summary>A member that has never responded here gets port 0, which refuses connections as a dead broker does.</summary>
-    private BrokerAddress? LastAddressOf(NodeId member) =>
-        _addresses.GetValueOrDefault(member, new(IdOf(member), replica.Settings.Self.KafkaAdvertised!.Value.Host, 0));
 
     private Task AskIfOutdated(long maxAgeMs)
     {
@@ -96,11 +86,6 @@ internal sealed class BrokerDirectory(Replica replica)
         var (report, _) = await replica.PeerCalls.AskAsync(member, MemberReport.Question, default);
         lock (_gate)
         {
-            if (report is not null)
-            {
-                _addresses.TryAdd(member, null);
-            }
-
             if (report is not null && HostPort.TryParse(report.Kafka, out var address))
             {
                 Note(member, address, report.Applied, appliedBefore);
@@ -123,7 +108,6 @@ internal sealed class BrokerDirectory(Replica replica)
         var last = _seen.GetValueOrDefault(member);
         var keepsUp = applied >= appliedBefore || (applied > last?.Applied && appliedBefore - applied <= MaxLagEntries);
         _seen[member] = new(new(IdOf(member), address.Host, address.Port), applied, keepsUp);
-        _addresses[member] = _seen[member].Broker;
         Failures += last is { KeepsUp: true } && !keepsUp ? 1 : 0;
     }
 

@@ -14,9 +14,6 @@ namespace ActorCluster.Kafka.Serving;
 /// <param name="Controller">The broker for administration.</param>
 internal sealed record Brokers(BrokerAddress[] All, int[] Voters, BrokerAddress[] Healthy, int Controller)
 {
-    /// <summary>The brokers that are down, but still members.</summary>
-    public BrokerAddress[] Absent { get; init; } = [];
-
     /// <summary>A topic's partitions go to the voters in turn. Those of a failed voter go to the healthy brokers in turn.</summary>
     public BrokerAddress For(string name, int partition = 0)
     {

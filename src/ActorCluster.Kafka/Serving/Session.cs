@@ -25,6 +25,8 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
 
     public SpreadParts Parts { get; } = new(cluster);
 
+    public AwaitedOffsets Offsets { get; } = new(cluster, abort, closed);
+
     /// <summary>The topics that this connection has fetched by their IDs.</summary>
     public Dictionary<Guid, string> TopicNames { get; } = [];
 
@@ -109,7 +111,11 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
         return _brokerFailures != before;
     }
 
-    public void Dispose() => Parts.Dispose();
+    public void Dispose()
+    {
+        Offsets.Forget();
+        Parts.Dispose();
+    }
 
     /// <summary>Waits for room for a large response. A client that does not read it is aborted when others need the room.</summary>
     public async Task ReserveResponseAsync(long bytes) =>

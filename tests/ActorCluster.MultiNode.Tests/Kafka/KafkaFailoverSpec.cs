@@ -28,7 +28,7 @@ public sealed class KafkaFailoverSpec
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_producer_that_was_idle_while_its_group_coordinator_died_commits_offsets_again(bool othersRestart)
+    public async Task A_producer_that_was_idle_while_its_group_coordinator_died_commits_offsets_again(bool allDie)
     {
         await using var cluster = await FaultCluster.StartAsync(servesKafka: true);
         using var admin = new AdminClientBuilder(KafkaLoad.Common(cluster)).Build();
@@ -41,13 +41,11 @@ public sealed class KafkaFailoverSpec
         await CommitAsync(1);
 
         var coordinator = (await admin.DescribeConsumerGroupsAsync(["g"])).ConsumerGroupDescriptions[0].Coordinator;
-        await cluster.Nodes[cluster.KafkaAddresses.IndexOf($"{coordinator.Host}:{coordinator.Port}")].KillAsync();
-        foreach (var node in cluster.Nodes.Where(node => othersRestart && node.IsRunning))
-        {
-            await node.KillAsync();
-            node.Start();
-            await cluster.WhenServingAsync(node);
-        }
+        var ofGroup = cluster.Nodes[cluster.KafkaAddresses.IndexOf($"{coordinator.Host}:{coordinator.Port}")];
+        var killed = cluster.Nodes.Where(node => allDie ? node.IsRunning : node == ofGroup).ToList();
+        await Task.WhenAll(killed.Select(node => node.KillAsync()));
+        killed.Remove(ofGroup);
+        killed.ForEach(node => node.Start());
 
         var ofProducer = new DependentAdminClientBuilder(producer.Handle).Build();
         await Eventually.HoldsAsync("the producer hears that the node is gone", () =>
@@ -58,7 +56,6 @@ public sealed class KafkaFailoverSpec
         ofProducer.Dispose();
         producer.Dispose();
         Assert.Equal(2, consumer.Committed([new("t", 0)], ServedNode.Patience)[0].Offset);
-        await Eventually.HoldsAsync("tools see only live brokers", () => admin.GetMetadata(ServedNode.Patience).Brokers.Count == 2);
 
         Task CommitAsync(long offset) => KafkaLoad.Run(() =>
         {
