@@ -35,7 +35,8 @@ public sealed partial class ReplicatedState
                     return (prepared, unlessRepeat ?? refused);
                 }
 
-                (prepared[i], unlessRepeat) = (writes, refused);
+                prepared[i] = writes;
+                unlessRepeat = refused;
             }
 
             if (i > 0 && prepared[i - 1] is AdvanceSaga { NeedsTxn: true } && prepared[i] is DecidedTxn { Succeeded: false })

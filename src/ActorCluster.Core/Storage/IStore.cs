@@ -26,7 +26,7 @@ internal interface IStore : IStoreReader
     void Put(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
 
     /// <summary>As <see cref="Put"/>, but the store may keep the array, so the caller must not change it.</summary>
-    void Share(Table table, ReadOnlySpan<byte> key, byte[] value) => Put(table, key, value);
+    void Share(Table table, ReadOnlySpan<byte> key, byte[] value);
 
     void Delete(Table table, ReadOnlySpan<byte> key);
 
