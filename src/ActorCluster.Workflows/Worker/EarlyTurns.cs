@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Threading.Channels;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
@@ -16,7 +15,8 @@ internal sealed record EarlyResponse(P.OrchestratorResponse Turn, ByteString Bas
 /// </summary>
 /// <param name="sdk">The items that the SDK reads.</param>
 /// <param name="maxTurns">How many turns may run at once, early and ordinary ones together.</param>
-internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns)
+/// <param name="time">Real time, as activities use it.</param>
+internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, TimeProvider time)
 {
     /// <summary>A longer activity gains little, and its result is too costly to hold back.</summary>
     private static readonly TimeSpan MaxActivityTime = TimeSpan.FromSeconds(1);
@@ -24,38 +24,50 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns)
     /// <summary>How long a result waits for its turn.</summary>
     private static readonly TimeSpan MaxTurnTime = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How long the turn keeps its slot after that. It may hang, and the leases of the turns behind it run out.</summary>
+    private static readonly TimeSpan MaxOverdueTime = TimeSpan.FromSeconds(5);
+
     private const string TokenPrefix = "early-";
 
     /// <summary>By the activity's completion token.</summary>
     private readonly ConcurrentDictionary<string, Prepared> _prepared = [];
-    private readonly Dictionary<string, TaskCompletionSource<P.OrchestratorResponse?>> _running = [];
+    private readonly Dictionary<string, Running> _running = [];
     private readonly HashSet<string> _ordinary = [];
+    private readonly Queue<P.WorkItem> _waiting = [];
     private readonly Lock _lock = new();
+
+    private bool HasFreeSlot => _running.Count + _ordinary.Count < maxTurns;
 
     /// <summary>No node knows such a token.</summary>
     public static bool IsEarly(string token) => token.StartsWith(TokenPrefix, StringComparison.Ordinal);
 
     public void Prepare(P.WorkItem turn, ByteString basis) =>
-        _prepared[turn.CompletionToken] = new(turn.OrchestratorRequest, basis, Stopwatch.GetTimestamp());
+        _prepared[turn.CompletionToken] = new(turn.OrchestratorRequest, basis, time.GetTimestamp());
 
     public void ForgetExpired()
     {
-        foreach (var expired in _prepared.Where(each => Stopwatch.GetElapsedTime(each.Value.ReceivedAt) > MaxActivityTime))
+        foreach (var expired in _prepared.Where(each => time.GetElapsedTime(each.Value.ReceivedAt) > MaxActivityTime))
         {
             _prepared.TryRemove(expired);
         }
     }
 
-    /// <summary>Counts an ordinary turn. The node does not know of early ones, so the turn waits if they have taken its slot.</summary>
-    public Task MakeRoomAsync(string token)
+    /// <summary>Runs an ordinary turn. The node does not know of early ones, so the turn waits if they have taken its slot.</summary>
+    public void Admit(P.WorkItem turn)
     {
         lock (_lock)
         {
-            _ordinary.Add(token);
-            return _running.Count > 0 && _running.Count + _ordinary.Count > maxTurns
-                ? Task.WhenAny(_running.Values.Select(turn => turn.Task))
-                : Task.CompletedTask;
+            _waiting.Enqueue(turn);
         }
+
+        PassWaiting(needsSlot: true);
+    }
+
+    /// <summary>The stream has ended. The turns that wait still have their leases, so they run now.</summary>
+    public void Close()
+    {
+        PassWaiting(needsSlot: false);
+        sdk.Complete();
     }
 
     /// <summary>Returns null if the activity has no early turn, or the turn has not responded in time.</summary>
@@ -66,7 +78,7 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns)
             return null;
         }
 
-        var elapsed = Stopwatch.GetElapsedTime(prepared.ReceivedAt);
+        var elapsed = time.GetElapsedTime(prepared.ReceivedAt);
         var token = TokenPrefix + result.CompletionToken;
         if (elapsed > MaxActivityTime || TryBegin(token) is not { } response)
         {
@@ -74,7 +86,6 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns)
         }
 
         var unixMs = AddResult(prepared.Turn, result, elapsed);
-        using var timeout = new Timer(_ => End(token, response: null), null, MaxTurnTime, Timeout.InfiniteTimeSpan);
         if (!sdk.TryWrite(new() { CompletionToken = token, OrchestratorRequest = prepared.Turn }))
         {
             End(token, response: null);
@@ -86,7 +97,7 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns)
     /// <summary>Notes the end of any item. The response is null unless the item is a turn that has run.</summary>
     public void End(string token, P.OrchestratorResponse? response)
     {
-        TaskCompletionSource<P.OrchestratorResponse?>? early;
+        Running? early;
         lock (_lock)
         {
             _ordinary.Remove(token);
@@ -94,7 +105,9 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns)
         }
 
         _prepared.TryRemove(token, out _);
-        early?.SetResult(response);
+        PassWaiting(needsSlot: true);
+        early?.Timer.Dispose();
+        early?.Response.TrySetResult(response);
     }
 
     /// <summary>Returns the turn's time. The code must see what later replays will: whole milliseconds, and a result in UTF-8.</summary>
@@ -113,19 +126,55 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns)
         return unixMs;
     }
 
-    private Task<P.OrchestratorResponse?>? TryBegin(string token)
+    private void PassWaiting(bool needsSlot)
+    {
+        while (TakeWaiting(needsSlot) is { } turn)
+        {
+            sdk.TryWrite(turn);
+        }
+    }
+
+    private P.WorkItem? TakeWaiting(bool needsSlot)
     {
         lock (_lock)
         {
-            if (_running.Count + _ordinary.Count >= maxTurns)
+            // Without early turns, the node's count holds.
+            var mustWait = needsSlot && _running.Count > 0 && !HasFreeSlot;
+            if (mustWait || !_waiting.TryDequeue(out var turn))
             {
                 return null;
             }
 
-            _running[token] = new();
-            return _running[token].Task;
+            _ordinary.Add(turn.CompletionToken);
+            return turn;
         }
     }
+
+    private Task<P.OrchestratorResponse?>? TryBegin(string token)
+    {
+        lock (_lock)
+        {
+            if (!HasFreeSlot || _waiting.Count > 0)
+            {
+                return null;
+            }
+
+            var response = new TaskCompletionSource<P.OrchestratorResponse?>();
+            _running[token] = new(response, time.CreateTimer(_ => GiveUp(token, response), null, MaxTurnTime, MaxOverdueTime));
+            return response.Task;
+        }
+    }
+
+    /// <summary>The first call lets the result go alone, and the second frees the slot.</summary>
+    private void GiveUp(string token, TaskCompletionSource<P.OrchestratorResponse?> response)
+    {
+        if (!response.TrySetResult(null))
+        {
+            End(token, response: null);
+        }
+    }
+
+    private sealed record Running(TaskCompletionSource<P.OrchestratorResponse?> Response, ITimer Timer);
 
     private sealed record Prepared(P.OrchestratorRequest Turn, ByteString Basis, long ReceivedAt);
 }

@@ -20,10 +20,10 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
     private readonly IAsyncStreamReader<P.WorkItem> _stream;
     private Task? _receiving;
 
-    public TurnFeed(IAsyncStreamReader<P.WorkItem> stream, int maxTurns)
+    public TurnFeed(IAsyncStreamReader<P.WorkItem> stream, int maxTurns, TimeProvider time)
     {
         _stream = stream;
-        Early = new(_items.Writer, maxTurns);
+        Early = new(_items.Writer, maxTurns, time);
     }
 
     public EarlyTurns Early { get; }
@@ -69,14 +69,13 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
                 }
                 else
                 {
-                    await Early.MakeRoomAsync(item.CompletionToken).ConfigureAwait(false);
-                    _items.Writer.TryWrite(item);
+                    Early.Admit(item);
                 }
             }
         }
         finally
         {
-            _items.Writer.Complete();
+            Early.Close();
         }
     }
 

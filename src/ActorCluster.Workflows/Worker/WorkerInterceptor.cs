@@ -44,7 +44,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         var call = continuation(request, new(context.Method, context.Host, context.Options.WithHeaders(headers)));
         var ending = work.Stopped.Token.Register(call.Dispose);
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
-        var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems);
+        var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
         _batcher = channel.Calls is null ? null : new(channel.Invoker, TimeProvider.System);
         object items = new ItemReader(feed, work, GiveBackAsync);
