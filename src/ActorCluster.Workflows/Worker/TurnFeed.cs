@@ -47,6 +47,9 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
         return false;
     }
 
+    /// <summary>An application's interceptor may change a turn's events in place, for example to decrypt their payloads.</summary>
+    private static IEnumerable<P.HistoryEvent> CopiesOf(IEnumerable<P.HistoryEvent> events) => events.Select(each => each.Clone());
+
     private async Task ReceiveAsync(CancellationToken cancellation)
     {
         try
@@ -88,17 +91,18 @@ internal sealed class TurnFeed : IAsyncStreamReader<P.WorkItem>
         }
 
         var note = TurnNote.Parser.ParseFrom(Convert.FromBase64String(encoded.StringValue));
-        if (note.ExtendsKept)
-        {
-            P.HistoryEvent[] whole = [.. _histories[turn.InstanceId], .. turn.PastEvents];
-            turn.PastEvents.Clear();
-            turn.PastEvents.AddRange(whole);
-        }
-
+        var kept = note.ExtendsKept ? _histories[turn.InstanceId] : [];
         _histories.Remove(turn.InstanceId);
         if (note.Keep)
         {
-            _histories[turn.InstanceId] = [.. turn.PastEvents];
+            _histories[turn.InstanceId] = [.. kept, .. CopiesOf(turn.PastEvents)];
+        }
+
+        if (note.ExtendsKept)
+        {
+            P.HistoryEvent[] whole = [.. CopiesOf(kept), .. turn.PastEvents];
+            turn.PastEvents.Clear();
+            turn.PastEvents.AddRange(whole);
         }
 
         foreach (var id in note.Forget)
