@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using Google.Protobuf;
@@ -23,6 +24,8 @@ internal sealed class CompletionBatcher(CallInvoker invoker, TimeProvider time)
         Marshallers.Create(batch => batch.ToByteArray(), bytes => Completions.Parser.ParseFrom(bytes)),
         Marshallers.Create(statuses => statuses.ToByteArray(), bytes => CompletionStatuses.Parser.ParseFrom(bytes)));
 
+    /// <summary>The scope in which the stream was opened. Only that space knows the stream's tokens.</summary>
+    private readonly SpaceScope.Frame? _scope = SpaceScope.Active;
     private readonly Queue<Batch> _waiting = [];
     private readonly Lock _lock = new();
     private Batch? _open;
@@ -85,6 +88,7 @@ internal sealed class CompletionBatcher(CallInvoker invoker, TimeProvider time)
 
     private async Task SendWaitingAsync()
     {
+        using var scope = SpaceScope.Activate(_scope);
         while (TakeNext() is { } batch)
         {
             var sent = CallAsync(batch.Request).ContinueWith(
