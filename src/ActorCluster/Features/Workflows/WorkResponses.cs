@@ -47,11 +47,18 @@ internal sealed class WorkResponses(WorkflowService service)
         var isAccepted = refusal is null && (response.NextTurn?.Response ?? []).All(each => CheckPayload(each) is null);
         if (isAccepted && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
         {
-            await SubmitAsync(WorkflowCommands.KindOf(response), whole);
-            return;
+            try
+            {
+                await SubmitAsync(WorkflowCommands.KindOf(response), whole, waitsForRoom: response.NextTurn is null);
+                return;
+            }
+            catch (CommandFailedException full) when (full.Code == Code.NoSpace && response.NextTurn is not null)
+            {
+                // A full node may still take the result alone.
+            }
         }
 
-        // An ordinary turn can be split, or fail its instance.
+        // An ordinary turn can be split, wait for room, or fail its instance.
         response = response with { NextTurn = null };
         List<List<WorkflowEvent>> parts = [];
         if ((refusal ?? Split(response.Events, parts)) is { } failure)
@@ -71,7 +78,7 @@ internal sealed class WorkResponses(WorkflowService service)
         }
     }
 
-    private async Task SubmitAsync(int kind, ReadOnlyMemory<byte> operation)
+    private async Task SubmitAsync(int kind, ReadOnlyMemory<byte> operation, bool waitsForRoom = true)
     {
         var (began, mayBeApplied) = (Stopwatch.GetTimestamp(), false);
         for (var attempt = 1; ; attempt++)
@@ -83,7 +90,8 @@ internal sealed class WorkResponses(WorkflowService service)
             }
 
             mayBeApplied |= failure.Code == Code.OutcomeUnknown;
-            var isTransient = failure.Code is Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests or Code.NoSpace;
+            var isTransient = failure.Code is Code.Unavailable or Code.OutcomeUnknown or Code.TooManyRequests
+                || (failure.Code == Code.NoSpace && waitsForRoom);
             var isOverdue = Stopwatch.GetElapsedTime(began).TotalMilliseconds > service.Settings.Limits.TurnTimeoutMs;
             if (!isTransient || isOverdue || service.Changes.IsClosed)
             {

@@ -28,7 +28,9 @@ public abstract class Deployments : IAsyncLifetime
 
     protected DurableTaskClient Client => _node.Services.GetRequiredService<DurableTaskClient>();
 
-    private WorkflowService Service => _node.Services.GetRequiredService<ClusterNode>().Replica.WorkflowService;
+    protected ClusterNode Node => _node.Services.GetRequiredService<ClusterNode>();
+
+    private WorkflowService Service => Node.Replica.WorkflowService;
 
     public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(services => services.AddWorkflowClient());
 
@@ -66,7 +68,7 @@ public abstract class Deployments : IAsyncLifetime
     protected async Task<long> EntriesAsync()
     {
         await Clock.SettleAsync();
-        return _node.Services.GetRequiredService<ClusterNode>().Replica.View.Machine.Applied.Index.Value;
+        return Node.Replica.View.Machine.Applied.Index.Value;
     }
 
     protected Task CancelAsync(string id = "a") => Service.ExecuteAsync(new CancelWorkflow(id, "by a test"), default);
