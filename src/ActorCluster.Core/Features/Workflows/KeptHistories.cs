@@ -13,24 +13,29 @@ internal sealed class KeptHistories(long maxWeight = 8 << 20)
     private const int MinWeight = 4 << 10;
     private const int EventWeight = 256;
 
+    /// <summary>Without this, the histories of ended instances would fill the budget, in each space that a worker serves.</summary>
+    private const long MaxIdleMs = 60_000;
+
     /// <summary>By instance ID, the least recently sent first.</summary>
-    private readonly OrderedDictionary<string, HistoryMark> _kept = [];
+    private readonly OrderedDictionary<string, (HistoryMark History, long AtUnixMs)> _kept = [];
     private long _weight;
+    private long _lastTurnUnixMs;
 
     /// <summary>The part of this history that the worker has; null if it has none.</summary>
     public HistoryMark? PrefixOf(string id, HistoryMark history) =>
-        _kept.TryGetValue(id, out var kept) && kept.IsPrefixOf(history) ? kept : null;
+        _kept.TryGetValue(id, out var kept) && kept.History.IsPrefixOf(history) ? kept.History : null;
 
     /// <summary>Notes a turn that is being sent. Returns whether the worker keeps its history; if not, it forgets the instance.</summary>
     public bool Note(LeasedItem turn)
     {
         Forget(turn.Id);
+        _lastTurnUnixMs = turn.New[0].AtUnixMs;
         if (turn is not { Past: not null, History: { } history } || WeightOf(history) < MinWeight || WeightOf(history) > maxWeight)
         {
             return false;
         }
 
-        _kept.Add(turn.Id, history);
+        _kept.Add(turn.Id, (history, _lastTurnUnixMs));
         _weight += WeightOf(history);
         return true;
     }
@@ -39,7 +44,7 @@ internal sealed class KeptHistories(long maxWeight = 8 << 20)
     public List<string> Trim()
     {
         List<string> forgotten = [];
-        while (_weight > maxWeight)
+        while (_kept.Count > 0 && (_weight > maxWeight || _lastTurnUnixMs - _kept.GetAt(0).Value.AtUnixMs > MaxIdleMs))
         {
             forgotten.Add(_kept.GetAt(0).Key);
             Forget(forgotten[^1]);
@@ -50,5 +55,5 @@ internal sealed class KeptHistories(long maxWeight = 8 << 20)
 
     private static long WeightOf(HistoryMark history) => (history.Bytes * sizeof(char)) + (history.Events * EventWeight);
 
-    private void Forget(string id) => _weight -= _kept.Remove(id, out var kept) ? WeightOf(kept) : 0;
+    private void Forget(string id) => _weight -= _kept.Remove(id, out var kept) ? WeightOf(kept.History) : 0;
 }

@@ -125,6 +125,21 @@ public sealed class EarlyTurnTests
     }
 
     [Fact]
+    public void A_worker_forgets_a_history_that_has_had_no_turn_for_a_minute()
+    {
+        _rig.Do(Early(RunSteps("ended", 20), End()));
+        _rig.NowUnixMs += 40_000;
+        RunSteps("recent", 20);
+        Assert.Equal(2, _worker.KeptCount);
+
+        _rig.NowUnixMs += 40_000;
+        _rig.Finish("recent", 19, Result());
+
+        Assert.True(Assert.Single(_worker.Receive()).ExtendsKept);
+        Assert.Equal(1, _worker.KeptCount);
+    }
+
+    [Fact]
     public void A_rewound_history_is_sent_whole()
     {
         _rig.Start("a");
