@@ -62,6 +62,44 @@ public sealed class EarlyTurnTests : Deployments
     }
 
     [Fact]
+    public async Task Events_keep_their_order_through_continue_as_new_suspensions_and_a_reuse_of_the_ID()
+    {
+        await DeployAsync(tasks => tasks
+            .AddActivityFunc<int, string>("raise", RaiseAsync)
+            .AddOrchestratorFunc<string?, string>("flow", async (context, earlier) =>
+            {
+                var seen = earlier ?? "";
+                for (var step = 0; step < 4; step++)
+                {
+                    seen += await context.CallActivityAsync<string>("raise", seen.Length);
+                    await context.CallActivityAsync("step", new string('x', 3000));
+                }
+
+                if (earlier is null)
+                {
+                    context.ContinueAsNew(seen, preserveUnprocessedEvents: true);
+                    return "";
+                }
+
+                var raised = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => context.WaitForExternalEvent<int>("odd")));
+                return $"{seen} {string.Concat(raised)}";
+            }));
+
+        Assert.Equal("01234567 1357", (await EndAsync(await StartAsync())).ReadOutputAs<string>());
+        await Client.PurgeInstanceAsync("a");
+        Assert.Equal("01234567 1357", (await EndAsync(await StartAsync())).ReadOutputAs<string>());
+        Assert.Equal(16, Done.Count);
+
+        async Task<string> RaiseAsync(TaskActivityContext context, int number)
+        {
+            var id = context.InstanceId;
+            await (number % 2 == 1 ? Client.RaiseEventAsync(id, "odd", number) : Client.SuspendInstanceAsync(id));
+            await Client.ResumeInstanceAsync(id);
+            return $"{number}";
+        }
+    }
+
+    [Fact]
     public async Task A_result_is_recorded_although_its_turn_hangs()
     {
         var released = new TaskCompletionSource();
