@@ -172,6 +172,13 @@ internal sealed class WorkflowSimulation(ulong seed, WorkflowBug bug)
         var start = offered.New[0] with { AtUnixMs = _rig.NowUnixMs - (_rng.Between(0, 3) == 0 ? _rng.Between(-200, 1200) : 0) };
         var turn = offered with { New = [start, completion.Events[0] with { TaskId = activity.New[0].TaskId }] };
         var response = ScriptedWorkflow.Run(turn, isChanged: _changedWorkers.Contains(activity.Token.Worker));
+        if (_rng.Between(0, 5) == 0)
+        {
+            // This changes nothing but the history, which the other faults rarely do.
+            Apply(new SuspendWorkflow(turn.Id, null));
+            Apply(new ResumeWorkflow(turn.Id, null));
+        }
+
         var before = WorkflowRig.Digest(_rig.History(turn.Id));
         var isAccepted = Apply(completion with { NextTurn = new(turn.History!, start.AtUnixMs, response) }, activity);
         var after = WorkflowRig.Digest(_rig.History(turn.Id));
