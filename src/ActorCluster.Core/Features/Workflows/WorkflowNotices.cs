@@ -3,7 +3,7 @@ namespace ActorCluster.Core.Workflows;
 /// <summary>What the rules tell each node after a batch. A notice only wakes its reader, which then reads the state.</summary>
 internal abstract record WorkflowNotice;
 
-/// <summary>An instance has moved in the feed. The status is null after a purge.</summary>
+/// <summary>An instance has changed. The status is null after a purge.</summary>
 internal sealed record WorkflowChanged(string Id, string Name, WorkflowStatus? Status) : WorkflowNotice;
 
 /// <summary>A worker has new leases, or is no longer registered.</summary>

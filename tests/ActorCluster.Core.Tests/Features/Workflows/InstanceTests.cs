@@ -111,7 +111,7 @@ public sealed class InstanceTests
         Assert.Equal(RejectionReason.Conflict, _rig.Apply(new PurgeWorkflow("a")).Rejection?.Reason);
         Assert.Equal(depth + 1, _rig.Do(new TerminateWorkflow("a", null) { IsRecursive = true }));
         Assert.Equal(depth + 1, _rig.Do(new PurgeWorkflow("a") { IsRecursive = true }));
-        Assert.Equal(["149", "152", "157"], _rig.Rows().Select(row => row[..3]).Distinct());
+        Assert.Equal(["149", "152"], _rig.Rows().Select(row => row[..3]).Distinct());
     }
 
     [Fact]

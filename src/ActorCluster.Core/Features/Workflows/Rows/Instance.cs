@@ -75,7 +75,7 @@ internal sealed class Instance(string id, string name)
     /// <summary>The worker's trace span for the execution, which later turns continue.</summary>
     public WorkflowEvent? TraceSpan { get; set; }
 
-    /// <summary>The instance's place in the feed; 0 before it is first saved.</summary>
+    /// <summary>The instance's place in the feed; 0 if it has none.</summary>
     public long Change { get; set; }
 
     public Mailbox Inbox { get; } = new(id, 0);

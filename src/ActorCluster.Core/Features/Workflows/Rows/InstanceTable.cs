@@ -34,7 +34,7 @@ internal sealed class InstanceTable(RuleContext context, Totals totals)
 
     public void Add(Instance instance) => _open.Add(instance.Id, (instance, null));
 
-    /// <summary>Moves an instance in the feed although its status stays the same.</summary>
+    /// <summary>Reports an instance as changed although its status stays the same.</summary>
     public void Announce(string id)
     {
         if (Find(id) is not null)
@@ -56,15 +56,7 @@ internal sealed class InstanceTable(RuleContext context, Totals totals)
             _store.SetPayload(instance.Id, slot, null);
         }
 
-        MoveInFeed(instance, id, isPurged: true);
-        _store.SetCount(WorkflowTables.Totals, WorkflowTables.KeyOf(++totals.Purges), instance.Change);
-        if (totals.Purges > PurgesInFeed)
-        {
-            var oldest = WorkflowTables.KeyOf(totals.Purges - PurgesInFeed);
-            totals.LastDroppedChange = _store.Count(WorkflowTables.Totals, oldest);
-            _store.Delete(WorkflowTables.Totals, oldest);
-            _store.Delete(WorkflowTables.Feed, WorkflowTables.KeyOf(totals.LastDroppedChange));
-        }
+        NoteChange(instance, id, isPurged: true);
     }
 
     public void Flush()
@@ -81,7 +73,7 @@ internal sealed class InstanceTable(RuleContext context, Totals totals)
 
             if (hasMoved || _announced.Contains(instance.Id))
             {
-                MoveInFeed(instance, id, isPurged: false);
+                NoteChange(instance, id, isPurged: false);
             }
 
             _store.Put(WorkflowTables.Instances, id, instance.Encode().Span);
@@ -116,16 +108,38 @@ internal sealed class InstanceTable(RuleContext context, Totals totals)
         }
     }
 
-    private void MoveInFeed(Instance instance, byte[] id, bool isPurged)
+    private void NoteChange(Instance instance, byte[] id, bool isPurged)
     {
+        context.Notify(new WorkflowChanged(instance.Id, instance.Name, isPurged ? null : instance.Status));
         if (instance.Change != 0)
         {
             _store.Delete(WorkflowTables.Feed, WorkflowTables.KeyOf(instance.Change));
+            instance.Change = 0;
         }
 
+        if (!WorkflowStore.IsRevisedIn(context))
+        {
+            AddToFeed(instance, id, isPurged);
+        }
+    }
+
+    private void AddToFeed(Instance instance, byte[] id, bool isPurged)
+    {
         instance.Change = totals.NextNumber();
         _store.Put(WorkflowTables.Feed, WorkflowTables.KeyOf(instance.Change), [isPurged ? (byte)1 : (byte)0, .. id]);
-        context.Notify(new WorkflowChanged(instance.Id, instance.Name, isPurged ? null : instance.Status));
+        if (!isPurged)
+        {
+            return;
+        }
+
+        _store.SetCount(WorkflowTables.Totals, WorkflowTables.KeyOf(++totals.Purges), instance.Change);
+        if (totals.Purges > PurgesInFeed)
+        {
+            var oldest = WorkflowTables.KeyOf(totals.Purges - PurgesInFeed);
+            totals.LastDroppedChange = _store.Count(WorkflowTables.Totals, oldest);
+            _store.Delete(WorkflowTables.Totals, oldest);
+            _store.Delete(WorkflowTables.Feed, WorkflowTables.KeyOf(totals.LastDroppedChange));
+        }
     }
 
     private readonly record struct Indexed(WorkflowStatus Status, long EndedUnixMs)

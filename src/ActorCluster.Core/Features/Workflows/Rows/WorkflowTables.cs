@@ -44,7 +44,7 @@ internal static class WorkflowTables
     /// <summary>End time and ID.</summary>
     public static readonly Table Ended = new(156);
 
-    /// <summary>Number of an instance's latest change → whether it was a purge, and the ID. Only kept to match release 0.6.</summary>
+    /// <summary>Number of an instance's latest change → whether it was a purge, and the ID. Only written before log format 7.</summary>
     public static readonly Table Feed = new(157);
 
     /// <summary>The keys of parked items.</summary>
