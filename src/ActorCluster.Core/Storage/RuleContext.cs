@@ -6,6 +6,7 @@ namespace ActorCluster.Core.Storage;
 internal sealed class RuleContext(IStore store)
 {
     private readonly Dictionary<Type, object> _parts = [];
+    private readonly HashSet<object> _noticedOnce = [];
     private List<object>? _notices;
 
     public IStore Store => store;
@@ -42,10 +43,20 @@ internal sealed class RuleContext(IStore store)
     /// <summary>Has the node publish an immutable message on its event stream after the batch, in order.</summary>
     public void Notify(object notice) => (_notices ??= []).Add(notice);
 
+    /// <summary>As <see cref="Notify"/>, for a message that only wakes its reader: equal ones in a batch are published once.</summary>
+    public void NotifyOnce(object notice)
+    {
+        if (_noticedOnce.Add(notice))
+        {
+            Notify(notice);
+        }
+    }
+
     public IReadOnlyList<object> TakeNotices()
     {
         IReadOnlyList<object>? taken = _notices;
         _notices = null;
+        _noticedOnce.Clear();
         return taken ?? [];
     }
 }

@@ -15,9 +15,6 @@ namespace ActorCluster.Workflows;
 /// <param name="breakers">The node's circuit breakers.</param>
 internal sealed class WorkflowService(IReplica replica, NodeSettings settings, TimeProvider time, ICallGuard breakers)
 {
-    /// <summary>The name in <see cref="Changes"/> for a change of any instance. No instance has it as its ID.</summary>
-    public const string AnyChange = "";
-
     public WorkflowSettings Settings => settings.Workflows;
 
     public string Node => settings.Name.Name;
@@ -28,7 +25,7 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
 
     public ActivityBreakers Breakers { get; } = new(breakers, time);
 
-    /// <summary>Raised by an instance's ID when the instance moves in the feed.</summary>
+    /// <summary>Raised by <see cref="WakeWaiters"/>.</summary>
     public Signals Changes { get; } = new();
 
     /// <summary>The workers whose streams are open at this node.</summary>
@@ -77,7 +74,7 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
     {
         for (var level = Consistency.Linearizable; ;)
         {
-            using var change = Changes.Next(query.Id);
+            using var change = Changes.Next(statuses == WorkflowStatuses.Ended ? EndSignalOf(query.Id) : query.Id);
             var found = (await AskAsync<WorkflowFound>(query, level, cancellation)).Workflow;
             if (found is null || statuses.Has(found.Status))
             {
@@ -90,6 +87,19 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
             level = time.GetElapsedTime(began) < Settings.PingInterval / 2 ? Consistency.Local : Consistency.Linearizable;
         }
     }
+
+    /// <summary>A caller that waits for an instance's end sleeps through its other changes.</summary>
+    public void WakeWaiters(WorkflowChanged changed)
+    {
+        Changes.Raise(changed.Id);
+        if (changed.Status is not { } status || status.IsEnded())
+        {
+            Changes.Raise(EndSignalOf(changed.Id));
+        }
+    }
+
+    /// <summary>No ID has a control character.</summary>
+    private static string EndSignalOf(string id) => id + '\n';
 
     private Rejection? CheckPayload(WorkflowOperation operation) => operation switch
     {

@@ -31,8 +31,7 @@ internal sealed class WorkflowUpkeep(WorkflowService service, TimeProvider realT
         runner.On<WorkflowsDue>(due => task.WakeAfter(NextAt(due.UnixMs).Pause!.Value));
         runner.On<WorkflowChanged>(changed =>
         {
-            service.Changes.Raise(changed.Id);
-            service.Changes.Raise(WorkflowService.AnyChange);
+            service.WakeWaiters(changed);
             task.WakeAfter(_workers.Interval);
         });
         runner.On<StateReplaced>(_ =>

@@ -140,6 +140,16 @@ public sealed class EarlyTurnTests
     }
 
     [Fact]
+    public void A_batch_of_entries_wakes_the_stream_of_a_worker_once()
+    {
+        RunSteps("a", 3);
+        Assert.Single(_rig.State.Context.TakeNotices().OfType<WorkerChanged>());
+
+        _rig.Start("b");
+        Assert.Single(_rig.State.Context.TakeNotices().OfType<WorkerChanged>());
+    }
+
+    [Fact]
     public void A_rewound_history_is_sent_whole()
     {
         _rig.Start("a");

@@ -197,7 +197,7 @@ internal sealed class Dispatcher
 
         foreach (var id in _changed)
         {
-            _context.Notify(new WorkerChanged(id));
+            _context.NotifyOnce(new WorkerChanged(id));
         }
 
         if (_dueUnixMs != long.MaxValue)
