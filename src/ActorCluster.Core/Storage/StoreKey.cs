@@ -42,7 +42,16 @@ internal sealed class StoreKey
         return this;
     }
 
-    public StoreKey Text(string value) => Bytes(Encoding.UTF8.GetBytes(value));
+    public StoreKey Text(string value)
+    {
+        if (value.Contains('\0'))
+        {
+            return Bytes(Encoding.UTF8.GetBytes(value));
+        }
+
+        Encoding.UTF8.GetBytes(value, Reserve(Encoding.UTF8.GetByteCount(value)));
+        return Raw([0, End]);
+    }
 
     public StoreKey Bytes(ReadOnlySpan<byte> value)
     {

@@ -83,7 +83,7 @@ internal sealed class WorkResponses(WorkflowService service)
         var (began, mayBeApplied) = (Stopwatch.GetTimestamp(), false);
         for (var attempt = 1; ; attempt++)
         {
-            var failure = (await service.SubmitAsync([(kind, operation)], CancellationToken.None)).Failure;
+            var failure = (await service.SubmitAsync(kind, operation, CancellationToken.None)).Failure;
             if (failure is null || (failure.Code == Code.NotFound && mayBeApplied))
             {
                 return;

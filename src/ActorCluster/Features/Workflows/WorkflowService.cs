@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text;
 using ActorCluster.Core;
@@ -43,6 +44,9 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
     /// <summary>Sends operations as one command. A failure is in the answer.</summary>
     public Task<Answer> SubmitAsync(IEnumerable<WorkflowOperation> operations, CancellationToken cancellation = default) =>
         SubmitAsync(operations.Select(each => (WorkflowCommands.KindOf(each), WorkflowCoding.Encode(each))), cancellation);
+
+    public Task<Answer> SubmitAsync(int kind, ReadOnlyMemory<byte> operation, CancellationToken cancellation) =>
+        replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), kind, new ReadOnlySequence<byte>(operation)), cancellation);
 
     public Task<Answer> SubmitAsync(IEnumerable<(int Kind, ReadOnlyMemory<byte> Bytes)> encoded, CancellationToken cancellation) =>
         replica.ExecuteAsync(CommandBytes.Join(time.GetUtcNow().ToUnixTimeMilliseconds(), encoded), cancellation);

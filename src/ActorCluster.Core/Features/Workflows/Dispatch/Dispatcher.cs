@@ -132,17 +132,18 @@ internal sealed class Dispatcher
     {
         Detach(item);
         Late.ForgetAll(item);
-        _store.Delete(WorkflowTables.Work, item.Key.Encode());
+        var key = item.Key.Encode();
+        _store.Delete(WorkflowTables.Work, key);
         if (item.IsBlocked)
         {
-            _store.Delete(WorkflowTables.Blocked, item.Key.Encode());
+            _store.Delete(WorkflowTables.Blocked, key);
             _totals.Blocked--;
             ParkingChanged(item.Key.Id);
         }
 
         if (item.Kind is WorkKind.Activity or WorkKind.ScheduledMessage)
         {
-            _store.Delete(WorkflowTables.Payloads, item.Key.Encode());
+            _store.Delete(WorkflowTables.Payloads, key);
         }
     }
 
