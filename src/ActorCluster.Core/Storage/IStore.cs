@@ -28,6 +28,9 @@ internal interface IStore : IStoreReader
     /// <summary>As <see cref="Put"/>, but the store may keep the array, so the caller must not change it.</summary>
     void Share(Table table, ReadOnlySpan<byte> key, byte[] value);
 
+    /// <summary>As <see cref="Put"/>, for a key that must not have a row. If the row is deleted soon, it never reaches the disk.</summary>
+    void Insert(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value);
+
     void Delete(Table table, ReadOnlySpan<byte> key);
 
     /// <summary>Deletes what <see cref="IStoreReader.Scan"/> would read. Meant for large ranges: each call slows later reads.</summary>

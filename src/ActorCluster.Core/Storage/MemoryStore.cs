@@ -37,6 +37,17 @@ internal sealed class MemoryStore : IStore
         Bytes += RowSizes.Of(table, key, row.Value);
     }
 
+    /// <exception cref="InvalidOperationException">The key has a row. On disk, that row could come back after a deletion.</exception>
+    public void Insert(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        if (Get(table, key) is not null)
+        {
+            throw new InvalidOperationException($"table {table.Number} already has the inserted key {Convert.ToHexString(key)}");
+        }
+
+        Put(table, key, value);
+    }
+
     public void Delete(Table table, ReadOnlySpan<byte> key)
     {
         Bytes -= RowSizes.Counts(table) ? RowSizes.Of(table, key, Get(table, key)) : 0;

@@ -66,6 +66,8 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
 
     public void Share(Table table, ReadOnlySpan<byte> key, byte[] value) => Set(table, key, value);
 
+    public void Insert(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Set(table, key, value.ToArray(), isNew: true);
+
     public void Delete(Table table, ReadOnlySpan<byte> key) => Set(table, key, null);
 
     public void DeleteRange(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
@@ -125,14 +127,14 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
         return options;
     }
 
-    private void Set(Table table, ReadOnlySpan<byte> key, byte[]? value)
+    private void Set(Table table, ReadOnlySpan<byte> key, byte[]? value, bool isNew = false)
     {
         if (_isMeasured && RowSizes.Counts(table))
         {
-            Bytes += RowSizes.Of(table, key, value) - RowSizes.Of(table, key, Get(table, key));
+            Bytes += RowSizes.Of(table, key, value) - RowSizes.Of(table, key, isNew ? null : Get(table, key));
         }
 
-        Buffer.Set(table, key, value);
+        Buffer.Set(table, key, value, isNew);
         if (_buffer.IsFull)
         {
             WritePending();

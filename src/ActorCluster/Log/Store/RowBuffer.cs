@@ -12,7 +12,7 @@ internal sealed class RowBuffer
     private const int MaxRows = 4096;
     private const int MaxBytes = 1 << 20;
 
-    private readonly Dictionary<byte[], byte[]?>?[] _tables = new Dictionary<byte[], byte[]?>?[byte.MaxValue + 1];
+    private readonly Dictionary<byte[], Slot>?[] _tables = new Dictionary<byte[], Slot>?[byte.MaxValue + 1];
     private int _rows;
     private long _bytes;
 
@@ -26,24 +26,39 @@ internal sealed class RowBuffer
     /// <summary>Whether the row was written here. Its value is null if it was deleted.</summary>
     public bool TryGet(Table table, ReadOnlySpan<byte> key, out byte[]? value)
     {
-        value = null;
-        return _tables[table.Number] is { Count: > 0 } rows && rows.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out value);
+        var slot = default(Slot);
+        var isFound = _tables[table.Number] is { Count: > 0 } rows
+            && rows.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out slot);
+        value = slot.Value;
+        return isFound;
     }
 
-    /// <summary>A null value deletes the row.</summary>
-    public void Set(Table table, ReadOnlySpan<byte> key, byte[]? value)
+    /// <summary>A null value deletes the row. A row is new if the caller knows that its key has none now.</summary>
+    public void Set(Table table, ReadOnlySpan<byte> key, byte[]? value, bool isNew)
     {
         var rows = (_tables[table.Number] ??= new(KeyComparer.Instance)).GetAlternateLookup<ReadOnlySpan<byte>>();
         ref var slot = ref CollectionsMarshal.GetValueRefOrAddDefault(rows, key, out var exists);
         _rows += exists ? 0 : 1;
-        _bytes += (exists ? 0 : key.Length) + (value?.Length ?? 0) - (slot?.Length ?? 0);
-        slot = value;
+        _bytes += (exists ? 0 : key.Length) + (value?.Length ?? 0) - (slot.Value?.Length ?? 0);
+
+        // If a deletion waits here, RocksDB may still have the key's earlier row.
+        slot = new(value, IsOnlyHere: exists ? slot.IsOnlyHere : isNew);
     }
 
-    public KeyValuePair<byte[], byte[]?>[] InOrder(Table table)
+    /// <summary>The writes that RocksDB needs. A row that was both inserted and deleted here needs none.</summary>
+    public List<KeyValuePair<byte[], byte[]?>> InOrder(Table table)
     {
-        KeyValuePair<byte[], byte[]?>[] rows = [.. _tables[table.Number] ?? []];
-        Array.Sort(rows, static (one, other) => one.Key.AsSpan().SequenceCompareTo(other.Key));
+        var slots = _tables[table.Number] ?? [];
+        var rows = new List<KeyValuePair<byte[], byte[]?>>(slots.Count);
+        foreach (var (key, slot) in slots)
+        {
+            if (slot is not { Value: null, IsOnlyHere: true })
+            {
+                rows.Add(new(key, slot.Value));
+            }
+        }
+
+        rows.Sort(static (one, other) => one.Key.AsSpan().SequenceCompareTo(other.Key));
         return rows;
     }
 
@@ -52,10 +67,12 @@ internal sealed class RowBuffer
         if (_tables[table.Number] is { } rows)
         {
             _rows -= rows.Count;
-            _bytes -= rows.Sum(row => (long)row.Key.Length + (row.Value?.Length ?? 0));
+            _bytes -= rows.Sum(row => (long)row.Key.Length + (row.Value.Value?.Length ?? 0));
             rows.Clear();
         }
     }
+
+    private readonly record struct Slot(byte[]? Value, bool IsOnlyHere);
 
     private sealed class KeyComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
     {

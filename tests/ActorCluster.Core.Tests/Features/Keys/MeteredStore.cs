@@ -36,6 +36,8 @@ internal sealed class MeteredStore : IStore
 
     public void Share(Table table, ReadOnlySpan<byte> key, byte[] value) => Put(table, key, value);
 
+    public void Insert(Table table, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) => Put(table, key, value);
+
     public void Delete(Table table, ReadOnlySpan<byte> key) => _rows.Delete(table, key);
 
     public void DeleteRange(Table table, ReadOnlySpan<byte> from, ReadOnlySpan<byte> to) => _rows.DeleteRange(table, from, to);

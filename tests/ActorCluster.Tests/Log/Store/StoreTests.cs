@@ -26,6 +26,9 @@ public sealed class StoreTests : IDisposable
             var (table, key, other) = (new Table(TableNumbers[_random.Next(3)]), Key(), Key());
             switch (_random.Next(200))
             {
+                case < 60 when model.TryAdd(Name(table, key), Convert.ToHexString(other)):
+                    store.Insert(table, key, other);
+                    break;
                 case < 90:
                     store.Put(table, key, other);
                     model[Name(table, key)] = Convert.ToHexString(other);
@@ -53,6 +56,38 @@ public sealed class StoreTests : IDisposable
         snapshot.Dispose();
         Assert.NotEqual(0, store.Bytes);
         Assert.Equal(RowSizes.Measure(store, new(5), [], []) + RowSizes.Measure(store, new(6), [], []), store.Bytes);
+    }
+
+    [Theory]
+    [InlineData("insert put delete", 0)]
+    [InlineData("insert delete put delete", 0)]
+    [InlineData("insert flush delete", 1)]
+    [InlineData("put flush delete insert delete", 1)]
+    public void A_deletion_reaches_the_disk_only_if_its_row_may_be_there(string steps, int deletions)
+    {
+        var store = _stores.Open();
+        Dictionary<string, Action> actions = new()
+        {
+            ["insert"] = () => store.Insert(new(5), "k"u8, "new"u8),
+            ["put"] = () => store.Put(new(5), "k"u8, "any"u8),
+            ["delete"] = () => store.Delete(new(5), "k"u8),
+            ["flush"] = store.WritePending,
+        };
+
+        Array.ForEach(steps.Split(' '), step => actions[step]());
+        store.WritePending();
+
+        Assert.Null(store.Get(new(5), "k"u8));
+        Assert.Equal(deletions, store.Deletions);
+    }
+
+    [Fact]
+    public void The_store_in_memory_refuses_to_insert_a_key_that_has_a_row()
+    {
+        var store = new MemoryStore();
+        store.Insert(new(5), "k"u8, []);
+
+        Assert.Throws<InvalidOperationException>(() => store.Insert(new(5), "k"u8, []));
     }
 
     [Fact]

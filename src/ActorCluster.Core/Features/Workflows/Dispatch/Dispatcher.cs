@@ -254,8 +254,17 @@ internal sealed class Dispatcher
 
     private void Write(WorkItem item)
     {
+        var row = WorkItemCoding.Encode(item).Span;
+        if (item.Key == _lastMissing)
+        {
+            _store.Insert(WorkflowTables.Work, item.Key.Encode(), row);
+        }
+        else
+        {
+            _store.Put(WorkflowTables.Work, item.Key.Encode(), row);
+        }
+
         _lastMissing = null;
-        _store.Put(WorkflowTables.Work, item.Key.Encode(), WorkItemCoding.Encode(item).Span);
     }
 
     private void Reweigh() =>
@@ -303,7 +312,7 @@ internal sealed class Dispatcher
             HeldUntilUnixMs = 0,
         };
         Write(leased);
-        _store.Put(WorkflowTables.Leases, WorkflowTables.KeyOf(leased.Number), item.Key.Encode());
+        _store.Insert(WorkflowTables.Leases, WorkflowTables.KeyOf(leased.Number), item.Key.Encode());
         worker.Add(leased);
         _changed.Add(leased.Worker);
         if (leased.TimeoutMs > 0 || leased.HeartbeatTimeoutMs > 0)

@@ -86,7 +86,7 @@ internal sealed class InstanceTable(RuleContext context, Totals totals)
     private void Index(Instance instance, byte[] id)
     {
         totals.ByStatus[(int)instance.Status]++;
-        _store.Put(WorkflowTables.Listing, ListingKey(instance.Status, instance.CreatedUnixMs).Raw(id), []);
+        _store.Insert(WorkflowTables.Listing, ListingKey(instance.Status, instance.CreatedUnixMs).Raw(id), []);
         if (instance.Status.IsEnded())
         {
             Ended.Add(instance.EndedUnixMs, id);

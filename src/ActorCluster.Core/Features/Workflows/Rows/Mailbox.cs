@@ -19,7 +19,7 @@ internal sealed class Mailbox(string id, byte lane)
     public void Add(IStore store, WorkflowEvent message)
     {
         var row = EventCoding.Encode(message);
-        store.Put(WorkflowTables.Mailboxes, KeyAt(Count++), row.Span);
+        store.Insert(WorkflowTables.Mailboxes, KeyAt(Count++), row.Span);
         Bytes += row.Length;
     }
 

@@ -40,7 +40,7 @@ internal sealed class Activities(WorkflowStore workflows)
             return;
         }
 
-        workflows.Store.Put(WorkflowTables.Payloads, item.Key.Encode(), EventCoding.Encode(action).Span);
+        StorePayload(instance, item.Key, EventCoding.Encode(action).Span);
         if (heldUntilUnixMs is { } unixMs)
         {
             Work.Delay(item with { Cause = WorkCause.AwaitsStep, LastError = "a step that it compensates still runs" }, unixMs);
@@ -174,6 +174,19 @@ internal sealed class Activities(WorkflowStore workflows)
         return action.Tag(WorkflowTags.TooLate) != "" ? Compensations.Refusal
             : instance.Cancel == CancelStage.Requested && action.Tag(WorkflowTags.Undoes) == "" ? Failed(Cancellation.FailureOf(instance))
             : null;
+    }
+
+    /// <summary>In release 0.6, changed code could use a number twice, which may have left a payload without its item.</summary>
+    private void StorePayload(Instance instance, WorkKey key, ReadOnlySpan<byte> action)
+    {
+        if (instance.IsRevised)
+        {
+            workflows.Store.Insert(WorkflowTables.Payloads, key.Encode(), action);
+        }
+        else
+        {
+            workflows.Store.Put(WorkflowTables.Payloads, key.Encode(), action);
+        }
     }
 
     /// <summary>A retry under the number of a step that was given up takes its place, so that compensations still wait for it.</summary>
