@@ -47,13 +47,19 @@ internal sealed class SharedActor : UntypedActor, IWithTimers
         Writer self;
         try
         {
-            if (SharedRepair.PutAsideIfDamaged(_parts))
+            if (_parts.IsMissing)
+            {
+                _log.Error("{0} was deleted or emptied. Writes that no other member has are lost.", _parts.File);
+                SharedRepair.RecordLoss(_parts);
+            }
+            else if (SharedRepair.PutAsideIfDamaged(_parts))
             {
                 _log.Error("{0} was damaged. It is now {1}, and the other members fill a new one.", _parts.File, _parts.DamagedFile);
             }
 
             using var file = new SharedFile(_parts.File);
             (self, _parts.IsFilled) = (file.Begin(), file.IsFilled());
+            SharedRepair.RecordUse(_parts);
             if (file.WasGreeted())
             {
                 _parts.WasGreeted = true;

@@ -13,7 +13,7 @@ internal static class SharedBackup
     public static List<SideRecord> Read(string path)
     {
         List<SideRecord> records = [];
-        using var file = File.Exists(path) ? new SharedFile(path) : null;
+        using var file = new FileInfo(path) is { Exists: true, Length: > 0 } ? new SharedFile(path) : null;
         while (file?.ReadPage(records is [.., var last] ? last.Name : "") is [_, ..] page)
         {
             records.AddRange(page.Select(row => new SideRecord(SideKind.Shared, row.Key, 0, row.State)));

@@ -30,7 +30,7 @@ internal sealed class SharedGate(SharedParts parts, HeapTally heap) : UntypedAct
 
     protected override void PreStart()
     {
-        if (File.Exists(parts.File))
+        if (File.Exists(parts.File) || parts.IsMissing)
         {
             // Other nodes send at once what this one lacks.
             ReplicatorSerializers.Register((ExtendedActorSystem)Context.System);

@@ -28,8 +28,16 @@ internal sealed record SharedParts(NodeSettings Settings, Func<Configuration> Co
     /// <summary>Whether the copy counts for reads at a majority. A founder's does at once: all writes counted it as a member.</summary>
     public bool Counts => IsFilled || (IsFounder && !WasDamaged);
 
-    /// <summary>An earlier copy was put aside, with writes that it had acknowledged.</summary>
-    public bool WasDamaged => System.IO.File.Exists(DamagedFile);
+    /// <summary>An earlier copy was deleted or put aside, with writes that it had acknowledged.</summary>
+    public bool WasDamaged => IsMissing || System.IO.File.Exists(DamagedFile);
+
+    /// <summary>The node has used a copy, whose file is now deleted or empty.</summary>
+    public bool IsMissing => System.IO.File.Exists(UsedFile) && new FileInfo(File) is not { Exists: true, Length: > 0 };
+
+    /// <summary>An empty file that distinguishes a deleted copy from one that never existed.</summary>
+    public string UsedFile => $"{File}.used";
+
+    public bool HasOtherMembers => Members.Count > 1 || Settings.Join.Count > 0;
 
     public string DamagedFile => $"{File}.damaged";
 

@@ -8,8 +8,7 @@ internal static class SharedRepair
     /// <summary>Returns whether it has moved the file to <see cref="SharedParts.DamagedFile"/>.</summary>
     public static bool PutAsideIfDamaged(SharedParts parts)
     {
-        var hasOthers = parts.Members.Count > 1 || parts.Settings.Join.Count > 0;
-        if (!parts.Settings.Repair.IsAutomatic || !hasOthers || !DiskPath.Exists(parts.File) || !IsDamaged(parts.File))
+        if (!parts.Settings.Repair.IsAutomatic || !parts.HasOtherMembers || !DiskPath.Exists(parts.File) || !IsDamaged(parts.File))
         {
             return false;
         }
@@ -24,6 +23,24 @@ internal static class SharedRepair
         File.Delete($"{parts.File}-shm");
         DiskFlush.FlushFolder(parts.Settings.DataDirectory);
         return true;
+    }
+
+    /// <summary>Treats a deleted copy like a damaged one, so that the new copy counts only once the other members have filled it.</summary>
+    public static void RecordLoss(SharedParts parts)
+    {
+        if (parts.HasOtherMembers)
+        {
+            CreateMarker(parts, parts.DamagedFile);
+        }
+    }
+
+    /// <summary>Call this when the copy exists, and before it acknowledges a write.</summary>
+    public static void RecordUse(SharedParts parts) => CreateMarker(parts, parts.UsedFile);
+
+    private static void CreateMarker(SharedParts parts, string path)
+    {
+        OwnerOnly.OpenFile(path, FileMode.OpenOrCreate).Dispose();
+        DiskFlush.FlushFolder(parts.Settings.DataDirectory);
     }
 
     private static bool IsDamaged(string path)

@@ -59,7 +59,7 @@ internal sealed class SharedTransfer(SharedParts parts, ActorSystem system)
     public async Task<string?> HandOverAsync(NodeId leaving)
     {
         // Members that use shared data say so every few seconds, and then a founder has a file too.
-        if (parts.IsFounder && !File.Exists(parts.File))
+        if (parts.IsFounder && !parts.IsMissing && !File.Exists(parts.File))
         {
             return null;
         }

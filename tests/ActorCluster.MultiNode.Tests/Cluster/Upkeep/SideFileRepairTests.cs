@@ -10,8 +10,11 @@ namespace ActorCluster.MultiNode.Tests.Upkeep;
 [Long]
 public sealed class SideFileRepairTests
 {
-    [Fact]
-    public async Task Damaged_shared_data_is_copied_back_and_counts_only_then()
+    [Theory]
+    [InlineData(10_000)]
+    [InlineData(0)]
+    [InlineData(null)]
+    public async Task Damaged_or_deleted_shared_data_is_copied_back_and_counts_only_then(int? garbageBytes)
     {
         await using var cluster = await FilledCluster.StartAsync(3);
         var (victim, witness, other) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
@@ -19,13 +22,17 @@ public sealed class SideFileRepairTests
         await victim.Node.Shared.Counter("c").IncrementAsync(1, SharedLevel.Majority);
         await cluster.StopAsync();
         var file = DataDirectory.SharedFile(victim.Node.Settings);
-        await File.WriteAllTextAsync(file, new string('x', 10_000));
+        File.Delete(file);
         File.Delete($"{file}-wal");
+        if (garbageBytes is { } length)
+        {
+            await File.WriteAllTextAsync(file, new string('x', length));
+        }
 
         await Task.WhenAll(victim.StartAsync(), other.StartAsync());
         await victim.Node.WhenServing.WaitAsync(ServedNode.Patience);
-        await Eventually.HoldsAsync("the file is put aside", () => File.Exists($"{file}.damaged"));
         Assert.False((await victim.Node.Shared.Counter("c").GetAsync(SharedLevel.Majority)).IsReached);
+        await Eventually.HoldsAsync("the loss is recorded", () => File.Exists($"{file}.damaged"));
 
         await witness.StartAsync();
         await Eventually.HoldsAsync("its copy is filled", () => victim.Node.Replica.SharedParts!.IsFilled);
