@@ -17,6 +17,9 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
     /// <summary>Begins the error of a cancellation. Stored histories hold this text, so it must not change.</summary>
     public const string Canceled = "canceled";
 
+    /// <summary>Records a skip that found its step ended. Stored histories hold this text, so it must not change.</summary>
+    public const string LateSkip = "skipped by hand after the step had ended";
+
     private const int MaxReasonLength = 1000;
 
     /// <summary>Stored histories hold this text, so it must not change.</summary>
@@ -60,6 +63,10 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
                         : Move(saga, open, new StepOutcome.Succeeded(json) { Note = DoneByHand }),
                 (var at, _) when !saga.IsFinal && (FlowRules.StageOf(saga, at) > saga.Step || saga.Flow is { Gate: not SagaWait.None }) =>
                     NotYetAt(saga, step),
+
+                // Without a record, a repeat during compensation would look like a skip of the compensation.
+                (var at, _) when !saga.IsFinal && isOfAction is null && !IsDoneByHand(saga, at) =>
+                    Move(saga, new OpenStep(at, saga.Attempt), new StepOutcome.Mended(LateSkip, default, default)),
                 _ => Already(saga),
             },
             cancellationToken);
@@ -148,7 +155,8 @@ internal sealed class SagaInterventions(IReplica replica, SagaRegistry registry,
         SagaRules.LastCompensation(saga, step)?.Outcome is "succeeded" or "skipped" or "undone";
 
     private static bool IsDoneByHand(SagaState saga, int step) =>
-        saga.History.Any(entry => entry.Step == step && entry is { Compensating: false, Outcome: "succeeded", Error: DoneByHand });
+        saga.History.Any(entry => entry.Step == step
+            && entry is { Compensating: false, Outcome: "succeeded", Error: DoneByHand } or { Outcome: "mended", Error: LateSkip });
 
     private static (int At, Decision? Problem) WhereIs(SagaState saga, string step) =>
         Array.IndexOf([.. saga.Steps], step) is >= 0 and var at

@@ -69,7 +69,8 @@ public sealed record SagaMend
             ?? throw new FormatException($"it has no step '{Step}'; there are {string.Join(", ", saga.Steps)}");
         var direction = FlowRules.IsBeingUndone(saga) ? "compensation" : "action";
         var url = step[direction]?["url"] ?? throw new FormatException($"the {direction} of step '{Step}' is no HTTP call");
-        var wasMended = saga.History.Any(entry => entry.Outcome == "mended" && saga.Steps[entry.Step] == Step);
+        var wasMended = saga.History.Any(entry =>
+            entry is { Outcome: "mended", Error: not SagaInterventions.LateSkip } && saga.Steps[entry.Step] == Step);
         if (wasMended && (string?)url != Url && (string?)step["action"]?["url"] == Url)
         {
             throw new FormatException(

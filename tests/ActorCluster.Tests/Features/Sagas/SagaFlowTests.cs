@@ -191,6 +191,22 @@ public class SagaFlowTests(SagaHost host)
     }
 
     [Fact]
+    public async Task A_repeated_skip_of_a_step_that_had_just_succeeded_does_not_pass_over_the_compensation()
+    {
+        var id = await host.StartAsync($"{Reserve.Replace("release", "release?code=503&after=600")},{Go},{Refused}");
+        await host.WaitsAsync(id, "signal");
+        Assert.Equal(SagaStatus.Running, await Sagas.SkipAsync(id, "reserve"));
+        Assert.Equal(SagaStatus.Running, await Sagas.SkipAsync(id, "reserve"));
+        await Sagas.SignalAsync(id, "go");
+        await host.UntilAsync(id, saga => saga.History[^1].Outcome is "retry" or "refused");
+
+        await RefusedAsync("--undone reserve", Sagas.SkipAsync(id, "reserve"));
+
+        Assert.Equal(SagaStatus.Compensated, await Sagas.RetryAsync(id, undone: "reserve"));
+        Assert.Single((await host.EndAsync(id)).History, entry => entry.Outcome == "mended");
+    }
+
+    [Fact]
     public async Task A_repeated_skip_does_not_pass_over_a_compensation_that_is_stuck()
     {
         var reserve = Reserve.Replace("/reserve", "/reserve?code=503&after=600").Replace("/release", "/{outputs.reserve.id}");

@@ -44,7 +44,8 @@ internal sealed class InitialState<TState>(StateJson<TState> json)
 
         var written = json.Write(state);
         var restored = StateValues.With(written, stored);
-        if (context.History.Any(entry => entry.Outcome == "mended" && !entry.Error.StartsWith(Recorded, StringComparison.Ordinal)))
+        if (context.History.Any(entry => entry is { Outcome: "mended", Error: not SagaInterventions.LateSkip }
+            && !entry.Error.StartsWith(Recorded, StringComparison.Ordinal)))
         {
             // A new input may give a value that was a default, or one from which a default is derived.
             restored = StateValues.With(written, StateValues.Pick(restored, Generated(state, written, json.Read<TState>(context.Input))));
