@@ -65,6 +65,11 @@ internal sealed class TableDonor : IDisposable
         try
         {
             SqliteDatabase.CopyFile(_databaseFile, Scratch);
+            if (SqliteDamage.IsConfirmed(Scratch))
+            {
+                return new(null, $"its {Path.GetFileName(_databaseFile)} is damaged");
+            }
+
             return new(new FileStream(Scratch, FileMode.Open, FileAccess.Read, FileShare.Delete), null);
         }
         catch (Exception cause) when (cause is SqliteException or IOException or UnauthorizedAccessException)
