@@ -125,6 +125,7 @@ internal sealed class LogScope
         public static readonly object StopAll = new();
 
         private readonly List<IActorRef> _actors = [];
+        private readonly List<IActorRef> _stillNamed = [];
         private bool _isStopping;
 
         protected override void OnReceive(object message)
@@ -136,6 +137,9 @@ internal sealed class LogScope
                     break;
                 case Terminated gone:
                     _actors.Remove(gone.ActorRef);
+                    _stillNamed.Add(gone.ActorRef);
+                    break;
+                case ActorIdentity:
                     break;
                 default:
                     _isStopping = true;
@@ -143,9 +147,21 @@ internal sealed class LogScope
                     break;
             }
 
-            if (_isStopping && _actors.Count == 0)
+            if (!_isStopping || _actors.Count > 0)
+            {
+                return;
+            }
+
+            // The guardian frees a name only when it handles the actor's end. The space's next scope needs the same names.
+            var guardian = (ActorRefWithCell)Context.Parent;
+            _stillNamed.RemoveAll(actor => !actor.Equals(guardian.GetSingleChild(actor.Path.Name)));
+            if (_stillNamed.Count == 0)
             {
                 Context.Stop(Self);
+            }
+            else
+            {
+                guardian.Tell(new Identify(null), Self);
             }
         }
 

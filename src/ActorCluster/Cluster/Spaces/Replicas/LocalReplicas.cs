@@ -19,6 +19,7 @@ internal sealed class LocalReplicas
     private readonly List<Task> _retiring = [];
     private readonly IdleCollection _collection = new();
     private (SpacePlan? Plan, bool IsConfirmed) _followed;
+    private Dictionary<ulong, Task> _predecessors = [];
     private int _retirements = 1;
     private volatile int _retirementsToClean;
     private int _cleanedRetirements;
@@ -128,7 +129,7 @@ internal sealed class LocalReplicas
     {
         var held = plan.Spaces.Where(space => space.Layout.Cluster == Root.ClusterId && space.Layout.At(Root.Name) is not null)
             .ToDictionary(space => space.Layout.Group, space => (Space: space, Folder: FolderOf(space, space.Layout.At(Root.Name)!.Value)));
-        Dictionary<ulong, Task> stopping = [];
+        _predecessors = _predecessors.Where(each => !each.Value.IsCompleted).ToDictionary();
         foreach (var (group, hosted) in _byGroup)
         {
             var (space, folder) = held.GetValueOrDefault(group);
@@ -146,13 +147,13 @@ internal sealed class LocalReplicas
 
                 _stopping[hosted] = true;
                 _byGroup.TryRemove(group, out _);
-                _retiring.Add(stopping[group] = RetireAsync(hosted));
+                _retiring.Add(_predecessors[group] = RetireAsync(hosted));
             }
         }
 
         foreach (var (group, (space, folder)) in held.Where(each => Find(each.Key) is null && (isConfirmed || each.Value.Folder.IsLive)))
         {
-            _byGroup[group] = new(_spaces, space, folder, stopping.GetValueOrDefault(group, Task.CompletedTask), lifetime);
+            _byGroup[group] = new(_spaces, space, folder, _predecessors.GetValueOrDefault(group, Task.CompletedTask), lifetime);
         }
     }
 
