@@ -54,6 +54,11 @@ public sealed record RaftOptions(
     /// </summary>
     internal int PriorityTransferDelayTicks => 5 * MaxElectionTimeoutTicks;
 
+    /// <summary>
+    /// Whether a leader may promote a learner in a configuration. Data that the voters keep beside the log can delay that.
+    /// </summary>
+    internal Func<Configuration, bool> MayAddVoter { get; init; } = static _ => true;
+
     /// <summary>A member's priority.</summary>
     public int PriorityOf(NodeId member) => Priorities.GetValueOrDefault(member);
 

@@ -113,12 +113,15 @@ internal sealed class SeededMembers
 
     private void Watch(SeededNode node)
     {
-        var disk = _disks[node.Name.Name] = PersistedState.Of(node.Disk.Stored.Select(stored => (JournalEvent)stored.Event));
+        var disk = _disks[node.Name.Name] = PersistedState.Of(node.Disk.Stored.Select(stored => stored.Event).OfType<JournalEvent>());
         node.Disk.Rebuilt = () => Watch(node);
         node.Disk.Written = stored =>
         {
-            disk.Apply((JournalEvent)stored.Event);
-            _onDisk(node.Name.Name, (JournalEvent)stored.Event);
+            if (stored.Event is JournalEvent written)
+            {
+                disk.Apply(written);
+                _onDisk(node.Name.Name, written);
+            }
         };
     }
 }

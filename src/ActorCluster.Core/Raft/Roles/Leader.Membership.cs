@@ -71,6 +71,11 @@ public sealed partial class Leader
                 $"of {string.Join(",", joint.Voters)} too few would be left to decide: {string.Join(", ", silent)} cannot be reached");
         }
 
+        if (change is Promote && planned.Next is not null && !Member.Options.MayAddVoter(Member.Configuration))
+        {
+            return (null, ChangeRefusal.AnotherUnderWay, "a majority of the voters has not yet confirmed that it has all registers");
+        }
+
         return planned;
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.ComponentModel;
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
+using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Failure = ActorCluster.Machine.Wire.Failure;
@@ -36,7 +37,26 @@ internal sealed class RegisterService(RequestSettings limits)
 
     internal IActorRef Actor => _actor;
 
+    /// <summary>The era in which a majority has all registers; null while that is not known. Written by the actor.</summary>
+    internal Era? MovedTo { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+
     internal void Connect(IActorRef actor) => _actor = actor;
+
+    /// <summary>
+    /// Whether a majority of the voters has all registers. Without this wait, n1 could grow to n1, n2 and n3 before it has copied any.
+    /// The majority n2 and n3 would then conclude that there are no registers, and allow the removal of n1.
+    /// </summary>
+    internal bool MayAddVoter(Configuration members)
+    {
+        if (members.Voters.Count == 1 || (MovedTo is { } era && era.HasSameVoters(Era.Of(era.Index, members))))
+        {
+            return true;
+        }
+
+        // The actor ignored the last change if this node was not serving yet.
+        _actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);
+        return false;
+    }
 
     /// <summary>
     /// Whether no register depends on voters that were members before the last change. Waits for that as long as a request may take.

@@ -33,7 +33,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private readonly Replica _replica;
     private readonly Proposer _rules;
     private readonly TimeSpan _began;
-    private LogIndex _followed;
+    private Era? _followed;
     private IActorRef? _acceptor;
     private TimeSpan _acceptorFrom;
     private int _acceptors;
@@ -141,14 +141,15 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             return;
         }
 
-        if (eras[^1].Index > _followed)
+        var followed = _followed?.Index ?? LogIndex.Zero;
+        if (eras[^1].Index > followed)
         {
-            foreach (var era in eras.Where(era => era.Index > _followed))
+            foreach (var era in eras.Where(era => era.Index > followed))
             {
                 Step(new ProposerInput.Configured(era));
             }
 
-            _followed = eras[^1].Index;
+            _followed = eras[^1];
         }
 
         if (eras[^1].Index > FirstEra && !_rules.IsMoved && _replica.View.Member.Leader == _replica.Settings.Name)
@@ -308,6 +309,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private void EndMoves()
     {
+        _replica.RegisterService.MovedTo = _rules.IsMoved ? _followed : null;
         if (_moves.Count > 0 && _rules.IsMoved)
         {
             _moves.ForEach(moved => moved.TrySetResult(true));

@@ -25,6 +25,7 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
         var actor = replica.Scope.ActorOf(ActorProps.Of(() => new RegistersActor(replica)), RegistersActor.Name);
         registers.Connect(actor);
         replica.View.ErasChanged = () => actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);
+        replica.View.MayAddVoter = registers.MayAddVoter;
         replica.Scope.Events.Subscribe(actor, typeof(LeadershipChanged));
         replica.Scope.OnStop(registers.Close);
     }

@@ -57,6 +57,9 @@ internal sealed class NodeView(NodeId name)
     /// <summary>Called after <see cref="Eras"/> has changed.</summary>
     public Action? ErasChanged { get; set; }
 
+    /// <inheritdoc cref="RaftOptions.MayAddVoter"/>
+    public Func<Configuration, bool> MayAddVoter { get; set; } = static _ => true;
+
     /// <summary>Written by the member's actor.</summary>
     public MemberPart Member
     {

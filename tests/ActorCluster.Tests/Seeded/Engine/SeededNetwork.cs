@@ -20,6 +20,9 @@ internal sealed class SeededNetwork(SeededLoop loop)
 
     public NetworkProfile Profile { get; set; } = NetworkProfile.Good;
 
+    /// <summary>Chooses messages that are lost on every link.</summary>
+    public Func<SeededParcel, bool>? Loses { get; set; }
+
     public bool IsWhole => _cuts.Count == 0;
 
     public void Listen(SeededEndpoint endpoint) => _listening[endpoint.Address.ToString()] = endpoint;
@@ -71,7 +74,7 @@ internal sealed class SeededNetwork(SeededLoop loop)
         }
 
         var link = (from.Process.Name, target.Process.Name);
-        if (_cuts.Contains(link) || loop.Random.Next(1000) < Profile.DropPerMille)
+        if (_cuts.Contains(link) || Loses?.Invoke(parcel) == true || loop.Random.Next(1000) < Profile.DropPerMille)
         {
             loop.Trace.Say(link.Item1, $"loses a message to {link.Item2}: {parcel.Manifest}");
             return;

@@ -71,7 +71,11 @@ internal sealed class RuleRunner(RoleParts parts)
         _ledger.Begin(newest);
         _journal = begin.Journal;
         parts.View.Staleness = new StalenessTracker(parts.Scheduler, settings.Raft.Tick, settings.Raft.Time);
-        var options = settings.Raft.Options with { Priorities = settings.Priorities };
+        var options = settings.Raft.Options with
+        {
+            Priorities = settings.Priorities,
+            MayAddVoter = members => parts.View.MayAddVoter(members),
+        };
         Role = Core.Raft.Raft.Start(settings.Name, begin.State, newest, options, begin.Seed, begin.IsNew);
         _earlierWrites += _gate.Disk.IssuedWrites;
         _gate = new PersistGate(Role.Disk);
