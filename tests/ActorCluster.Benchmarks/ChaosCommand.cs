@@ -67,8 +67,8 @@ internal static class ChaosCommand
             var broken = await StrikeAsync(cluster, load, fault, random);
             try
             {
-                broken ??= await side.StopAndJudgeAsync() ?? await actor.StopAndJudgeAsync() ?? await orders.StopAndJudgeAsync();
-                broken ??= await kafka.StopAndJudgeAsync();
+                broken ??= await Verdicts.FirstBrokenAsync(
+                    side.StopAndJudgeAsync(), actor.StopAndJudgeAsync(), orders.StopAndJudgeAsync(), kafka.StopAndJudgeAsync());
             }
             catch (Client.ActorClusterException gaveUp)
             {

@@ -12,7 +12,7 @@ internal sealed class TransactionLoad
 {
     public const int Copies = 2;
 
-    private const int RecordsOfTransaction = 20;
+    private const int RecordsOfTransaction = 100;
     private const int AbortsEvery = 5;
 
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(100);

@@ -27,8 +27,9 @@ public sealed class SqlJournalChaosTests
             await cluster.WhenServingAsync();
             await keys.WhenWritingAsync();
 
-            Assert.Null(await keys.StopAndJudgeAsync() ?? await side.StopAndJudgeAsync() ?? await actor.StopAndJudgeAsync());
-            Assert.Null(await orders.StopAndJudgeAsync() ?? await kafka.StopAndJudgeAsync());
+            Assert.Null(await keys.StopAndJudgeAsync());
+            Assert.Null(await Verdicts.FirstBrokenAsync(
+                side.StopAndJudgeAsync(), actor.StopAndJudgeAsync(), orders.StopAndJudgeAsync(), kafka.StopAndJudgeAsync()));
         }
     }
 }
