@@ -4,9 +4,9 @@ using Confluent.Kafka;
 namespace ActorCluster.MultiNode.Tests.Faults;
 
 /// <summary>
-/// An idempotent Kafka producer, and a group in which one member keeps leaving and joining. Each partition must hold the numbers from 0
-/// once and in order, the group must get all of them, and no committed offset may go back. A <see cref="TransactionLoad"/>
-/// copies the records meanwhile.
+/// An idempotent Kafka producer, and a group in which one member keeps leaving and joining. Each partition must hold the acknowledged
+/// numbers once and in order, and none that the client calls unstored. The group must get all of them, and no committed offset may go
+/// back. A <see cref="TransactionLoad"/> copies the records meanwhile.
 /// </summary>
 internal sealed class KafkaLoad
 {
@@ -21,7 +21,8 @@ internal sealed class KafkaLoad
     private readonly FaultCluster _cluster;
     private readonly string _name;
     private readonly ConcurrentQueue<string> _broken = [];
-    private readonly ConcurrentDictionary<(int Partition, long Offset), bool> _consumed = [];
+    private readonly ConcurrentDictionary<(int Partition, long Offset), int> _consumed = [];
+    private readonly ConcurrentQueue<DeliveryReport<Null, int>> _reports = [];
     private readonly long[] _committed = new long[Partitions];
     private readonly TransactionLoad _copying;
     private readonly Task _producing;
@@ -37,6 +38,7 @@ internal sealed class KafkaLoad
         _consuming = Task.WhenAll(Run(() => Consume(int.MaxValue)), Run(() => Consume(RecordsOfVisit)), Run(WatchCommits));
     }
 
+    /// <summary>The records that were stored when the producer had ended.</summary>
     public int Count { get; private set; }
 
     public int Consumed => _consumed.Count;
@@ -57,6 +59,7 @@ internal sealed class KafkaLoad
     {
         _stopsProducing = true;
         await _producing;
+        Count = CountStored();
         using var pace = new PeriodicTimer(Moment);
         for (var left = Patience; left > TimeSpan.Zero && _committed.Sum() < Count && _broken.IsEmpty; left -= Moment)
         {
@@ -65,9 +68,9 @@ internal sealed class KafkaLoad
 
         _stopsConsuming = true;
         await _consuming;
+        CheckReports();
         var ofTransactions = await _copying.StopAndJudgeAsync(Count, Patience);
-        using var reader = Consumer();
-        var stored = All.Sum(partition => reader.QueryWatermarkOffsets(partition, Patience).High.Value);
+        var stored = CountStored();
         var counts = $"of {Count} Kafka records, {stored} are stored, {Consumed} consumed and {_committed.Sum()} committed";
         var isWhole = _broken.IsEmpty && (stored, Consumed, _committed.Sum()) == (Count, Count, Count);
         return isWhole ? ofTransactions : string.Join('\n', _broken.Take(FailuresShown).Append(counts));
@@ -99,22 +102,43 @@ internal sealed class KafkaLoad
         var config = new ProducerConfig(Common(_cluster)) { EnableIdempotence = true };
         using var producer = _cluster.Inside(() => new ProducerBuilder<Null, int>(config).Build());
         using var pace = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
-        for (; await pace.WaitForNextTickAsync() && !_stopsProducing; Count++)
+        for (var sent = 0; await pace.WaitForNextTickAsync() && !_stopsProducing; sent++)
         {
-            producer.Produce(new TopicPartition(_name, Count % Partitions), new() { Value = Count / Partitions }, CheckReport);
+            producer.Produce(new TopicPartition(_name, sent % Partitions), new() { Value = sent / Partitions }, _reports.Enqueue);
         }
 
         await Run(() => Require(producer.Flush(Patience) == 0, "the Kafka producer has records that are never acknowledged"));
     }
 
+    private int CountStored()
+    {
+        using var reader = Consumer();
+        return All.Sum(partition => (int)reader.QueryWatermarkOffsets(partition, Patience).High.Value);
+    }
+
     /// <summary>
     /// If a batch times out and the next one succeeds, librdkafka knows from the sequence numbers that both are stored. It then reports
-    /// the first without an offset. The consumers check the offset of every record.
+    /// the first without an offset. If a full disk refuses its repeat instead, the client reports it as possibly stored.
     /// </summary>
-    private void CheckReport(DeliveryReport<Null, int> sent)
+    private void CheckReports()
     {
-        var isInPlace = sent.Offset == sent.Value || sent.Offset == Offset.Unset;
-        Require(!sent.Error.IsError && isInPlace, $"record {sent.Value} got {sent.TopicPartitionOffsetError}");
+        Dictionary<(int Partition, int Value), long> offsets = [];
+        foreach (var ((partition, offset), value) in _consumed)
+        {
+            var before = _consumed.GetValueOrDefault((partition, offset - 1), -1);
+            Require(before < value, $"partition {partition} has record {value} after {before}");
+            offsets[(partition, value)] = offset;
+        }
+
+        foreach (var sent in _reports)
+        {
+            var isStored = offsets.TryGetValue((sent.Partition, sent.Value), out var offset);
+            var isTrue = sent.Error.IsError
+                ? sent.Error.Code == ErrorCode.PolicyViolation && (!isStored || sent.Status == PersistenceStatus.PossiblyPersisted)
+                : isStored && (sent.Offset == offset || sent.Offset == Offset.Unset);
+            var place = isStored ? $"at {offset}" : "missing";
+            Require(isTrue, $"record {sent.Value} got {sent.TopicPartitionOffsetError} ({sent.Status}), and is {place}");
+        }
     }
 
     private void Consume(int recordsOfVisit)
@@ -127,8 +151,9 @@ internal sealed class KafkaLoad
             {
                 if (Retried(() => consumer.Consume(Moment)) is { } record)
                 {
-                    Require(record.Offset == record.Message.Value, $"{record.TopicPartitionOffset} has record {record.Message.Value}");
-                    (_consumed[(record.Partition, record.Offset)], left) = (true, left - 1);
+                    var first = _consumed.GetOrAdd((record.Partition, record.Offset), record.Message.Value);
+                    Require(first == record.Message.Value, $"{record.TopicPartitionOffset} had {first}, and then {record.Message.Value}");
+                    left--;
                     if (left % RecordsOfCommit != 0)
                     {
                         continue;
