@@ -15,8 +15,9 @@ internal sealed class UpkeepFeature : ServedFeature
         if (!replica.IsSimulated || replica.Settings.Repair.IsAutomatic)
         {
             SelfRepair? repair = null;
-            runner.Add(BackgroundTask.Every(
-                Second, "the repair of files", TaskRole.Replica, stopping => (repair ??= new(replica, stopping)).RunOnceAsync()));
+            var repairing = BackgroundTask.Every(
+                Second, "the repair of files", TaskRole.Replica, stopping => (repair ??= new(replica, stopping)).RunOnceAsync());
+            runner.Add(repairing with { ChangesFiles = true });
         }
 
         if (replica.Log.Disk is not { } disk)
@@ -31,6 +32,7 @@ internal sealed class UpkeepFeature : ServedFeature
         runner.Add(BackgroundTask.Every(3 * Second, "the erasure", TaskRole.Replica, OfState(erasure.RunOnceAsync)) with
         {
             Retry = new(3 * Second, 30 * Second),
+            ChangesFiles = true,
         });
         runner.Add(BackgroundTask.Every(
             replica.Settings.Repair.CompareEvery, "the comparison of states", TaskRole.Replica, _ => StateHash.CompareAsync(replica)));

@@ -13,6 +13,9 @@ internal sealed class BackgroundRunner
     /// <summary>A thousand webhooks can fail for one reason.</summary>
     private const int MaxWarnings = 10;
 
+    /// <summary>A run may be waiting for an actor that has stopped.</summary>
+    private static readonly TimeSpan LastRunTimeout = TimeSpan.FromSeconds(2);
+
     private readonly LogScope _scope;
     private readonly IActorRef _listener;
     private readonly Lock _gate = new();
@@ -80,6 +83,16 @@ internal sealed class BackgroundRunner
         }
 
         _scope.Events.Subscribe(_listener, typeof(T));
+    }
+
+    /// <summary>After the actors have stopped, waits for the last runs of the tasks that change files.</summary>
+    public async Task WhenFilesRestAsync()
+    {
+        var ended = Task.WhenAll(All.Where(task => task.Declaration.ChangesFiles).Select(task => task.WhenEnded));
+        if (!ended.IsCompleted && _scope.System.Scheduler is SleepingScheduler)
+        {
+            await Task.WhenAny(ended, Task.Delay(LastRunTimeout));
+        }
     }
 
     /// <summary>Names the tasks that keep failing.</summary>

@@ -45,6 +45,9 @@ internal sealed record BackgroundTask(string Name, TaskRole Role, Func<Cancellat
     /// </summary>
     public bool FollowsTestClock { get; init; }
 
+    /// <summary>Whether a stopping replica keeps its folder until the current run has returned.</summary>
+    public bool ChangesFiles { get; init; }
+
     /// <summary>A task that pauses before each run.</summary>
     public static BackgroundTask Every(TimeSpan pause, string name, TaskRole role, Func<CancellationToken, Task> work) =>
         new(name, role, cancellation => ThenAsync(work(cancellation), NextRun.After(pause)))

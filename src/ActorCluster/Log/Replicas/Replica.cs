@@ -199,6 +199,7 @@ internal sealed class Replica : IReplica
         using (Setup.Snapshots.Stores)
         {
             await Log.Mark!.RunAsync(Scope.WhenStopped);
+            await Background.WhenFilesRestAsync();
             await Task.WhenAll(_folderUsers.Select(whenClosed => whenClosed()));
         }
     }
