@@ -40,6 +40,11 @@ internal static class ClusterApi
     {
         var brokers = await FindBrokersAsync(session);
         var only = Find(request.Key);
+        if (request.Type == CoordinatorType.Transaction && only.Error == KafkaError.None)
+        {
+            await session.Offsets.ResumeAsync(request.Key);
+        }
+
         return new(only.Error, only.Message, only.Id, only.Host, only.Port, Array.ConvertAll(request.Keys, Find));
 
         Coordinator Find(string key)

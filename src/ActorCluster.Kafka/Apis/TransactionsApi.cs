@@ -53,7 +53,7 @@ internal static class TransactionsApi
         var outcome = await ExecuteAsync(session, extend, fencedSince: 2);
         if (outcome.Error == KafkaError.None)
         {
-            session.Offsets.Expect(request.Id, outcome.Index);
+            session.Offsets.Expect(outcome.Transaction!);
         }
 
         return new(outcome.Error);

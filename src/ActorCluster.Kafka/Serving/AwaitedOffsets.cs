@@ -10,41 +10,50 @@ namespace ActorCluster.Kafka.Serving;
 /// </summary>
 internal sealed class AwaitedOffsets(Cluster cluster, Action abort, CancellationToken closed)
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
 
-    /// <summary>The entry that has added the group; 0 if no offsets are awaited.</summary>
-    private long _index;
+    /// <summary>Null if no offsets are awaited.</summary>
+    private volatile Transaction? _awaited;
 
-    public void Expect(string id, long index)
+    public void Expect(Transaction transaction)
     {
-        Volatile.Write(ref _index, index);
-        WatchAsync(id, index).Observe("the wait for a transaction's offsets", cluster.Replica.System.Log);
+        _awaited = transaction;
+        WatchAsync(transaction).Observe("the wait for a transaction's offsets", cluster.Replica.System.Log);
     }
 
-    public void Forget() => Volatile.Write(ref _index, 0);
-
-    private async Task WatchAsync(string id, long index)
+    /// <summary>A producer looks for its coordinator. It may have lost the connection on which it added the group.</summary>
+    public async Task ResumeAsync(string id)
     {
-        bool? areMissing = null;
-        while (areMissing is null)
+        if (await cluster.ReadAsync(new SendingOffsetsQuery(id), Consistency.Local, closed) is { } transaction)
+        {
+            Expect(transaction);
+        }
+    }
+
+    public void Forget() => _awaited = null;
+
+    private async Task WatchAsync(Transaction seen)
+    {
+        bool? isStalled = null;
+        while (isStalled is null)
         {
             await Task.Delay(Patience, closed);
-            areMissing = Volatile.Read(ref _index) == index ? await AreMissingAsync(id, index) : false;
+            isStalled = ReferenceEquals(_awaited, seen) ? await IsStalledAsync(seen) : false;
         }
 
-        if (areMissing.Value && Volatile.Read(ref _index) == index)
+        if (isStalled.Value && ReferenceEquals(_awaited, seen))
         {
             abort();
         }
     }
 
     /// <returns>Null while there is no leader. The producer could not find a coordinator then.</returns>
-    private async Task<bool?> AreMissingAsync(string id, long index)
+    private async Task<bool?> IsStalledAsync(Transaction seen)
     {
         try
         {
-            var (transaction, _) = await cluster.ReadAsync(new TransactionQuery(id), closed);
-            return transaction?.OffsetsIndex < index;
+            return await cluster.ReadAsync(new SendingOffsetsQuery(seen.Id), closed) is { } now
+                && (now.HasTimedOut || (now.SinceUnixMs, now.OffsetsIndex) == (seen.SinceUnixMs, seen.OffsetsIndex));
         }
         catch (KafkaException refusal) when (refusal.IsTransient)
         {

@@ -97,6 +97,9 @@ internal sealed class TransactionLoad
     private void Work(int[] partitions)
     {
         var config = new ProducerConfig(KafkaLoad.Common(_cluster)) { TransactionalId = $"{Output}-{partitions[0]}" };
+
+        // As the manual advises. By default librdkafka drops all brokers in an outage, and can then hang in a call.
+        config.Set("metadata.recovery.strategy", "none");
         while (!_ended.IsCancellationRequested)
         {
             try

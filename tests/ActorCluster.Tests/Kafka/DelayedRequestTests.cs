@@ -69,6 +69,20 @@ public sealed class DelayedRequestTests : IAsyncLifetime
         Assert.Equal(("ab", 1), await CommittedAsync());
     }
 
+    [Fact, Long]
+    public async Task A_producer_that_sends_no_offsets_loses_its_connections_but_not_its_transaction()
+    {
+        using var asking = new KafkaSocket(_port);
+        await asking.CallAsync<FindCoordinatorResponse>(10, 2, new FindCoordinatorRequest("a", CoordinatorType.Transaction, []));
+
+        await Task.WhenAll(Current.WhenClosedAsync(), asking.WhenClosedAsync());
+
+        using var next = new KafkaSocket(_port);
+        await next.CallAsync<ApiVersionsResponse>(18, 0, new ApiVersionsRequest());
+        Assert.Equal([None], await StageAsync(next));
+        Assert.Equal([None], await EndAsync(next, commits: true));
+    }
+
     private static async Task<IEnumerable<T>> SendAsync<T>(KafkaSocket socket, short key, object request, int times = 1) =>
         (await socket.RepeatAsync(key, version: 3, request, typeof(T), times)).Cast<T>();
 

@@ -33,6 +33,8 @@ internal sealed class KafkaSocket(int port) : IDisposable
         return await Enumerable.Range(0, times).InTurnAsync(_ => ReceiveAsync(header, responseType));
     }
 
+    public Task WhenClosedAsync() => Assert.ThrowsAnyAsync<IOException>(() => ReadAsync(1));
+
     public void Dispose() => _socket.Dispose();
 
     private async Task<object> ReceiveAsync(RequestHeader header, Type responseType)

@@ -49,6 +49,8 @@ internal sealed record Transaction(string Id, ProducerEpoch Producer, long Timeo
 
     public bool IsOpen => State == TransactionState.Ongoing;
 
+    public bool HasTimedOut => State == TransactionState.CompleteAbort && Previous != ProducerEpoch.None && TurnIndex == 0;
+
     /// <summary>When it times out, or is forgotten.</summary>
     public long DueUnixMs => SinceUnixMs + (IsOpen ? TimeoutMs : KeepIdleMs);
 

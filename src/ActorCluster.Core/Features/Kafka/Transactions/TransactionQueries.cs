@@ -26,6 +26,16 @@ internal sealed record TransactionQuery(string Id) : KafkaQuery<(Transaction? Tr
     }
 }
 
+/// <summary>Finds a transaction only if its producer may be sending offsets: it has a group, or may have had one at its timeout.</summary>
+internal sealed record SendingOffsetsQuery(string Id) : KafkaQuery<Transaction?>
+{
+    protected override QueryResult Find(RuleContext context)
+    {
+        var table = context.Open<TransactionTable>();
+        return Now(table.Find(Id) is { } found && (found.HasTimedOut || table.HasGroups(found.Producer.Id)) ? found : null);
+    }
+}
+
 internal sealed record TransactionsQuery(Func<Transaction, bool> Matches, int Limit) : KafkaQuery<Transaction[]>
 {
     protected override QueryResult Find(RuleContext context) =>

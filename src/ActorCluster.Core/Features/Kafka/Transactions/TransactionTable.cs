@@ -95,6 +95,8 @@ internal sealed class TransactionTable(RuleContext context) : IStatePart<Transac
 
     public bool Has(long producer, string group) => Store.Get(Groups, KeyOf(producer).Text(group)) is not null;
 
+    public bool HasGroups(long producer) => Store.RowsWithPrefix(Groups, KeyOf(producer)).Any();
+
     public void Stage(long producer, string group, PartitionCommit commit)
     {
         var row = new RecordWriter();
