@@ -2,6 +2,7 @@ using System.Reflection;
 using ActorCluster.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 using Xunit;
+using Xunit.Sdk;
 
 namespace ActorCluster.Tests.EntityFrameworkCore;
 
@@ -27,15 +28,19 @@ public sealed class PostgresTests : DatabaseTest
     [MemberData(nameof(SharedTests))]
     public async Task A_test_of_SQLite_passes_here_too(string name)
     {
-        var test = (DatabaseTest)Activator.CreateInstance(Shared[name].DeclaringType!, _node)!;
-        test.Connection = _server.NewDatabase();
-        try
+        var method = Shared[name];
+        foreach (var arguments in method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method)).DefaultIfEmpty())
         {
-            await (Task)Shared[name].Invoke(test, null)!;
-        }
-        finally
-        {
-            await test.DisposeAsync();
+            var test = (DatabaseTest)Activator.CreateInstance(method.DeclaringType!, _node)!;
+            test.Connection = _server.NewDatabase();
+            try
+            {
+                await (Task)method.Invoke(test, arguments)!;
+            }
+            finally
+            {
+                await test.DisposeAsync();
+            }
         }
     }
 
