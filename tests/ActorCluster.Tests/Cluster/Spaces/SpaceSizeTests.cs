@@ -49,6 +49,9 @@ public sealed class SpaceSizeTests : IAsyncLifetime
     {
         await StartAsync("spaces.sleep-after = 1s");
         await FillAsync();
+
+        // Workflows that wait for a worker keep their space awake.
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(i => ExecuteAsync(new SuspendWorkflow($"w{i}", null))));
         await WhenAsleepAsync();
 
         await Eventually.HoldsAsync("the list has its size", async () =>
