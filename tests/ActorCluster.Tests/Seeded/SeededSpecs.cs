@@ -22,14 +22,17 @@ public sealed class SeededSpecs(ITestOutputHelper output)
     {
         var clock = Stopwatch.StartNew();
         var results = new List<SeededResult>();
-        for (var seed = 1; seed <= Seeds; seed++)
+
+        // A crashed leader is seldom away for long enough to need a snapshot.
+        var seeds = scenario == SeededScenario.LeaderCrash ? Seeds * 3 / 2 : Seeds;
+        for (var seed = 1; seed <= seeds; seed++)
         {
             var result = SeededRun.Run(scenario, seed);
             Assert.True(result.Failure is null, $"seed {seed}: {result.Failure}");
             results.Add(result);
         }
 
-        output.WriteLine($"{Seeds / clock.Elapsed.TotalSeconds:F1} seeds a second; {SeededSummary.Of(results)}");
+        output.WriteLine($"{seeds / clock.Elapsed.TotalSeconds:F1} seeds a second; {SeededSummary.Of(results)}");
         if (!Tier.Current.IsLong)
         {
             return; // A few seeds do not meet the rarer situations.
