@@ -28,7 +28,7 @@ internal static class DamageFaults
             var files = nodes.SelectMany(node => names.Select(name => Path.Combine(node.DataFolder, name)));
             foreach (var file in files.Where(File.Exists))
             {
-                // Rows of read models have no checksums, so a flipped bit there would go unnoticed.
+                // A node copies a missing file. After damage that it finds later, it rebuilds, and lacks the events that are gone.
                 var isTables = file.EndsWith(".db");
                 (isTables ? FileDamage.Missing : (FileDamage)target.Random.Next(3)).Inflict(file);
             }

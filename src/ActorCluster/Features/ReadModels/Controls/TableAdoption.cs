@@ -122,6 +122,9 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, I
                 return why;
             }
 
+            // The donor may run an earlier release.
+            TablesCopy.AddChecksums(scratch, log);
+
             // A write-ahead log of the lost file must not be applied to this one.
             SqliteDatabase.DeleteFiles(databaseFile);
             File.Move(scratch, databaseFile);

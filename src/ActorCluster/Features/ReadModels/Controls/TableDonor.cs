@@ -64,8 +64,7 @@ internal sealed class TableDonor : IDisposable
 
         try
         {
-            SqliteDatabase.CopyFile(_databaseFile, Scratch);
-            if (SqliteDamage.IsConfirmed(Scratch))
+            if (!TablesCopy.Make(_databaseFile, Scratch) || SqliteDamage.IsConfirmed(Scratch))
             {
                 return new(null, $"its {Path.GetFileName(_databaseFile)} is damaged");
             }

@@ -69,6 +69,7 @@ internal sealed class SqliteQuery(string? file, SqlRequest request) : IQuerySess
             DataSource = file ?? ":memory:",
             Mode = SqliteOpenMode.ReadOnly,
             Pooling = false,
+            Vfs = ChecksumVfs.Name,
             DefaultTimeout = (int)Math.Ceiling(request.Timeout.TotalSeconds),
         }.ToString());
         _connection.Open();

@@ -57,7 +57,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
             catch (SqliteException damage) when (SqliteDamage.IsReportedBy(damage))
             {
                 Close();
-                if (!SqliteDamage.IsConfirmed(file))
+                if (!TablesCheck.IsDamaged(file))
                 {
                     throw;
                 }
@@ -97,7 +97,8 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
             }
             catch (SqliteException damage) when (SqliteDamage.IsReportedBy(damage))
             {
-                // Either file may be the damaged one, and the other costs less.
+                // Either file may be the damaged one. The other costs less, and the next write checks this one.
+                Suspect(damage);
                 Close();
                 DeleteFiles(other);
                 throw;
@@ -162,22 +163,6 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
 
     public static void DeleteFiles(string database) => Array.ForEach([$"{database}-wal", $"{database}-shm", database], File.Delete);
 
-    /// <summary>Copies a database page by page, as it is at one moment. Its writer goes on meanwhile.</summary>
-    public static void CopyFile(string database, string target)
-    {
-        // A copy that fills the disk would stop the journal.
-        var source = new FileInfo(database);
-        var (needed, free) = (source.Length + (source.Length / 10), new DriveInfo(source.DirectoryName!).AvailableFreeSpace);
-        if (free < needed)
-        {
-            throw new IOException($"it has no room for a copy: it needs {needed} bytes, and {free} are free");
-        }
-
-        using var from = Connect(database, SqliteOpenMode.ReadOnly);
-        using var to = Connect(target, SqliteOpenMode.ReadWriteCreate);
-        from.BackupDatabase(to);
-    }
-
     public override void Dispose()
     {
         lock (_gate)
@@ -234,7 +219,13 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
 
     internal static SqliteConnection Connect(string database, SqliteOpenMode mode)
     {
-        var settings = new SqliteConnectionStringBuilder { DataSource = UriOf(database), Mode = mode, Pooling = false };
+        var settings = new SqliteConnectionStringBuilder
+        {
+            DataSource = UriOf(database),
+            Mode = mode,
+            Pooling = false,
+            Vfs = ChecksumVfs.Name,
+        };
         var connection = new SqliteConnection(settings.ToString()) { DefaultTimeout = 30 };
         connection.Open();
         return connection;
@@ -243,6 +234,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private void Open()
     {
         _connection = Connect(file, SqliteOpenMode.ReadWriteCreate);
+        ChecksumVfs.Reserve(_connection);
         _guard.Watch(_connection);
         Run("PRAGMA journal_mode = WAL");
         Run("PRAGMA synchronous = NORMAL");

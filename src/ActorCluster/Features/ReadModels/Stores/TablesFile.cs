@@ -24,6 +24,11 @@ internal static class TablesFile
             Move(file, aside);
         }
 
+        if (isAnyDeclared)
+        {
+            TablesCopy.AddChecksums(file, log);
+        }
+
         if (File.Exists(aside))
         {
             log.Warning("{0} keeps the tables of read models that this node once did not declare; delete it if they are not needed", aside);
@@ -67,7 +72,7 @@ internal static class TablesFile
         try
         {
             SqliteDatabase.DeleteFiles(part); // That of a killed node takes room.
-            SqliteDatabase.CopyFile(file, part);
+            TablesCopy.Make(file, part);
             File.Move(part, copy);
         }
         finally
@@ -100,7 +105,7 @@ internal static class TablesFile
 
     /// <summary>Takes the file away if it is empty or damaged.</summary>
     /// <returns>Whether it has read models, or cannot be read now.</returns>
-    private static bool Inspect(string file, ILoggingAdapter log)
+    private static bool Inspect(string file, ILoggingAdapter log, bool isChecked = false)
     {
         if (!DiskPath.Exists(file))
         {
@@ -124,12 +129,16 @@ internal static class TablesFile
             // It has no such table.
             return false;
         }
+        catch (SqliteException cause) when (isChecked || !SqliteDamage.IsReportedBy(cause))
+        {
+            log.Warning("{0} cannot be read now: {1}", file, cause.Message);
+            return true;
+        }
         catch (SqliteException cause)
         {
-            if (!SqliteDamage.IsReportedBy(cause) || !SqliteDamage.IsConfirmed(file))
+            if (!TablesCheck.IsDamaged(file))
             {
-                log.Warning("{0} cannot be read now: {1}", file, cause.Message);
-                return true;
+                return Inspect(file, log, isChecked: true);
             }
 
             log.Error("{0} is damaged, and is put aside: {1}", file, cause.Message);
