@@ -7,7 +7,8 @@ namespace ActorCluster.TestSupport;
 /// <summary>Runs a test with the outside programs that it declares, and fails it if it hangs.</summary>
 internal sealed class GuardedTestCase : XunitTestCase
 {
-    public const int DefaultTimeoutMinutes = 3;
+    /// <summary>In the long tier, tests without a mark also run many more seeds.</summary>
+    public static readonly int DefaultTimeoutMinutes = Tier.Pick(3, 10);
 
     private readonly IXunitTestCase _test = null!;
     private readonly FixtureWatchdog _watchdog = null!;

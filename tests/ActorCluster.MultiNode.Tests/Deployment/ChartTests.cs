@@ -25,7 +25,7 @@ public sealed class ChartTests
         """;
 
     [FactNeeding("helm", "kubectl", "kube-apiserver", "etcd")]
-    [Long(TimeoutMinutes = 6)]
+    [Long]
     public async Task An_api_server_accepts_the_installation_and_upgrades_and_the_certificates_stay()
     {
         await using var api = new KubeApiServer();

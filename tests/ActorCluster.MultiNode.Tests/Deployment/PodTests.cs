@@ -4,7 +4,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Deployment;
 
 /// <summary>The chart's pods in network namespaces, with TLS and scheduled backups.</summary>
-[Long(TimeoutMinutes = 8)]
+[Long]
 public sealed class PodTests
 {
     [FactNeeding("helm", "kubectl", "ip", "mount")]

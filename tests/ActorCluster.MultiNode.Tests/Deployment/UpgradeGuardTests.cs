@@ -3,7 +3,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Deployment;
 
 /// <summary>Kubernetes' own controller updates the chart's pods. The tests report the pods' readiness, as a kubelet would.</summary>
-[Long(TimeoutMinutes = 6)]
+[Long]
 public sealed class UpgradeGuardTests
 {
     [FactNeeding("helm", "kubectl", "kube-apiserver", "kube-controller-manager", "etcd")]

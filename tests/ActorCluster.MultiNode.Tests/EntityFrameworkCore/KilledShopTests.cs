@@ -20,11 +20,11 @@ public sealed class KilledShopTests(ITestOutputHelper output) : IDisposable
     private readonly ConcurrentQueue<string> _lines = new();
 
     [Fact]
-    [Long(TimeoutMinutes = 10)]
+    [Long]
     public Task Each_order_counts_once_in_SQLite() => RunAsync($"Data Source={Path.Combine(_folder.FullName, "shop.db")}");
 
     [FactNeeding("postgres")]
-    [Long(TimeoutMinutes = 10)]
+    [Long]
     public async Task Each_order_counts_once_in_PostgreSQL()
     {
         using var server = new PostgresServer();

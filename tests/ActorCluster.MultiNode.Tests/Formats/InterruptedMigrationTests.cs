@@ -4,7 +4,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Formats;
 
 /// <summary>A process moves each release's journal into segments, and is killed or runs out of space meanwhile.</summary>
-[Long(TimeoutMinutes = 6)]
+[Long]
 public sealed class InterruptedMigrationTests
 {
     public static TheoryData<string> Releases =>

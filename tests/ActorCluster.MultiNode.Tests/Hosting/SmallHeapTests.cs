@@ -40,7 +40,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Long(TimeoutMinutes = 10)]
+    [Long]
     public async Task Each_kind_is_refused_by_name_and_the_node_restarts_and_makes_room()
     {
         await ForEachAsync(TopicsOfGroup, i => _client.Topics.PublishAsync($"base{i}", NewEvent.Of("", "", "1")));
@@ -56,7 +56,7 @@ public sealed class SmallHeapTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    [Long(TimeoutMinutes = 10)]
+    [Long]
     public async Task Many_spaces_share_the_heap_for_their_events_and_their_groups()
     {
         for (var i = 0; i < Spaces; i++)

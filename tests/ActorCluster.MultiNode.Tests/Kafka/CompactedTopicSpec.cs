@@ -20,7 +20,7 @@ public sealed class CompactedTopicSpec(ITestOutputHelper output)
     private readonly Dictionary<string, string> _last = [];
 
     [Fact]
-    [Long(TimeoutMinutes = 10)]
+    [Long]
     public async Task A_million_updates_end_near_the_size_of_the_last_values_and_kills_lose_none()
     {
         await using var cluster = await FaultCluster.StartAsync(servesKafka: true);

@@ -32,7 +32,7 @@ public sealed class StreamizSpec : IAsyncLifetime
     }
 
     [Fact]
-    [Long(TimeoutMinutes = 10)]
+    [Long]
     public async Task Counts_are_exact_through_kills_of_the_application_and_the_leader()
     {
         using var calls = _cluster.Calls();

@@ -15,7 +15,7 @@ public sealed class ExamplesTests
     public Task The_readme_example_runs_as_pasted() => ShellReplay.RunAsync(Readme);
 
     [Theory]
-    [Long(TimeoutMinutes = 5)]
+    [Long]
     [MemberData(nameof(PagesWithApplications))]
     public Task An_application_responds_as_its_page_shows(string page) => ShellReplay.RunAsync(new ManualPage(page));
 

@@ -7,7 +7,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Spaces;
 
 /// <summary>Four node processes, one of them a learner. Some of a space's nodes are cut off, but clients still reach them.</summary>
-[Long(TimeoutMinutes = 5)]
+[Long]
 [Collection(nameof(RunsAlone))]
 public sealed class CutOffSpaceTests
 {

@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 namespace ActorCluster.MultiNode.Tests.Spaces;
 
 /// <summary>Three node processes, and two instances of an application with 50 tenants. Three tenants have a mishap each.</summary>
-[Long(TimeoutMinutes = 10)]
+[Long]
 [Collection(nameof(RunsAlone))]
 public sealed class ManyTenantsTests(ITestOutputHelper output) : IAsyncLifetime
 {

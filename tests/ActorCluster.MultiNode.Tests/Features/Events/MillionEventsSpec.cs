@@ -6,7 +6,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Events;
 
-[Long(TimeoutMinutes = 10)]
+[Long]
 [Collection(nameof(RunsAlone))]
 public sealed class MillionEventsSpec
 {

@@ -11,7 +11,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Workflows;
 
 /// <summary>The example in src/examples/ActorCluster.Billing, with three nodes and two workers in processes of their own.</summary>
-[Long(TimeoutMinutes = 5)]
+[Long]
 public sealed class BillingTests : IAsyncLifetime
 {
     /// <summary>Of twelve orders, seven are paid for 24 months and three for 16. Two are sold out.</summary>

@@ -9,7 +9,7 @@ public sealed class SqlJournalChaosTests
 {
     private const string Settings = $"{FaultCluster.SqlJournal}{OrderLoad.Settings}\nactorcluster.snapshot.entries = 300";
 
-    [Fact, Long(TimeoutMinutes = 10)]
+    [Fact, Long]
     public async Task Each_feature_keeps_its_promises_through_kills_and_damage()
     {
         await using var cluster = await FaultCluster.StartAsync(settings: Settings, servesKafka: true);

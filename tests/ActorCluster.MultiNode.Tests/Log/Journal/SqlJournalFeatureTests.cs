@@ -6,7 +6,7 @@ using Xunit;
 namespace ActorCluster.MultiNode.Tests.Journal;
 
 /// <summary>The features that the loads of <see cref="SqlJournalChaosTests"/> leave out, on Akka.Persistence.Sql.</summary>
-[Long(TimeoutMinutes = 6)]
+[Long]
 [Collection(PostgresCollection.Name)]
 public sealed class SqlJournalFeatureTests(PostgresServer server)
 {

@@ -12,7 +12,7 @@ public sealed class SeededOrdersSpecs(ITestOutputHelper output)
     [Fact]
     public void Every_order_ends_and_everybody_agrees() => Assert.Null(SeededRun.Run(SeededScenario.Orders, 1).Failure);
 
-    [Fact, Long(TimeoutMinutes = 10)]
+    [Fact, Long]
     public void Every_order_ends_and_everybody_agrees_under_every_seed()
     {
         var clock = Stopwatch.StartNew();
