@@ -90,11 +90,18 @@ public sealed class ChecksumTests : IDisposable
     [InlineData("create table cities (name); insert into cities values ('Oslo')")]
     [InlineData("create index by_note on m (note)")]
     [InlineData("create view notes as select note from m")]
+    [InlineData("reindex")]
     [InlineData("analyze")]
     [InlineData("vacuum")]
     public async Task Other_programs_may_change_everything_but_the_rows(string sql)
     {
         await FillAsync();
+        using (var node = Start())
+        {
+            // The other program reuses this page, with its checksum.
+            node.Execute("create table freed (a); drop table freed");
+        }
+
         RunOutside(sql);
         Publish("b", "open");
         Assert.Equal("a paid; b open", await Start().SettledAsync(Notes));
@@ -134,6 +141,20 @@ public sealed class ChecksumTests : IDisposable
 
         ChangeValue(Database);
         await AssertRefusedThenRebuiltAsync(Start());
+    }
+
+    [Fact]
+    public async Task Rows_that_an_earlier_release_has_written_meanwhile_stay()
+    {
+        await FillAsync();
+        RunOutside("delete from _controls where name <> 'm'; update m set note = 'paid twice'");
+        using (var node = Start())
+        {
+            Assert.Equal("a paid twice", await node.SettledAsync(Notes));
+        }
+
+        ChangeValue(Database);
+        Assert.True(TablesCheck.IsDamaged(Database));
     }
 
     /// <summary>A transaction that outgrows the cache writes frames early, overwrites them, and reads them back.</summary>

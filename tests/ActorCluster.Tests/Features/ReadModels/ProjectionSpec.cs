@@ -191,10 +191,5 @@ public sealed class ProjectionSpec : FolderTestKit
         command.ExecuteNonQuery();
     }
 
-    private SqliteConnection Connect()
-    {
-        var connection = new SqliteConnection($"Data Source={Database};Pooling=False");
-        connection.Open();
-        return connection;
-    }
+    private SqliteConnection Connect() => SqliteDatabase.Connect(Database, SqliteOpenMode.ReadWriteCreate);
 }

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.ReadModels;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Tests.Seeded;
@@ -211,7 +212,7 @@ internal sealed class SeededReadModels(SeededCluster cluster, SeededTopic topic)
             return null;
         }
 
-        var database = Open(FileOf(node), SqliteOpenMode.ReadWrite);
+        var database = SqliteDatabase.Connect(FileOf(node), SqliteOpenMode.ReadWrite);
         if (Rows(database, "SELECT name FROM sqlite_master WHERE name = 'orders'").Count > 0)
         {
             return database;

@@ -234,7 +234,12 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private void Open()
     {
         _connection = Connect(file, SqliteOpenMode.ReadWriteCreate);
-        ChecksumVfs.Reserve(_connection);
+        var hasChecksums = ChecksumVfs.Reserve(_connection);
+        if (hasChecksums && !ChecksumMark.IsSet(_connection))
+        {
+            TablesCheck.AcceptChanges(file, _ => true);
+        }
+
         _guard.Watch(_connection);
         Run("PRAGMA journal_mode = WAL");
         Run("PRAGMA synchronous = NORMAL");
@@ -251,6 +256,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
                 Array.ForEach(ModelRecord.LaterColumns, column => Execute($"ALTER TABLE _projections ADD {column}"));
             }
 
+            ChecksumMark.Set(this);
             hasDropped = DropUndeclared();
             Adopt();
         });
@@ -271,7 +277,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     {
         var before = AllTables().Count;
         const string All = "SELECT name FROM _projections UNION SELECT name FROM _controls UNION SELECT model FROM _tables";
-        foreach (var name in Names(All).Except(declared.Select(model => model.Name)))
+        foreach (var name in Names(All).Except(declared.Select(model => model.Name).Append(ChecksumMark.Name)))
         {
             Drop(name);
             Execute("DELETE FROM _controls WHERE name = $0", name);

@@ -8,22 +8,25 @@ namespace ActorCluster.ReadModels;
 /// </summary>
 internal static class TablesCheck
 {
-    private static readonly string[] RecordTables = ["_projections", "_skipped", "_controls", "_tables"];
-
     /// <summary>Reads the whole file. If it is not damaged, the pages that other programs have changed get new checksums.</summary>
     public static bool IsDamaged(string file)
     {
-        using var mismatches = new MismatchScope();
+        using var others = new MismatchScope();
         try
         {
             using var connection = SqliteDatabase.Connect(file, SqliteOpenMode.ReadWrite);
-            var stored = StoredTables(connection);
-            var owned = RecordTables.Concat(stored.Contains("_tables") ? Texts(connection, "SELECT name FROM _tables") : []);
-            var areRowsIntact = stored.Intersect(owned, StringComparer.OrdinalIgnoreCase)
-                .All(table => Texts(connection, $"PRAGMA quick_check({ModelDatabase.Quote(table)})") is ["ok"]);
-            if (areRowsIntact && mismatches.Count == 0 && PassesIntegrityCheck(connection))
+
+            // The transaction keeps the first page and the schema from being read again.
+            var stored = Texts(connection, "BEGIN; SELECT name FROM sqlite_master WHERE type = 'table' AND rootpage > 0");
+            if (ChecksumMark.IsSet(connection) && HasChangedRows(connection, stored))
             {
-                return !TryAcceptChanges(file);
+                return true;
+            }
+
+            if (Texts(connection, "PRAGMA integrity_check(1)") is ["ok"] && !others.IsLogDamaged)
+            {
+                AcceptChanges(file, others.Pages.Contains);
+                return false;
             }
         }
         catch (SqliteException)
@@ -34,30 +37,33 @@ internal static class TablesCheck
         return IsConfirmed();
 
         // A check also fails if the disk cannot be read for a moment.
-        bool IsConfirmed() => mismatches.Count > 0 || SqliteDamage.IsConfirmed(file);
+        bool IsConfirmed() => others.IsLogDamaged || SqliteDamage.IsConfirmed(file);
     }
 
-    private static List<string> StoredTables(SqliteConnection connection)
+    /// <summary>Gives the pages at the chosen offsets the checksums of their present content.</summary>
+    public static void AcceptChanges(string file, Func<long, bool> isChosen)
     {
-        using var ignored = new MismatchScope();
-
-        // The transaction keeps the first page and the schema from being read again.
-        return Texts(connection, "BEGIN; SELECT name FROM sqlite_master WHERE type = 'table' AND rootpage > 0");
-    }
-
-    private static bool PassesIntegrityCheck(SqliteConnection connection)
-    {
-        using var ignored = new MismatchScope();
-        return Texts(connection, "PRAGMA integrity_check(1)") is ["ok"];
-    }
-
-    /// <returns>False if the write-ahead log is damaged.</returns>
-    private static bool TryAcceptChanges(string file)
-    {
-        using var mismatches = new MismatchScope { AcceptsChanges = true };
+        using var mismatches = new MismatchScope { Accepts = isChosen };
         using var connection = SqliteDatabase.Connect(file, SqliteOpenMode.ReadWrite);
         Texts(connection, "PRAGMA quick_check");
-        return mismatches.Count == 0;
+    }
+
+    /// <summary>Leaves out indexes, which the integrity check compares with the rows.</summary>
+    private static bool HasChangedRows(SqliteConnection connection, List<string> stored)
+    {
+        using var mismatches = new MismatchScope();
+        var owned = ModelRecord.OwnTables.Concat(Texts(connection, "SELECT name FROM _tables NOT INDEXED"));
+        foreach (var table in stored.Intersect(owned, StringComparer.OrdinalIgnoreCase))
+        {
+            using var scan = new SqliteCommand($"SELECT * FROM {ModelDatabase.Quote(table)} NOT INDEXED", connection);
+            using var rows = scan.ExecuteReader();
+            while (!mismatches.HasAny && rows.Read())
+            {
+                // Each step reads all pages of a row.
+            }
+        }
+
+        return mismatches.HasAny;
     }
 
     private static List<string> Texts(SqliteConnection connection, string sql)

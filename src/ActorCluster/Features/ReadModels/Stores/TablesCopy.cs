@@ -7,7 +7,7 @@ namespace ActorCluster.ReadModels;
 internal static class TablesCopy
 {
     /// <summary>Copies a database page by page, as it is at one moment. Its writer goes on meanwhile.</summary>
-    /// <returns>False if checksums show that the original is damaged. The copy then has none, and serves only to recover rows.</returns>
+    /// <returns>False if checksums show that the original is damaged. The copy then serves only to recover rows.</returns>
     public static bool Make(string database, string target)
     {
         RequireRoom(database);
@@ -18,7 +18,8 @@ internal static class TablesCopy
             from.BackupDatabase(to);
         }
 
-        if (mismatches.Count > 0 && TablesCheck.IsDamaged(database))
+        // Pages keep their wrong checksums in the copy.
+        if (mismatches.IsLogDamaged || (mismatches.HasAny && TablesCheck.IsDamaged(target)))
         {
             return false;
         }

@@ -18,6 +18,7 @@ internal static class TablesFile
         if (isAnyDeclared && File.Exists(aside) && !mayHaveTables)
         {
             Move(aside, file);
+            Inspect(file, log);
         }
         else if (!isAnyDeclared && mayHaveTables && !DiskPath.Exists(aside))
         {

@@ -63,13 +63,18 @@ internal unsafe struct CheckedFile
         if (result == raw.SQLITE_IOERR_SHORT_READ)
         {
             // SQLite may read a new page beyond the end, but no page ends halfway.
-            return page.ContainsAnyExcept((byte)0) ? Mismatch() : result;
+            return page.ContainsAnyExcept((byte)0) ? Mismatch(offset) : result;
         }
 
         if (!PageChecksums.IsIntact(page, offset))
         {
+            if (MismatchScope.Current?.Accepts(offset) != true)
+            {
+                return Mismatch(offset);
+            }
+
             PageChecksums.Write(page, offset);
-            result = MismatchScope.Current is { AcceptsChanges: true } ? self->_inner->Write(file, buffer, length, offset) : Mismatch();
+            result = self->_inner->Write(file, buffer, length, offset);
         }
 
         // SQLite would carry the old checksum into the log with the changed page.
@@ -123,7 +128,7 @@ internal unsafe struct CheckedFile
             || PageChecksums.IsIntactFrame(new(previous, FrameChecksumSize), new(header, FrameHeaderSize), new(buffer, length));
         if (_checkpoint == Checkpoint.None)
         {
-            return isIntact ? raw.SQLITE_OK : Mismatch();
+            return isIntact ? raw.SQLITE_OK : Mismatch(offset: null);
         }
 
         // SQLite ignores a failed checkpoint, and would leave it half done. So the page is copied, with a wrong checksum.
@@ -160,14 +165,23 @@ internal unsafe struct CheckedFile
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static int Capabilities(void* file) => Of(file)->_inner->Capabilities(file) & ~PartialReadsCapability;
 
-    private static int Mismatch()
+    /// <param name="offset">Null for a page of the log.</param>
+    private static int Mismatch(long? offset)
     {
         if (MismatchScope.Current is not { } scope)
         {
             return raw.SQLITE_CORRUPT;
         }
 
-        scope.Count++;
+        if (offset is null)
+        {
+            scope.IsLogDamaged = true;
+        }
+        else
+        {
+            scope.Pages.Add(offset.Value);
+        }
+
         return raw.SQLITE_OK;
     }
 

@@ -20,13 +20,17 @@ internal static unsafe partial class ChecksumVfs
     public static int StateOffset => (_inner->FileSize + 7) & ~7;
 
     /// <summary>Makes room for checksums in a database that is still empty, and in the result of a later <c>VACUUM</c>.</summary>
-    public static void Reserve(SqliteConnection connection)
+    /// <returns>Whether the database has that room already.</returns>
+    public static bool Reserve(SqliteConnection connection)
     {
-        if (Name is not null)
+        if (Name is null)
         {
-            var size = PageChecksums.Size;
-            SqliteException.ThrowExceptionForRC(FileControl(connection.Handle!, null, ReserveBytesControl, &size), connection.Handle);
+            return false;
         }
+
+        var size = PageChecksums.Size;
+        SqliteException.ThrowExceptionForRC(FileControl(connection.Handle!, null, ReserveBytesControl, &size), connection.Handle);
+        return size == PageChecksums.Size;
     }
 
     private static string? Register(string name)

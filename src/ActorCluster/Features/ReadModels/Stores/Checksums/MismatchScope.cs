@@ -1,6 +1,6 @@
 namespace ActorCluster.ReadModels;
 
-/// <summary>While it lasts, this thread's reads through <see cref="ChecksumVfs"/> count wrong checksums instead of failing.</summary>
+/// <summary>While it lasts, this thread's reads through <see cref="ChecksumVfs"/> record wrong checksums instead of failing.</summary>
 internal sealed class MismatchScope : IDisposable
 {
     [ThreadStatic]
@@ -12,10 +12,15 @@ internal sealed class MismatchScope : IDisposable
 
     public static MismatchScope? Current => _current;
 
-    /// <summary>Pages of the main file get the checksum of their present content, and are not counted.</summary>
-    public bool AcceptsChanges { get; init; }
+    /// <summary>Chooses, by their offsets, the pages that get the checksum of their present content instead.</summary>
+    public Func<long, bool> Accepts { get; init; } = _ => false;
 
-    public int Count { get; set; }
+    /// <summary>The offsets of pages in the main file.</summary>
+    public HashSet<long> Pages { get; } = [];
+
+    public bool IsLogDamaged { get; set; }
+
+    public bool HasAny => IsLogDamaged || Pages.Count > 0;
 
     public void Dispose() => _current = _outer;
 }
