@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Numerics;
-using System.Runtime.InteropServices;
+using ActorCluster.Journal;
 
 namespace ActorCluster.ReadModels;
 
@@ -70,16 +70,6 @@ internal static class PageChecksums
     private static (uint, uint) Pair(ReadOnlySpan<byte> bytes) =>
         (BinaryPrimitives.ReadUInt32BigEndian(bytes), BinaryPrimitives.ReadUInt32BigEndian(bytes[4..]));
 
-    private static (uint, uint) Continue((uint, uint) checksum, ReadOnlySpan<byte> bytes)
-    {
-        var (first, second) = checksum;
-        var words = MemoryMarshal.Cast<byte, uint>(bytes);
-        for (var i = 0; i < words.Length; i += 2)
-        {
-            first += words[i] + second;
-            second += words[i + 1] + first;
-        }
-
-        return (first, second);
-    }
+    private static (uint, uint) Continue((uint, uint) checksum, ReadOnlySpan<byte> bytes) =>
+        WriteAheadLogCheck.Checksum(bytes, checksum, isBigEndian: !BitConverter.IsLittleEndian);
 }
