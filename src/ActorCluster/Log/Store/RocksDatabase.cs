@@ -17,13 +17,14 @@ internal sealed unsafe class RocksDatabase : NativeHandle
 
     private const long SpareBytes = 1 << 20;
 
+    /// <summary>Unless told to uncache, RocksDB keeps the blocks of deleted files, so even a small store would fill the cache.</summary>
     private const string Common = """
         create_if_missing=true; create_missing_column_families=true; max_file_opening_threads=1;
         skip_stats_update_on_db_open=true; avoid_flush_during_shutdown=true; allow_fallocate=false; bytes_per_sync=1M;
         info_log_level=WARN_LEVEL; max_log_file_size=256K; keep_log_file_num=2; stats_dump_period_sec=0; stats_persist_period_sec=0;
         max_manifest_file_size=64K; max_manifest_space_amp_pct=100; allow_concurrent_memtable_write=false;
         compression=kLZ4Compression; compaction_readahead_size=256K;
-        memtable_max_range_deletions=1000; arena_block_size=256K;
+        memtable_max_range_deletions=1000; arena_block_size=256K; uncache_aggressiveness=1000;
         """;
 
     /// <summary>Checkpoints flush small files, and each merge of those rewrites the whole first level. So that level is small.</summary>

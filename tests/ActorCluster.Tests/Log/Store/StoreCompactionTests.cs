@@ -15,6 +15,21 @@ public sealed class StoreCompactionTests : IDisposable
 
     public void Dispose() => _stores.Dispose();
 
+    [Fact]
+    public void The_blocks_of_replaced_files_leave_the_cache()
+    {
+        var store = _stores.Open();
+        for (var round = 0; round < 20; round++)
+        {
+            store.Put(Middle, "a"u8, _secret);
+            store.WritePending();
+            store.Database.Compact(Middle, Middle);
+            Assert.Equal(_secret, store.Get(Middle, "a"u8));
+        }
+
+        Assert.InRange(store.Database.Property(RocksDatabase.Others, "rocksdb.block-cache-usage"), _secret.Length, 5 * _secret.Length);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
