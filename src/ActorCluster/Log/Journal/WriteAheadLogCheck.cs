@@ -71,7 +71,7 @@ internal static class WriteAheadLogCheck
 
     private static uint Word(ReadOnlySpan<byte> bytes, int at) => BinaryPrimitives.ReadUInt32BigEndian(bytes[at..]);
 
-    internal static (uint, uint) Checksum(ReadOnlySpan<byte> bytes, (uint, uint) before, bool isBigEndian)
+    private static (uint, uint) Checksum(ReadOnlySpan<byte> bytes, (uint, uint) before, bool isBigEndian)
     {
         var (first, second) = before;
         for (var at = 0; at < bytes.Length; at += 8)

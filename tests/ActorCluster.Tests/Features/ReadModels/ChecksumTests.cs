@@ -15,6 +15,17 @@ public sealed class ChecksumTests : IDisposable
 
     private readonly ModelBench _bench = new(null);
 
+    public static TheoryData<string> AllowedChanges { get; } =
+    [
+        "create table cities (name); insert into cities values ('Oslo')",
+        "create index by_note on m (note)",
+        "create view notes as select note from m",
+        "reindex",
+        "analyze",
+        "vacuum",
+        "pragma wal_checkpoint(truncate)",
+    ];
+
     private string Database => _bench.File;
 
     private bool IsPutAside => File.Exists($"{Database}.damaged");
@@ -55,6 +66,39 @@ public sealed class ChecksumTests : IDisposable
         await AssertRefusedThenRebuiltAsync(Start());
     }
 
+    [Theory]
+    [InlineData("update m set note = 'open'")]
+    [InlineData("insert into m values ('b', 'open')")]
+    [InlineData("delete from m")]
+    public async Task A_row_that_another_program_changes_while_the_node_runs_is_damage(string sql)
+    {
+        Publish("a", "paid");
+        var node = Start();
+        await node.SettleAsync();
+        RunOutside(sql);
+        await AssertRefusedThenRebuiltAsync(node);
+    }
+
+    [Fact]
+    public async Task Zeros_over_a_value_and_its_checksum_are_damage()
+    {
+        await FillAsync();
+        ChangeValue(Database, new byte["paid".Length + PageChecksums.Size]);
+        await AssertRefusedThenRebuiltAsync(Start());
+    }
+
+    [Fact]
+    public async Task Plain_SQLite_recovers_the_write_ahead_log_after_a_crash()
+    {
+        Publish("a", "paid");
+        await Start().SettleAsync();
+        var crashed = $"{Database}.crashed";
+        File.Copy(Database, crashed);
+        File.Copy($"{Database}-wal", $"{crashed}-wal");
+        Assert.Equal("paid", RunOutside("select note from m", crashed));
+        Assert.False(TablesCheck.IsDamaged(crashed));
+    }
+
     [Fact]
     public async Task A_changed_value_is_not_handed_to_another_member()
     {
@@ -87,12 +131,7 @@ public sealed class ChecksumTests : IDisposable
     }
 
     [Theory]
-    [InlineData("create table cities (name); insert into cities values ('Oslo')")]
-    [InlineData("create index by_note on m (note)")]
-    [InlineData("create view notes as select note from m")]
-    [InlineData("reindex")]
-    [InlineData("analyze")]
-    [InlineData("vacuum")]
+    [MemberData(nameof(AllowedChanges))]
     public async Task Other_programs_may_change_everything_but_the_rows(string sql)
     {
         await FillAsync();
@@ -108,19 +147,85 @@ public sealed class ChecksumTests : IDisposable
         Assert.False(IsPutAside);
     }
 
-    [Fact]
-    public async Task Another_program_may_checkpoint_the_write_ahead_log()
+    [Theory]
+    [MemberData(nameof(AllowedChanges))]
+    public async Task An_allowed_change_fails_no_query_and_leaves_the_rows_protected(string sql)
     {
-        await FillAsync();
-        Publish("b", "open");
+        Publish("a", "paid");
         using (var node = Start())
         {
             await node.SettleAsync();
-            RunOutside("pragma wal_checkpoint(truncate)");
+            RunOutside(sql);
+            Assert.Equal("a paid", await node.RowsAsync(Notes));
         }
 
-        Assert.Equal("a paid; b open", await Start().SettledAsync(Notes));
+        Assert.False(TablesCheck.IsDamaged(Database));
+        RunOutside("update m set note = 'open'");
+        await AssertRefusedThenRebuiltAsync(Start());
+    }
+
+    [Theory]
+    [MemberData(nameof(AllowedChanges))]
+    public async Task An_allowed_change_does_not_stop_a_running_read_model(string sql)
+    {
+        Publish("a", "paid");
+        var node = Start();
+        await node.SettleAsync();
+        RunOutside(sql);
+        Assert.Equal(1L, node.Parts.Store.Use(database => database.Ask("select count(*) from m")));
+        Publish("b", "open");
+        Assert.Equal("a paid; b open", await node.SettledAsync(Notes));
         Assert.False(IsPutAside);
+    }
+
+    [Fact]
+    public async Task A_vacuum_is_no_damage_while_a_reader_keeps_it_in_the_write_ahead_log()
+    {
+        Publish("a", "paid");
+        using (var node = Start())
+        {
+            await node.SettleAsync();
+            using var reader = SqliteDatabase.Connect(Database, SqliteOpenMode.ReadOnly);
+            using var hold = new SqliteCommand("begin; select * from m", reader);
+            hold.ExecuteNonQuery();
+            RunOutside("vacuum");
+            Assert.Contains("Repeat the query later", await node.WhyUnavailableAsync(Notes));
+            reader.Close();
+            Assert.Equal("a paid", await node.RowsAsync(Notes));
+        }
+
+        Assert.Equal("a paid", await Start().SettledAsync(Notes));
+        Assert.False(IsPutAside);
+    }
+
+    [Fact]
+    public async Task A_covering_index_is_not_taken_for_the_rows_of_a_table_without_row_IDs()
+    {
+        using (var node = Start())
+        {
+            await node.SettleAsync();
+            node.Execute("create table pairs (k primary key, v) without rowid; insert into pairs values (1, 2)");
+            node.Execute("insert into _tables values ('pairs', 'm')");
+        }
+
+        RunOutside("create index by_v on pairs (v)");
+        Assert.False(TablesCheck.IsDamaged(Database));
+        RunOutside("update pairs set v = 3");
+        Assert.True(TablesCheck.IsDamaged(Database));
+    }
+
+    [Fact]
+    public void A_rebuild_reads_a_table_that_another_program_has_changed_at_its_second_try()
+    {
+        using var store = new SqliteStore(Database, []);
+        store.Use(live => live.Execute("create table cities (name); insert into cities values ('Oslo')"));
+        RunOutside("update cities set name = 'Rome'");
+        using var next = store.TryClaim("m", Lane.Next);
+        object? name = null;
+        void ReadCity() => next.Write(() => next.Lend(mayCreate: false, _ => name = next.Ask("select name from cities")));
+        Assert.Throws<SqliteException>(ReadCity);
+        ReadCity();
+        Assert.Equal("Rome", name);
     }
 
     [Fact]
@@ -187,13 +292,13 @@ public sealed class ChecksumTests : IDisposable
 
     public void Dispose() => _bench.Dispose();
 
-    private static void ChangeValue(string path)
+    private static void ChangeValue(string path, byte[]? replacement = null)
     {
         using var file = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         var bytes = new byte[file.Length];
         file.ReadExactly(bytes);
         file.Position = bytes.AsSpan().LastIndexOf("paid"u8);
-        file.Write("said"u8);
+        file.Write(replacement ?? "said"u8);
     }
 
     private void Publish(string id, string note) => _bench.Publish("x", $"{{'id':'{id}','note':'{note}'}}");
@@ -219,11 +324,12 @@ public sealed class ChecksumTests : IDisposable
         Assert.Equal("a paid", await node.SettledAsync(Notes));
     }
 
-    private void RunOutside(string sql)
+    private object? RunOutside(string sql, string? file = null)
     {
-        using var connection = new SqliteConnection($"{new SqliteConnectionStringBuilder { DataSource = Database, Pooling = false }}");
+        var settings = new SqliteConnectionStringBuilder { DataSource = file ?? Database, Pooling = false };
+        using var connection = new SqliteConnection(settings.ToString());
         connection.Open();
         using var command = new SqliteCommand(sql, connection);
-        command.ExecuteNonQuery();
+        return command.ExecuteScalar();
     }
 }

@@ -73,8 +73,7 @@ internal sealed class SeededReadModels(SeededCluster cluster, SeededTopic topic)
         using var source = Open(node);
         if (source is not null)
         {
-            using var target = Open(copy, SqliteOpenMode.ReadWriteCreate);
-            source.BackupDatabase(target);
+            TablesCopy.Make(FileOf(node), copy);
             kept.Add(copy);
         }
     }
@@ -220,12 +219,5 @@ internal sealed class SeededReadModels(SeededCluster cluster, SeededTopic topic)
 
         database.Dispose();
         return null;
-    }
-
-    private static SqliteConnection Open(string file, SqliteOpenMode mode)
-    {
-        var database = new SqliteConnection(new SqliteConnectionStringBuilder { DataSource = file, Mode = mode, Pooling = false }.ToString());
-        database.Open();
-        return database;
     }
 }

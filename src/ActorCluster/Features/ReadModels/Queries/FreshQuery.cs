@@ -23,16 +23,34 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
 
     public async Task<QueryTable> RunAsync()
     {
-        try
+        for (var isFirst = true; ; isFirst = false)
         {
-            return await RunWhenFreshAsync();
+            try
+            {
+                return await RunWhenFreshAsync();
+            }
+            catch (ReadUnavailableException cause) when (cause.IsOfDisk)
+            {
+                if (!isFirst || !await IsFalseAlarmAsync())
+                {
+                    // An idle read model would not touch its file, and so never replace it.
+                    _progress.LookAtAll();
+                    throw;
+                }
+            }
         }
-        catch (ReadUnavailableException cause) when (cause.IsOfDisk)
+    }
+
+    /// <summary>A table or index that another program has added has wrong checksums until the file is checked.</summary>
+    private async Task<bool> IsFalseAlarmAsync()
+    {
+        if (parts.Store is not SqliteStore store)
         {
-            // An idle read model would not touch its file, and so never replace it.
-            _progress.LookAtAll();
-            throw;
+            return false;
         }
+
+        var check = store.TryClearSuspicionAsync();
+        return await Task.WhenAny(check, Task.Delay(request.Timeout, request.Cancellation)) == check && await check;
     }
 
     private async Task<QueryTable> RunWhenFreshAsync()

@@ -21,13 +21,14 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private readonly Dictionary<(string Sql, int Values), SqliteCommand> _prepared = [];
     private SqliteConnection? _connection;
     private SqliteTransaction? _transaction;
-    private SqliteException? _suspicion;
     private bool _isDisposed;
 
     public override bool IsPostgres => false;
 
     /// <summary>If this file is that of a rebuild: the one whose other tables a class may read.</summary>
-    public string? LiveFile { get; init; }
+    public SqliteDatabase? Live { get; init; }
+
+    private string FilePath => file;
 
     /// <summary>Does some work in a transaction. A failure closes the connection; the next work opens another.</summary>
     /// <param name="work">Calls <see cref="Execute"/> and <see cref="Ask"/>, and returns soon.</param>
@@ -38,50 +39,23 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            var isDone = false;
+            var hasBegun = false;
             try
             {
-                if (Interlocked.Exchange(ref _suspicion, null) is { } met)
+                WriteOnce(() =>
                 {
-                    throw met;
-                }
-
-                if (_connection is null)
-                {
-                    Open();
-                }
-
-                Transact(work);
-                isDone = true;
+                    hasBegun = true;
+                    work();
+                });
             }
-            catch (SqliteException damage) when (SqliteDamage.IsReportedBy(damage))
+            catch (SqliteException mismatch) when (!hasBegun && SqliteDamage.IsReportedBy(mismatch)
+                && _lastVerdict == TablesCheck.Verdict.Intact)
             {
-                Close();
-                if (!TablesCheck.IsDamaged(file))
-                {
-                    throw;
-                }
-
-                if (LiveFile is null)
-                {
-                    TablesFile.PutAsideDamaged(file);
-                }
-
-                DeleteFiles(file);
-                throw new ProjectionException($"{file} was damaged and is made anew from the log: {damage.Message}", damage);
-            }
-            finally
-            {
-                if (!isDone)
-                {
-                    Close();
-                }
+                // The check has found only the changes of another program.
+                WriteOnce(work);
             }
         }
     }
-
-    /// <summary>A query has met damage. The next <see cref="Write"/> treats it as its own, and so checks the file.</summary>
-    public void Suspect(SqliteException damage) => Volatile.Write(ref _suspicion, damage);
 
     /// <summary>As <see cref="Write"/>, with another file as the schema <c>next</c>, and without checks of foreign keys.</summary>
     public void WriteBeside(string other, Action work)
@@ -135,7 +109,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
             }
         }
         catch (Exception cause) when (
-            LiveFile is not null && cause.GetBaseException() is SqliteException { SqliteErrorCode: raw.SQLITE_ERROR })
+            Live is not null && cause.GetBaseException() is SqliteException { SqliteErrorCode: raw.SQLITE_ERROR })
         {
             Execute("ROLLBACK TO creation");
             AttachLive();
@@ -183,6 +157,38 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     private static partial Regex TableOfProjection();
 
     private ProjectionTables Tables => new(this, _connection!, _transaction!);
+
+    private void WriteOnce(Action work)
+    {
+        var isDone = false;
+        try
+        {
+            if (Interlocked.Exchange(ref _suspicion, null) is { } met)
+            {
+                throw met;
+            }
+
+            if (_connection is null)
+            {
+                Open();
+            }
+
+            Transact(work);
+            isDone = true;
+        }
+        catch (SqliteException damage) when (SqliteDamage.IsReportedBy(damage))
+        {
+            DiscardIfDamaged(damage);
+            throw;
+        }
+        finally
+        {
+            if (!isDone)
+            {
+                Close();
+            }
+        }
+    }
 
     private void Transact(Action work)
     {
@@ -262,7 +268,10 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         });
         if (hasDropped && declared.Count == 0)
         {
-            Run("VACUUM"); // Without it the file keeps its size.
+            // Without it the file keeps its size. No read model is left, so all that remains gets new checksums.
+            using var ignored = new MismatchScope();
+            Run("VACUUM");
+            TablesCheck.AcceptChanges(file, _ => true);
         }
     }
 
@@ -310,9 +319,9 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
 
     private void AttachLive()
     {
-        if (LiveFile is not null && Ask("SELECT 1 FROM pragma_database_list WHERE name = $0", ProjectionGuard.LiveSchema) is null)
+        if (Live is not null && Ask("SELECT 1 FROM pragma_database_list WHERE name = $0", ProjectionGuard.LiveSchema) is null)
         {
-            Attach(LiveFile, ProjectionGuard.LiveSchema);
+            Attach(Live.FilePath, ProjectionGuard.LiveSchema);
         }
     }
 

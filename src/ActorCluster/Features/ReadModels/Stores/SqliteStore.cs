@@ -15,7 +15,7 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
 
     public ModelDatabase TryClaim(string model, Lane lane) => lane == Lane.Live
         ? _live
-        : new SqliteDatabase(SqliteDatabase.NextFile(file, model), models) { LiveFile = file };
+        : new SqliteDatabase(SqliteDatabase.NextFile(file, model), models) { Live = _live };
 
     public void Release(ModelDatabase claimed)
     {
@@ -90,6 +90,9 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
     public void ClearNext(string model) => SqliteDatabase.DeleteFiles(SqliteDatabase.NextFile(file, model));
 
     public IQuerySession Query(SqlRequest request) => new SqliteQuery(file, request) { Damaged = _live.Suspect };
+
+    /// <inheritdoc cref="SqliteDatabase.TryClearSuspicionAsync"/>
+    public Task<bool> TryClearSuspicionAsync() => _live.TryClearSuspicionAsync();
 
     public void Dispose() => _live.Dispose();
 

@@ -7,7 +7,7 @@ namespace ActorCluster.ReadModels;
 internal static class TablesCopy
 {
     /// <summary>Copies a database page by page, as it is at one moment. Its writer goes on meanwhile.</summary>
-    /// <returns>False if checksums show that the original is damaged. The copy then serves only to recover rows.</returns>
+    /// <returns>False if wrong checksums may be due to damage. The copy then serves only to recover rows.</returns>
     public static bool Make(string database, string target)
     {
         RequireRoom(database);
@@ -19,7 +19,7 @@ internal static class TablesCopy
         }
 
         // Pages keep their wrong checksums in the copy.
-        if (mismatches.IsLogDamaged || (mismatches.HasAny && TablesCheck.IsDamaged(target)))
+        if (mismatches.HasAny && TablesCheck.Run(target) != TablesCheck.Verdict.Intact)
         {
             return false;
         }

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using SQLitePCL;
@@ -7,41 +8,33 @@ namespace ActorCluster.ReadModels;
 /// <summary>An open SQLite file whose pages are checked as they are read. A wrong checksum is reported as corruption.</summary>
 internal unsafe struct CheckedFile
 {
-    private const int LogHeaderSize = 32;
     private const int FrameHeaderSize = 24;
-    private const int FrameChecksumSize = 8;
     private const int CheckpointStartControl = 39;
     private const int CheckpointDoneControl = 37;
     private const int PartialReadsCapability = 0x8000;
-
-    [ThreadStatic]
-    private static Checkpoint _checkpoint;
+    private const int FullSync = 3;
 
     private Methods _methods;
     private Methods* _inner;
+
+    /// <summary>This file, or the database whose write-ahead log it is. The two flags are kept there.</summary>
+    private CheckedFile* _database;
     private bool _hasChecksums;
 
-    /// <summary>Where this connection's open transaction begins in the log. The checksums of its frames are not final.</summary>
-    private long _uncommittedFrom;
-
-    private enum Checkpoint
-    {
-        None,
-        Running,
-        CopyingDamagedPage,
-    }
+    /// <summary>SQLite ignores a failed checkpoint, and would leave it half done. So a checkpoint copies pages as they are.</summary>
+    private bool _isInCheckpoint;
 
     /// <summary>Replaces the methods of a file object that the default file system has opened.</summary>
-    public static void Wrap(void* file, bool isLog)
+    public static void Wrap(void* file, void* database)
     {
         var self = Of(file);
         var inner = *(Methods**)file;
-        *self = new() { _inner = inner, _methods = *inner, _uncommittedFrom = long.MaxValue };
+        *self = new() { _inner = inner, _methods = *inner, _database = Of(database) };
 
         // Version 2 has no memory mapping, which would bypass the checks.
         self->_methods.Version = Math.Min(inner->Version, 2);
-        self->_methods.Read = isLog ? &ReadLog : &ReadDatabase;
-        self->_methods.Write = isLog ? &WriteLog : &WriteDatabase;
+        self->_methods.Read = &Read;
+        self->_methods.Write = &Write;
         self->_methods.Control = &Control;
         self->_methods.Capabilities = &Capabilities;
         *(Methods**)file = &self->_methods;
@@ -50,104 +43,60 @@ internal unsafe struct CheckedFile
     private static CheckedFile* Of(void* file) => (CheckedFile*)((byte*)file + ChecksumVfs.StateOffset);
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int ReadDatabase(void* file, byte* buffer, int length, long offset)
+    private static int Read(void* file, byte* buffer, int length, long offset)
     {
-        var self = Of(file);
+        var inner = Of(file)->_inner;
         var page = new Span<byte>(buffer, length);
-        var result = self->_inner->Read(file, buffer, length, offset);
-        if (result is not (raw.SQLITE_OK or raw.SQLITE_IOERR_SHORT_READ) || !self->HasChecksum(page, offset))
+        var result = inner->Read(file, buffer, length, offset);
+
+        // SQLite may read a new page beyond the end, but no page ends halfway.
+        if (result != raw.SQLITE_OK && !(result == raw.SQLITE_IOERR_SHORT_READ && page.ContainsAnyExcept((byte)0)))
         {
             return result;
         }
 
-        if (result == raw.SQLITE_IOERR_SHORT_READ)
+        if (!TryGetNumber(file, page, offset, out var found))
         {
-            // SQLite may read a new page beyond the end, but no page ends halfway.
-            return page.ContainsAnyExcept((byte)0) ? Mismatch(offset) : result;
+            return raw.SQLITE_IOERR_READ;
         }
 
-        if (!PageChecksums.IsIntact(page, offset))
+        if (found is not { } number || PageChecksums.IsIntact(page, number))
         {
-            if (MismatchScope.Current?.Accepts(offset) != true)
-            {
-                return Mismatch(offset);
-            }
-
-            PageChecksums.Write(page, offset);
-            result = self->_inner->Write(file, buffer, length, offset);
+            return result;
         }
 
-        // SQLite would carry the old checksum into the log with the changed page.
-        page[^PageChecksums.Size..].Clear();
-        return result;
+        if (MismatchScope.Current is not { } scope)
+        {
+            return raw.SQLITE_CORRUPT;
+        }
+
+        if (!scope.Accepts(number))
+        {
+            scope.Record(page, number);
+            return raw.SQLITE_OK;
+        }
+
+        // The first page vouches for the others, so they must be on disk before it.
+        result = number == PageChecksums.FirstPage ? inner->Sync(file, FullSync) : raw.SQLITE_OK;
+        PageChecksums.Write(page, number);
+        return result == raw.SQLITE_OK ? inner->Write(file, buffer, length, offset) : result;
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int WriteDatabase(void* file, byte* buffer, int length, long offset)
+    private static int Write(void* file, byte* buffer, int length, long offset)
     {
-        var self = Of(file);
         var page = new Span<byte>(buffer, length);
-        if (!self->HasChecksum(page, offset))
+        if (!TryGetNumber(file, page, offset, out var found))
         {
-            return self->_inner->Write(file, buffer, length, offset);
+            return raw.SQLITE_IOERR_WRITE;
         }
 
-        PageChecksums.Write(page, offset);
-        if (_checkpoint == Checkpoint.CopyingDamagedPage)
+        if (found is { } number)
         {
-            page[^1] ^= 1;
+            PageChecksums.Write(page, number);
         }
 
-        var result = self->_inner->Write(file, buffer, length, offset);
-        page[^PageChecksums.Size..].Clear();
-        return result;
-    }
-
-    /// <summary>SQLite itself checks the log's frames only when it recovers from a crash.</summary>
-    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int ReadLog(void* file, byte* buffer, int length, long offset)
-    {
-        var self = Of(file);
-        var result = self->_inner->Read(file, buffer, length, offset);
-        if (result != raw.SQLITE_OK || !PageChecksums.IsPageSize(length))
-        {
-            return result;
-        }
-
-        var frame = offset - FrameHeaderSize;
-        var header = stackalloc byte[FrameHeaderSize];
-        var previous = stackalloc byte[FrameChecksumSize];
-        var previousEnd = frame == LogHeaderSize ? frame : frame - length;
-        if ((result = self->_inner->Read(file, header, FrameHeaderSize, frame)) != raw.SQLITE_OK
-            || (result = self->_inner->Read(file, previous, FrameChecksumSize, previousEnd - FrameChecksumSize)) != raw.SQLITE_OK)
-        {
-            return result;
-        }
-
-        var isIntact = frame >= self->_uncommittedFrom
-            || PageChecksums.IsIntactFrame(new(previous, FrameChecksumSize), new(header, FrameHeaderSize), new(buffer, length));
-        if (_checkpoint == Checkpoint.None)
-        {
-            return isIntact ? raw.SQLITE_OK : Mismatch(offset: null);
-        }
-
-        // SQLite ignores a failed checkpoint, and would leave it half done. So the page is copied, with a wrong checksum.
-        _checkpoint = isIntact ? Checkpoint.Running : Checkpoint.CopyingDamagedPage;
-        return raw.SQLITE_OK;
-    }
-
-    [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
-    private static int WriteLog(void* file, byte* buffer, int length, long offset)
-    {
-        var self = Of(file);
-        if (length == FrameHeaderSize)
-        {
-            // Only the last frame of a transaction has the database's size as its second number.
-            var isCommit = Unsafe.ReadUnaligned<uint>(buffer + sizeof(uint)) != 0;
-            self->_uncommittedFrom = isCommit ? long.MaxValue : Math.Min(self->_uncommittedFrom, offset);
-        }
-
-        return self->_inner->Write(file, buffer, length, offset);
+        return Of(file)->_inner->Write(file, buffer, length, offset);
     }
 
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
@@ -155,7 +104,7 @@ internal unsafe struct CheckedFile
     {
         if (operation is CheckpointStartControl or CheckpointDoneControl)
         {
-            _checkpoint = operation == CheckpointStartControl ? Checkpoint.Running : Checkpoint.None;
+            Of(file)->_isInCheckpoint = operation == CheckpointStartControl;
         }
 
         return Of(file)->_inner->Control(file, operation, argument);
@@ -165,35 +114,33 @@ internal unsafe struct CheckedFile
     [UnmanagedCallersOnly(CallConvs = [typeof(CallConvCdecl)])]
     private static int Capabilities(void* file) => Of(file)->_inner->Capabilities(file) & ~PartialReadsCapability;
 
-    /// <param name="offset">Null for a page of the log.</param>
-    private static int Mismatch(long? offset)
+    /// <summary>Finds which page of the database the bytes are. The number is null if they pass without a checksum.</summary>
+    /// <returns>False if the file cannot be read.</returns>
+    private static bool TryGetNumber(void* file, ReadOnlySpan<byte> bytes, long offset, out uint? number)
     {
-        if (MismatchScope.Current is not { } scope)
+        var self = Of(file);
+        var database = self->_database;
+        number = null;
+        if (!PageChecksums.IsPageSize(bytes.Length) || database->_isInCheckpoint)
         {
-            return raw.SQLITE_CORRUPT;
+            return true;
         }
 
-        if (offset is null)
+        // In the log, the header before a page begins with its number.
+        var header = stackalloc byte[sizeof(uint)];
+        if (self != database && self->_inner->Read(file, header, sizeof(uint), offset - FrameHeaderSize) != raw.SQLITE_OK)
         {
-            scope.IsLogDamaged = true;
-        }
-        else
-        {
-            scope.Pages.Add(offset.Value);
+            return false;
         }
 
-        return raw.SQLITE_OK;
-    }
-
-    /// <summary>Learns it from the database's header, which SQLite reads first.</summary>
-    private bool HasChecksum(ReadOnlySpan<byte> bytes, long offset)
-    {
-        if (offset == 0)
+        var found = self == database ? (uint)(offset / bytes.Length) + 1 : BinaryPrimitives.ReadUInt32BigEndian(new(header, sizeof(uint)));
+        if (found == PageChecksums.FirstPage)
         {
-            _hasChecksums = PageChecksums.AreReserved(bytes);
+            database->_hasChecksums |= PageChecksums.AreReserved(bytes);
         }
 
-        return _hasChecksums && PageChecksums.IsPageSize(bytes.Length);
+        number = database->_hasChecksums ? found : null;
+        return true;
     }
 
     /// <summary>Version 2 of <c>sqlite3_io_methods</c>.</summary>
@@ -204,7 +151,9 @@ internal unsafe struct CheckedFile
         public nint Close;
         public delegate* unmanaged[Cdecl]<void*, byte*, int, long, int> Read;
         public delegate* unmanaged[Cdecl]<void*, byte*, int, long, int> Write;
-        public InlineArray6<nint> SizeSyncAndLockMethods;
+        public nint Truncate;
+        public delegate* unmanaged[Cdecl]<void*, int, int> Sync;
+        public InlineArray4<nint> SizeAndLockMethods;
         public delegate* unmanaged[Cdecl]<void*, int, void*, int> Control;
         public nint SectorSize;
         public delegate* unmanaged[Cdecl]<void*, int> Capabilities;

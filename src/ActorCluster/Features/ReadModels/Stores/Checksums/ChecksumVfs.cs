@@ -61,7 +61,7 @@ internal static unsafe partial class ChecksumVfs
         var result = _inner->Open(_inner, path, file, flags, grantedFlags);
         if (result == raw.SQLITE_OK && (flags & (raw.SQLITE_OPEN_MAIN_DB | raw.SQLITE_OPEN_WAL)) != 0)
         {
-            CheckedFile.Wrap(file, isLog: (flags & raw.SQLITE_OPEN_WAL) != 0);
+            CheckedFile.Wrap(file, database: (flags & raw.SQLITE_OPEN_WAL) != 0 ? DatabaseOf(path) : file);
         }
 
         return result;
@@ -78,6 +78,10 @@ internal static unsafe partial class ChecksumVfs
     [LibraryImport(Library, EntryPoint = "sqlite3_file_control")]
     [UnmanagedCallConv(CallConvs = [typeof(CallConvCdecl)])]
     private static partial int FileControl(SafeHandle connection, byte* schema, int operation, void* argument);
+
+    [LibraryImport(Library, EntryPoint = "sqlite3_database_file_object")]
+    [UnmanagedCallConv(CallConvs = [typeof(CallConvCdecl)])]
+    private static partial void* DatabaseOf(byte* logPath);
 
     /// <summary>Version 3 of <c>sqlite3_vfs</c>.</summary>
     [StructLayout(LayoutKind.Sequential)]

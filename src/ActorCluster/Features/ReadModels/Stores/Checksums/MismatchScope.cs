@@ -12,15 +12,21 @@ internal sealed class MismatchScope : IDisposable
 
     public static MismatchScope? Current => _current;
 
-    /// <summary>Chooses, by their offsets, the pages that get the checksum of their present content instead.</summary>
-    public Func<long, bool> Accepts { get; init; } = _ => false;
+    /// <summary>Chooses, by their numbers, the pages that get the checksum of their present content instead.</summary>
+    public Func<uint, bool> Accepts { get; init; } = _ => false;
 
-    /// <summary>The offsets of pages in the main file.</summary>
-    public HashSet<long> Pages { get; } = [];
+    public HashSet<uint> Pages { get; } = [];
 
-    public bool IsLogDamaged { get; set; }
+    /// <summary>Another program's <c>VACUUM</c> leaves all pages without checksums. Nothing else does that to the first page.</summary>
+    public bool IsVacuumed { get; private set; }
 
-    public bool HasAny => IsLogDamaged || Pages.Count > 0;
+    public bool HasAny => Pages.Count > 0;
+
+    public void Record(ReadOnlySpan<byte> page, uint number)
+    {
+        Pages.Add(number);
+        IsVacuumed |= number == PageChecksums.FirstPage && PageChecksums.IsMissing(page);
+    }
 
     public void Dispose() => _current = _outer;
 }

@@ -1,14 +1,15 @@
 using System.Buffers.Binary;
 using System.IO.Hashing;
 using System.Numerics;
-using ActorCluster.Journal;
+using System.Runtime.InteropServices;
 
 namespace ActorCluster.ReadModels;
 
 /// <summary>The checksums of SQLite's pages. A page keeps its checksum in the reserved bytes at its end, which SQLite ignores.</summary>
 internal static class PageChecksums
 {
-    public const int Size = sizeof(ulong);
+    public const int Size = 4 * sizeof(uint);
+    public const uint FirstPage = 1;
 
     private const int HeaderSize = 100;
     private const int PageSizeAt = 16;
@@ -26,18 +27,16 @@ internal static class PageChecksums
         return AreReserved(HeaderOf(file));
     }
 
-    public static void Write(Span<byte> page, long offset) => BinaryPrimitives.WriteUInt64LittleEndian(page[^Size..], Of(page, offset));
+    public static void Write(Span<byte> page, uint number) => Compute(page, number, page[^Size..]);
 
-    /// <summary>Pages in the write-ahead log have zeros for a checksum, and keep them if another program checkpoints that log.</summary>
-    public static bool IsIntact(ReadOnlySpan<byte> page, long offset)
+    public static bool IsIntact(ReadOnlySpan<byte> page, uint number)
     {
-        var stored = BinaryPrimitives.ReadUInt64LittleEndian(page[^Size..]);
-        return stored == 0 ? page.ContainsAnyExcept((byte)0) : stored == Of(page, offset);
+        Span<byte> expected = stackalloc byte[Size];
+        Compute(page, number, expected);
+        return page.EndsWith(expected);
     }
 
-    /// <summary>Whether a page of the write-ahead log matches SQLite's own checksum, which continues that of the previous frame.</summary>
-    public static bool IsIntactFrame(ReadOnlySpan<byte> previousChecksum, ReadOnlySpan<byte> frameHeader, ReadOnlySpan<byte> page) =>
-        Continue(Continue(Pair(previousChecksum), frameHeader[..8]), page) == Pair(frameHeader[^8..]);
+    public static bool IsMissing(ReadOnlySpan<byte> page) => !page[^Size..].ContainsAnyExcept((byte)0);
 
     /// <summary>Writes the checksums of a new copy that no connection has open, and flushes it.</summary>
     public static void WriteAll(string database)
@@ -50,7 +49,7 @@ internal static class PageChecksums
             var page = new byte[size == 1 ? 1 << 16 : size];
             for (var offset = 0L; RandomAccess.Read(handle, page, offset) == page.Length; offset += page.Length)
             {
-                Write(page, offset);
+                Write(page, (uint)(offset / page.Length) + FirstPage);
                 RandomAccess.Write(handle, page, offset);
             }
         }
@@ -58,18 +57,21 @@ internal static class PageChecksums
         RandomAccess.FlushToDisk(handle);
     }
 
-    /// <summary>It covers the offset, so a page that was written to the wrong place is found too.</summary>
-    private static ulong Of(ReadOnlySpan<byte> page, long offset) => XxHash3.HashToUInt64(page[..^Size]) + (ulong)offset;
+    /// <summary>The hash covers the number, so a page that was written to the wrong place is found too.</summary>
+    private static void Compute(ReadOnlySpan<byte> page, uint number, Span<byte> checksum)
+    {
+        BinaryPrimitives.WriteUInt64LittleEndian(checksum, XxHash3.HashToUInt64(page[..^Size]) + number);
+
+        // SQLite has summed a page for its write-ahead log before we see it: for each pair of words, a += x + b, then b += y + a.
+        // The second pair cancels the first, so each checksum has the sum of zeros, and can replace any other.
+        var words = MemoryMarshal.Cast<byte, uint>(checksum);
+        words[3] = 0 - words[0] - words[1];
+        words[2] = words[3] - words[0];
+    }
 
     private static byte[] HeaderOf(FileStream file)
     {
         var header = new byte[HeaderSize];
         return header[..file.ReadAtLeast(header, HeaderSize, throwOnEndOfStream: false)];
     }
-
-    private static (uint, uint) Pair(ReadOnlySpan<byte> bytes) =>
-        (BinaryPrimitives.ReadUInt32BigEndian(bytes), BinaryPrimitives.ReadUInt32BigEndian(bytes[4..]));
-
-    private static (uint, uint) Continue((uint, uint) checksum, ReadOnlySpan<byte> bytes) =>
-        WriteAheadLogCheck.Checksum(bytes, checksum, isBigEndian: !BitConverter.IsLittleEndian);
 }
