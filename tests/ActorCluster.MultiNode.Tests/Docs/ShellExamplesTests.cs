@@ -12,7 +12,8 @@ public sealed partial class ShellExamplesTests
         var lines = Directory.EnumerateFiles(Manual.PathOf(""), "*.md", SearchOption.AllDirectories)
             .Append(Manual.PathOf("../../README.md"))
             .SelectMany(File.ReadLines)
-            .Where(line => Command().IsMatch(line))
+            .SelectMany(line => Command().Matches(line))
+            .Select(command => command.Groups[1].Value)
             .ToList();
         Assert.NotEmpty(lines);
         Assert.All(lines, line =>
@@ -22,7 +23,7 @@ public sealed partial class ShellExamplesTests
         });
     }
 
-    [GeneratedRegex("^actorcluster [a-z]")]
+    [GeneratedRegex(@"^(?:echo .* \| |src/\S+/)?(actorcluster [a-z].*)")]
     private static partial Regex Command();
 
     [GeneratedRegex("""'(?<text>[^']*)'|"(?<text>[^"]*)"|(?<text>\S+)""")]

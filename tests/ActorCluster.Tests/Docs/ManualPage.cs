@@ -7,6 +7,8 @@ namespace ActorCluster.Tests.Docs;
 internal sealed record CodeBlock(string Language, string Tag, string Code)
 {
     public bool IsFile => Path.HasExtension(Tag);
+
+    public string[] Lines => Code.Split('\n', StringSplitOptions.RemoveEmptyEntries);
 }
 
 /// <summary>A Markdown file, named by its path in the repository.</summary>
@@ -15,7 +17,7 @@ internal sealed partial record ManualPage(string Name)
     public static IReadOnlyList<ManualPage> All { get; } =
     [
         new("README.md"),
-        .. from folder in new[] { "src", "tests", "hocon" }
+        .. from folder in new[] { "src", "tests", "hocon", ".github" }
            from file in Directory.EnumerateFiles(Path.Combine(Repository.Root, folder), "*.md", SearchOption.AllDirectories)
            let name = NameOf(file)
            where !name.Split('/').Intersect(["bin", "obj", "node_modules"]).Any()

@@ -15,8 +15,8 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
     public static async Task RunAsync(ManualPage page)
     {
         var files = page.Blocks.Where(block => block.IsFile).ToLookup(block => block.Language);
-        var shell = page.Blocks.SkipWhile(block => block.Tag != "Program.cs").Where(block => block.Language == "sh");
-        var script = string.Concat(shell.Select(block => block.Code));
+        var blocks = page.Blocks.SkipWhile(block => block.Tag != "Program.cs").ToList();
+        var script = string.Concat(blocks.Select((block, index) => ScriptOf(block, blocks.ElementAtOrDefault(index + 1))));
         Assert.Contains("\n# ", script, StringComparison.Ordinal);
 
         await using var program = new ShownProgram(files["csharp"].Select(file => file.Code));
@@ -40,33 +40,53 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
         }
     }
 
+    /// <summary>A text block after the commands has one response for each. Each becomes a comment below its command.</summary>
+    private static string ScriptOf(CodeBlock block, CodeBlock? next)
+    {
+        if (block.Language != "sh")
+        {
+            return "";
+        }
+
+        if (next?.Language != "text")
+        {
+            return block.Code;
+        }
+
+        Assert.Equal(block.Lines.Length, next.Lines.Length);
+        return string.Concat(block.Lines.Zip(next.Lines, (command, response) => $"{command}\n# {response}\n"));
+    }
+
     private async Task RunAsync(string[] words, string expected)
     {
         switch (words)
         {
-            case ["alias", ..] or ["dotnet", "build", ..]:
+            case ["dotnet", "build", ..]:
                 break;
             case ["dotnet", "run", "--urls", var url]:
                 program.Start(["--urls", url, .. ShownProgram.OneNodeOnFreePorts]);
                 await Eventually.HoldsAsync("the application starts", () => program.Output.Contains("Application started"));
                 break;
-            case ["dotnet", _, .. var arguments, ">", _, "&", var assignment]:
-                _processes[$"${assignment.Split('=')[0]}"] = program.Start(arguments);
+            case ["start_node", var node, var url]:
+                _processes[node] = program.Start([$"--ActorCluster:Node={node}", "--urls", url]);
                 break;
-            case ["kill", "-9", var variable]:
-                _processes[variable].Kill();
-                await _processes[variable].WaitForExitAsync();
+            case ["kill_node", var node]:
+                _processes[node].Kill();
+                await _processes[node].WaitForExitAsync();
                 break;
-            case ["curl", var url]:
-                Assert.Equal(expected, await http.GetStringAsync(url));
+            case ["get", _] or ["curl", _, "-w", @"'\n'"]:
+                Assert.Equal(expected, await http.GetStringAsync(words[1]));
                 break;
-            case ["curl", var url, .., "--retry-all-errors" or "repeat"]:
+            case ["get", var url, .., "--retry-all-errors" or "repeat"]:
                 await Eventually.HoldsAsync("the response is as shown", async () => await GetOrErrorAsync(url) == expected);
                 break;
-            case ["curl", var url, "-X", "POST"]:
+            case ["post", var url]:
                 Assert.Equal(expected, await PostAsync(url, ""));
                 break;
-            case ["curl", var url, "--json", var body]:
+            case ["post", var url, var body]:
+                Assert.Equal(expected, await PostAsync(url, body.Trim('\'')));
+                break;
+            case ["echo", var body, "|", "curl", var url, "--json", "'@-'", "-w", @"'\n'"]:
                 Assert.Equal(expected, await PostAsync(url, body.Trim('\'')));
                 break;
             default:
