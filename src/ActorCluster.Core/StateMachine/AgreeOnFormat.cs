@@ -1,3 +1,5 @@
+using ActorCluster.Core.Formats;
+
 namespace ActorCluster.Core.Machine;
 
 /// <summary>
@@ -8,10 +10,7 @@ namespace ActorCluster.Core.Machine;
 public sealed record AgreeOnFormat(int Format) : Operation
 {
     /// <summary>The first format that is recorded. Its rules compare repeated events, and let retention wait for read models.</summary>
-    public const int CheckedOutcomes = 6;
-
-    /// <summary>The format whose rules keep workflows and consumer groups right while an application's code changes.</summary>
-    internal const int SafeDeployments = 7;
+    public const int CheckedOutcomes = LogFormat.CheckedOutcomes;
 }
 
 /// <summary>The result of <see cref="AgreeOnFormat"/>.</summary>
@@ -22,7 +21,7 @@ internal sealed class FormatCursor(int format) : RecordCursor([block => block.Nu
 {
     public override bool IsUnused { get; } = format == 0;
 
-    public static int Read(ref CompactReader reader) => reader.Number() is var format && format <= AgreeOnFormat.SafeDeployments
+    public static int Read(ref CompactReader reader) => reader.Number() is var format && format <= LogFormat.Known
         ? (int)format
         : throw new FormatException($"the state follows log format {format}, which needs a later release");
 }

@@ -24,6 +24,8 @@ public sealed class StateCounts
     /// <summary>The highest format of any <see cref="AgreeOnFormat"/> applied; 0 before the first.</summary>
     public int AgreedFormat => _events.Format;
 
+    internal bool HasHadBatches => _events.Archive.HasHadBatches;
+
     internal Schedules.ScheduleTotals Schedules { get; set; } = null!;
 
     /// <summary>The size of the rows and the events. With that of the keys, it is the size of a space. No rule may depend on it.</summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
@@ -49,19 +50,9 @@ internal static class CleanupConfigs
         Time(Tombstones, options.TombstoneRetentionMs, Compactor.DefaultTombstoneRetentionMs),
     ];
 
-    /// <summary>While a member runs an earlier release, a topic cannot be compacted, and the other settings here have no effect.</summary>
-    public static async Task<Outcome> ExecuteAsync(Session session, ShapeTopic shape)
-    {
-        var cluster = session.Cluster;
-        if ((shape.Cleanup != default || shape.PartitionBytes > 0) && await cluster.CanUseFormatAsync(LogFormat.SafeDeployments))
-        {
-            return await cluster.ExecuteAsync<Outcome>(CleanupChange.Kind, [CleanupChange.Encode(shape)], session.Closed);
-        }
-
-        return shape.Cleanup.Added.HasFlag(CleanupPolicy.Compact)
-            ? new(KafkaError.InvalidConfig, "compaction needs this release on every member: upgrade or start them first")
-            : await cluster.ExecuteAsync<Outcome>(shape, session.Closed);
-    }
+    public static Task<Outcome> ExecuteAsync(Session session, ShapeTopic shape) => shape.Cleanup != default || shape.PartitionBytes > 0
+        ? session.Cluster.ExecuteAsync<Outcome>(LogKind.KafkaCleanup, [CleanupChange.Encode(shape)], session.Closed)
+        : session.Cluster.ExecuteAsync<Outcome>(shape, session.Closed);
 
     private static DescribedConfig Given(string name, string value) =>
         TopicConfigs.Default(name, value) with { IsDefault = false, Source = 1 };

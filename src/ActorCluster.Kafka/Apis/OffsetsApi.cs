@@ -70,7 +70,7 @@ internal static class OffsetsApi
             var view = await session.Cluster.ReadAsync(new KafkaGroupQuery(request.Group), Consistency.Local, CancellationToken.None);
             var seen = session.Closed.IsCancellationRequested ? 0 : view.Index;
             var sender = new MemberName(request.Member, request.Instance, request.Generation);
-            var commit = commits.Any(each => each.LeaderEpoch >= 0) && await session.Cluster.CanUseFormatAsync(LogFormat.SafeDeployments)
+            var commit = commits.Any(each => each.LeaderEpoch >= 0)
                 ? new CommitWithEpochs(request.Group, sender, seen, commits)
                 : new CommitOffsets(request.Group, sender, seen, commits);
             var outcome = await session.Cluster.ExecuteAsync<GroupOutcome>(commit, CancellationToken.None);

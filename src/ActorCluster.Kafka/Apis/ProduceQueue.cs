@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Events;
 using ActorCluster.Kafka.Protocol;
@@ -80,8 +81,7 @@ internal sealed class ProduceQueue(Session session, string? space)
     {
         try
         {
-            var keepsCompression = session.Cluster.Replica.Formats.Agreed >= LogFormat.SafeDeployments;
-            return ProducedRecords.Read(waiting.Partition.Topic, waiting.Batch, MaxBytes, keepsCompression, waiting.SeenIndex);
+            return ProducedRecords.Read(waiting.Partition.Topic, waiting.Batch, MaxBytes, waiting.SeenIndex);
         }
         catch (Exception cause)
         {
@@ -96,8 +96,7 @@ internal sealed class ProduceQueue(Session session, string? space)
         {
             ReadOnlyMemory<byte>[] content = [.. command.SelectMany(each => new[] { each.Records.Head, each.Records.Records })];
             var cluster = await session.Parts.OfAsync(space);
-            var kind = command.Exists(each => each.Records.NeedsFormat7) ? KafkaKinds.PackedProduceKind : KafkaKinds.ProduceKind;
-            var outcomes = await cluster.ExecuteAsync<Outcomes>(kind, content, CancellationToken.None);
+            var outcomes = await cluster.ExecuteAsync<Outcomes>(LogKind.KafkaProduce, content, CancellationToken.None);
             foreach (var (each, outcome) in command.Zip(outcomes.Parts))
             {
                 if (outcome.RefusedIndex > 0)

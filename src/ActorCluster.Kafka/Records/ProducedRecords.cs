@@ -10,19 +10,15 @@ internal sealed record ProducedRecords(ReadOnlyMemory<byte> Head, ReadOnlyMemory
     /// <summary>The length of the records without compression; 0 unless they are still compressed.</summary>
     public int UnpackedLength { get; init; }
 
-    /// <summary>Whether it is compressed or transactional, which earlier releases cannot apply.</summary>
-    public bool NeedsFormat7 { get; init; }
-
     /// <summary>What it counts in a command. A rule may have to unpack all batches of a command at once.</summary>
     public int Length => Head.Length + Math.Max(Records.Length, UnpackedLength);
 
     public static KafkaException TooLarge(int maxBytes) => new(
         KafkaError.MessageTooLarge, $"a batch may have {maxBytes} bytes without compression: see actorcluster.requests.max-bytes");
 
-    /// <summary>A large batch stays compressed if <paramref name="keepsCompression"/> is set, which needs log format 7.</summary>
+    /// <summary>A large batch stays compressed.</summary>
     /// <exception cref="KafkaException">The batch cannot be stored.</exception>
-    public static ProducedRecords Read(
-        string topic, PartitionRecords produced, int maxBytes, bool keepsCompression = false, long seenIndex = 0)
+    public static ProducedRecords Read(string topic, PartitionRecords produced, int maxBytes, long seenIndex = 0)
     {
         var batch = produced.Records;
         if (batch.Length > BatchHeader.FormatAt && batch.Span[BatchHeader.FormatAt] != 2)
@@ -42,16 +38,13 @@ internal sealed record ProducedRecords(ReadOnlyMemory<byte> Head, ReadOnlyMemory
                 IsTransactional = header.IsTransactional,
                 SeenIndex = seenIndex,
             };
-            if (keepsCompression && packed.Length < records.Length && records.Length >= RawBatch.SmallestBytes && scanned is not null)
+            if (packed.Length < records.Length && records.Length >= RawBatch.SmallestBytes && scanned is not null)
             {
                 var head = KafkaCoding.HeadOfPackedBatch(topic, produced.Index, sequence, scanned, header.Compression, packed.Length);
-                return new(head, packed) { UnpackedLength = records.Length, NeedsFormat7 = true };
+                return new(head, packed) { UnpackedLength = records.Length };
             }
 
-            return new(KafkaCoding.HeadOfBatch(topic, produced.Index, sequence, header.UnixMs, header.Count, records.Length), records)
-            {
-                NeedsFormat7 = header.IsTransactional,
-            };
+            return new(KafkaCoding.HeadOfBatch(topic, produced.Index, sequence, header.UnixMs, header.Count, records.Length), records);
         }
         catch (FormatException cause)
         {

@@ -42,19 +42,6 @@ internal sealed class Cluster
     public async Task<T> ExecuteAsync<T>(KafkaOperation operation, CancellationToken cancellation) =>
         (T)(object)(await ExecuteAsync(CommandBytes.Of(Time.GetUtcNow(), KafkaKinds.ToWire(operation)), cancellation)).Local!;
 
-    /// <summary>False while a member runs an earlier release.</summary>
-    public async ValueTask<bool> CanUseFormatAsync(int format)
-    {
-        try
-        {
-            return await Replica.Formats.CanUseAsync(format, CancellationToken.None);
-        }
-        catch (ReadUnavailableException cause)
-        {
-            throw new KafkaException(KafkaError.NotLeaderOrFollower, cause.Message);
-        }
-    }
-
     /// <summary>The content is copied before this returns.</summary>
     public async Task<T> ExecuteAsync<T>(int kind, IReadOnlyList<ReadOnlyMemory<byte>> content, CancellationToken cancellation) =>
         (T)(object)(await ExecuteAsync(CommandBytes.Of(Time.GetUtcNow(), kind, content, Replica.Log.Requests.Slabs), cancellation)).Local!;

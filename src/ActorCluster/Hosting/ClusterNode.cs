@@ -161,7 +161,5 @@ public sealed partial class ClusterNode : IReplica
     Task<Answer> IReplica.ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
         (InScope() ?? Replica).ExecuteAsync(command, cancellationToken);
 
-    IFormats IReplica.Formats => Replica.Formats;
-
     private Replica? InScope() => ScopedReplica.Of(Replica.Node);
 }

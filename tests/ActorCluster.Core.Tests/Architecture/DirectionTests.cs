@@ -6,12 +6,15 @@ namespace ActorCluster.Core.Tests.Architecture;
 /// <summary>
 /// Projects and folders use each other in one direction. Each table lists a project's folders in layers, the lowest first. A folder may
 /// use only the layers below its own, so there is no circle, and features in the same layer do not know each other.
-/// Folders that are joined by "+" are one part, and may use each other.
+/// Folders that are joined by "+" are one part, and may use each other. Legacy mirrors the other folders: Legacy/Log counts as Log.
 /// </summary>
 public sealed class DirectionTests
 {
     private static readonly string[][] Core =
-        [[SourceFolders.Top], ["Encoding"], ["Raft"], ["Storage"], ["Features", "Leaderless"], ["Linearizability", "StateMachine"]];
+    [
+        [SourceFolders.Top, "Formats"], ["Encoding"], ["Raft"], ["Storage"], ["Features", "Leaderless"],
+        ["Linearizability", "StateMachine"],
+    ];
 
     private static readonly string[][] CoreFeatures =
         [["Events"], ["Keys", "Sagas", "ActorStores"], ["Workflows"], ["Auth", "Kafka", "Schedules", "Subscriptions"], ["Spaces"]];

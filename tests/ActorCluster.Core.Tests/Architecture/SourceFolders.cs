@@ -11,6 +11,7 @@ internal sealed class SourceFolders(IEnumerable<(string Path, string Code)> file
     /// <summary>The folder of the files at the top of a project.</summary>
     public const string Top = ".";
 
+    private const string Legacy = "Legacy/";
     private const string Outside = "..";
 
     private readonly CSharpCompilation _project = CSharpCompilation.Create(
@@ -22,7 +23,9 @@ internal sealed class SourceFolders(IEnumerable<(string Path, string Code)> file
 
     public static SourceFolders Of(string project, string folder = Top) => new(
         from file in Repository.SourcesOf(project)
-        select (Path.GetRelativePath(Path.Combine(Repository.Root, project, folder), file).Replace('\\', '/'), File.ReadAllText(file)));
+        let path = Path.GetRelativePath(Path.Combine(Repository.Root, project), file).Replace('\\', '/')
+        let mirrored = path.StartsWith(Legacy, StringComparison.Ordinal) ? path[Legacy.Length..] : path
+        select (Path.GetRelativePath(folder, mirrored).Replace('\\', '/'), File.ReadAllText(file)));
 
     /// <summary>The uses that a rule forbids. Binding is slow, so only names that a forbidden folder declares are bound.</summary>
     /// <param name="mayUse">Whether the first folder may use the second.</param>

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
@@ -45,13 +46,13 @@ public sealed class HeapTallyTests
     [InlineData(false)]
     public void A_deleted_topic_leaves_the_heap_and_its_successor_continues_its_counters(bool isAgreedFirst)
     {
-        _bus.Do(new AgreeOnFormat(isAgreedFirst ? AgreeOnFormat.SafeDeployments : AgreeOnFormat.CheckedOutcomes));
+        _bus.Do(new AgreeOnFormat(isAgreedFirst ? LogFormat.SafeDeployments : AgreeOnFormat.CheckedOutcomes));
         _bus.Publish("a", "b");
         var generation = ((Received)_bus.Do(new ReceiveEvents("t", "g", "m", 1))).Generation;
         _bus.Do(new DeleteTopic("t"));
         Assert.Equal(isAgreedFirst, _bus.State.Counts.FindTopic("t") is null);
 
-        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
         _bus.Reload();
 
         Assert.Null(_bus.State.Counts.FindTopic("t"));

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ActorCluster.Core.Formats;
 using ActorCluster.Storage;
 using Xunit;
 
@@ -30,7 +31,7 @@ public sealed class UnflushableFolderTests
             await served.StartAsync();
             await served.Node.WhenServing.WaitAsync(ServedNode.Patience);
             await Eventually.HoldsAsync(
-                "the format is agreed", () => served.Node.Replica.Formats.CanUseAsync(Machine.LogFormat.Known, default).AsTask());
+                "the format is agreed", () => served.Node.Replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
             await MemberCommands.PutAsync(served.Client, $"k{run}", "v");
             Assert.True(await served.Node.Replica.Log.SnapshotAsync(dropsTail: true));
 

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Core.Formats;
 using ActorCluster.Hosting;
 using ActorCluster.Machine;
 using ActorCluster.Spaces;

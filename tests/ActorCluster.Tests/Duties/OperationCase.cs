@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
@@ -48,11 +49,11 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
     [
         new(Data, Json("put: {key: 'aw=='}")),
         new(Data, Json("txn: {failure: [{requestPut: {key: 'aw=='}}]}")),
-        new(Data, As(LogFormat.LongTxnKind, Json("txn: {success: [{requestPut: {key: 'aw=='}}]}").Txn)),
+        new(Data, As(LogKind.LongTxn, Json("txn: {success: [{requestPut: {key: 'aw=='}}]}").Txn)),
         new(Data, Json("leases: {grant: {id: 7, ttlSeconds: 600}}")),
         new(Nothing, Json("deleteRange: {key: 'eA=='}")),
         new(Nothing, Json("txn: {success: [{requestDeleteRange: {key: 'eA=='}}]}")),
-        new(Nothing, As(LogFormat.RequireKeysKind, new ActorCluster.Kv.Wire.TxnRequest())),
+        new(Nothing, As(LogKind.RequireKeys, new ActorCluster.Kv.Wire.TxnRequest())),
         new(Nothing, Json("compact: {revision: 1}")),
         new(Nothing, Json("alarm: {action: 'DEACTIVATE', alarm: 'NOSPACE'}")),
         new(Nothing, Json("leases: {renew: {}}")),
@@ -75,9 +76,9 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new ConfigureGroup("t", "g", GroupOptions.Default))),
         new(Nothing, Of(new DeclareInterest("t", "g", "m", null, []))),
         new(Nothing, Of(new ReceiveEvents("t", "g", "m", 1))),
-        new(Nothing, As(LogFormat.ShortScanKind, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
-        new(Nothing, As(LogFormat.RevisedReceiveKind, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
-        new(Nothing, As(TopicKinds.FrugalReceiveKind, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
+        new(Nothing, As(LogKind.Format4Receive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
+        new(Nothing, As(LogKind.Receive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
+        new(Nothing, As(LogKind.FrugalReceive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
         new(Nothing, Of(new SettleEvents("t", "g", "m", 1, Settlement.Acknowledge, [1]))),
         new(Nothing, TopicKinds.Acknowledging(new RequireDelivery("t", "g", "m", 1, 1, 1))[0]),
         new(Data, Of(new RedriveGroup("t", "g", []))),
@@ -89,16 +90,16 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new MaintainTopic("t"))),
         new(Nothing, Of(new DeleteTopic("none"))),
         new(Nothing, EventKinds.Projections("n9", [])),
-        new(Nothing, LogFormat.OperationOf(TopicKinds.StreamConditionKind, new RequireStreamVersion("t", "k", 0).Encode().Span)),
+        new(Nothing, WireOperations.Of(LogKind.RequireStreamVersion, new RequireStreamVersion("t", "k", 0).Encode().Span)),
         new(Data, Of(new SaveStreamSnapshot("t", "k", 1, new("n", 1, "tag", default)))),
         new(Nothing, Of(new EraseStream("none", "k"))),
     ];
 
     private static OperationCase[] OfKafka() =>
     [
-        new(BulkData, LogFormat.OperationOf(KafkaKinds.ProduceKind, [])),
-        new(BulkData, LogFormat.OperationOf(KafkaKinds.PackedProduceKind, [])),
-        new(Nothing, LogFormat.OperationOf(CleanupChange.Kind, CleanupChange.Encode(new("none", IsNew: false)).Span)),
+        new(BulkData, WireOperations.Of(LogKind.Format6KafkaProduce, [])),
+        new(BulkData, WireOperations.Of(LogKind.KafkaProduce, [])),
+        new(Nothing, WireOperations.Of(LogKind.KafkaCleanup, CleanupChange.Encode(new("none", IsNew: false)).Span)),
         new(Data, Of(new ShapeTopic("records", IsNew: true, Partitions: 1))),
         new(Data, Of(new ShapeTopic("records", IsNew: false, Partitions: 2))),
         new(Nothing, Of(new ShapeTopic("records", IsNew: false, MaxAgeMs: 1000))),
@@ -127,7 +128,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, SagaCommands.OperationOf(new StartSaga("not a name!", "d", default, default, []) { Baseline = new byte[1] })),
         new(Nothing, Advance(new StepOutcome.Failed("why"))),
         new(Data, Advance(new StepOutcome.Failed(Large))),
-        new(Nothing, As(LogFormat.OvertakenKind, new ActorCluster.Sagas.Wire.AdvanceSaga { Id = "none" })),
+        new(Nothing, As(LogKind.OvertakenSagaStep, new ActorCluster.Sagas.Wire.AdvanceSaga { Id = "none" })),
         new(Nothing, Json("signalSaga: {id: 'none', name: 'go'}")),
         new(LargeResult, new() { SignalSaga = new() { Id = "none", Name = "go", Data = ByteString.CopyFromUtf8(Large) } }),
         new(Nothing, SagaCommands.Delete("none")),
@@ -196,8 +197,9 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, SpaceKinds.ToWire(new SetDraining("n9", IsDraining: false))),
         new(Nothing, SpaceKinds.ToWire(new DeleteSpace("none"))),
         new(Nothing, TimeKinds.ToWire(new ResetTime(DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds()))),
-        new(Nothing, As(LogFormat.AgreementKind, new ActorCluster.Events.Wire.Nothing())),
-        new(Nothing, As(LogFormat.SecondAgreementKind, new ActorCluster.Events.Wire.Nothing())),
+        new(Nothing, WireOperations.Of(LogKind.Format6Workflow, WorkflowCoding.Encode(new DisconnectWorker(1, 0)).Span)),
+        new(Nothing, As(LogKind.AgreeOnCheckedOutcomes, new ActorCluster.Events.Wire.Nothing())),
+        new(Nothing, As(LogKind.AgreeOnSafeDeployments, new ActorCluster.Events.Wire.Nothing())),
     ];
 
     /// <summary>Reads protobuf's JSON with bare names and 'texts'.</summary>
@@ -206,12 +208,12 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
 
     private static WireOperation Auth(string kind) => Json($"auth: {{kind: '{kind}', user: 'u', role: 'r', permission: {{key: 'aw=='}}}}");
 
-    private static WireOperation As(int kind, IMessage content) => LogFormat.OperationOf(kind, content);
+    private static WireOperation As(int kind, IMessage content) => WireOperations.Of(kind, content);
 
     private static WireOperation Of(TopicChange change) => TopicChangeTranslation.OperationOf(change);
 
     private static WireOperation Of(StreamOperation change) =>
-        LogFormat.OperationOf(LogFormat.StreamKind, ChangeCoding.Encode(change).Span);
+        WireOperations.Of(LogKind.Stream, ChangeCoding.Encode(change).Span);
 
     private static WireOperation Of(KafkaOperation change) => KafkaKinds.ToWire(change);
 

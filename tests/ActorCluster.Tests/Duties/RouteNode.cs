@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Hosting;
 using ActorCluster.Http.Routing;

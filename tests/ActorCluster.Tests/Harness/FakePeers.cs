@@ -1,5 +1,4 @@
 using ActorCluster.Core;
-using ActorCluster.Machine;
 using ActorCluster.Peers;
 
 namespace ActorCluster.Tests;
@@ -17,13 +16,6 @@ internal sealed class FakePeers(Func<string, object, Task<object?>> answer, para
     public IEnumerable<NodeId> Others => others.Select(name => new NodeId(name));
 
     public static FakePeers Silent(params string[] others) => new((_, _) => (object?)null, others);
-
-    /// <summary>The gate of a cluster that has agreed on nothing, and whose other member runs an earlier release.</summary>
-    public static FormatGate MixedCluster() => new(
-        new FakePeers((_, _) => new Abilities(LogFormat.RevisedReceives, 0), "n2"),
-        () => 0,
-        () => Task.CompletedTask,
-        _ => throw new InvalidOperationException("an agreement was recorded"));
 
     public async Task<Reply<TResponse>> AskAsync<TRequest, TResponse>(
         NodeId member, Question<TRequest, TResponse> question, TRequest request)

@@ -124,7 +124,6 @@ public sealed partial class EventStore
             RedeliveryAtUnixMs = groups.Select(each => each.Group.Backlog.NextDue?.DueUnixMs)
                 .Concat(_topics.Values.Select(topic => (long?)topic.Delayed.NextDueUnixMs)).Min() ?? long.MaxValue,
             AwaitedAtUnixMs = _topics.Values.Min(topic => (long?)topic.AwaitedAtUnixMs) ?? long.MaxValue,
-            AwaitsBatchFormat = Archive is { HasHadBatches: true, KeepsBatches: false },
             Pauses =
             [
                 .. from each in groups

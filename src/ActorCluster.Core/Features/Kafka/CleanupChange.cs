@@ -20,9 +20,6 @@ internal enum CleanupPolicy : byte
 /// <param name="TombstoneMs">See <see cref="TopicOptions.TombstoneRetentionMs"/>.</param>
 internal readonly record struct CleanupChange(CleanupPolicy Added, CleanupPolicy Removed, long? MinLagMs, long? MaxLagMs, long? TombstoneMs)
 {
-    /// <summary>A <see cref="ShapeTopic"/> with such a change.</summary>
-    public const int Kind = 1751;
-
     public static readonly CleanupChange Reset = new(CleanupPolicy.Delete, CleanupPolicy.Both, 0, 0, 0);
 
     public static CleanupPolicy PolicyOf(TopicOptions options) => !options.Compact ? CleanupPolicy.Delete

@@ -12,8 +12,6 @@ namespace ActorCluster.Core.Spaces;
 /// <param name="Group">The group that is replaced.</param>
 internal sealed record RefoundSpace(CreateSpace Settings, SpaceSeed Seed, long Id, ulong Group) : SpaceOperation(Settings.Name)
 {
-    public const int Kind = 1790;
-
     /// <summary>The time of the seed's last write, which identifies its tenant; null if it comes from a space of another name.</summary>
     public long? SavedAtUnixMs { get; init; }
 

@@ -19,7 +19,7 @@ internal sealed class MembersFeature : ServedFeature
 
         if (!replica.IsSimulated)
         {
-            new FormatSurvey(replica).Start();
+            new FormatSurvey(replica.Formats, replica.View, replica.Fault, replica.Scope.Log).Start(replica.Background);
         }
     }
 

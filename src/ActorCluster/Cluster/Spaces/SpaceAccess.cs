@@ -9,7 +9,7 @@ namespace ActorCluster.Spaces;
 internal sealed class SpaceAccess(NodeSpaces spaces)
 {
     /// <summary>Ends the refusal of a call to a group that a node lacks, also in release 0.6.</summary>
-    public const string NotHeld = "no longer holds the space, or not yet";
+    private const string NotHeld = "no longer holds the space, or not yet";
 
     private readonly ConcurrentDictionary<RelayProtocol, Func<Replica, RelayCall, Task>> _protocols = new()
     {

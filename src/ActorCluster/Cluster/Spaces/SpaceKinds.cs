@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Storage;
 using ActorCluster.Events;
@@ -9,22 +10,19 @@ namespace ActorCluster.Spaces;
 /// <summary>The plan of the spaces, and the rules that forward events between them.</summary>
 internal sealed class SpaceKinds : IOperationSet
 {
-    private const int PlanKind = 1580;
-    private const int ForwardKind = 1581;
-
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<SpaceOperation>(PlanKind, LogFormat.CheckedOutcomes, SpaceCoding.Decode, CostOf),
-        new HandCodedKind<ForwardOperation>(ForwardKind, LogFormat.CheckedOutcomes, ForwardTable.Decode, CostOf),
-        new HandCodedKind<RefoundSpace>(RefoundSpace.Kind, LogFormat.SafeDeployments, RefoundSpace.Decode, CostOf),
+        new HandCodedKind<SpaceOperation>(LogKind.SpacePlan, SpaceCoding.Decode, CostOf),
+        new HandCodedKind<ForwardOperation>(LogKind.Forward, ForwardTable.Decode, CostOf),
+        new HandCodedKind<RefoundSpace>(LogKind.RefoundSpace, RefoundSpace.Decode, CostOf),
     ];
 
     public static Machine.Wire.Operation ToWire(SpaceOperation operation) => operation is RefoundSpace refound
-        ? LogFormat.OperationOf(RefoundSpace.Kind, refound.Encode().Span)
-        : LogFormat.OperationOf(PlanKind, SpaceCoding.Encode(operation).Span);
+        ? WireOperations.Of(LogKind.RefoundSpace, refound.Encode().Span)
+        : WireOperations.Of(LogKind.SpacePlan, SpaceCoding.Encode(operation).Span);
 
     public static Machine.Wire.Operation ToWire(ForwardOperation operation) =>
-        LogFormat.OperationOf(ForwardKind, ForwardTable.Encode(operation).Span);
+        WireOperations.Of(LogKind.Forward, ForwardTable.Encode(operation).Span);
 
     private static OperationCost CostOf(SpaceOperation operation) => operation switch
     {

@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Events;
@@ -34,7 +35,7 @@ internal static class TopicSpreading
     {
         var request = new CompactReader(await call.RequireAsync());
         var shape = new ShapeTopic(request.Text(), IsNew: true, request.Number());
-        var command = CommandBytes.Of(replica.System.Scheduler.Now, KafkaKinds.ChangeKind, [KafkaCoding.Encode(shape)]);
+        var command = CommandBytes.Of(replica.System.Scheduler.Now, LogKind.KafkaChange, [KafkaCoding.Encode(shape)]);
         (await replica.ExecuteAsync(command, call.Aborted)).EnsureSuccess();
         var shapes = await replica.ReadAsync(new ShapesQuery([shape.Topic]), Consistency.Local, call.Aborted);
         var reply = new RecordWriter();

@@ -12,10 +12,9 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
 
     public long Revision { get; init; }
 
-    /// <summary>The latest format of commands that it can apply; 0 from releases that do not tell.</summary>
+    /// <summary>The latest format of commands that it can apply.</summary>
     public int LogFormat { get; init; }
 
-    /// <summary>Empty from releases that do not tell.</summary>
     public string Release { get; init; } = "";
 
     /// <summary>Where it serves Kafka clients; null if it does not.</summary>

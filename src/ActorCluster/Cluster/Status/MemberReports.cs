@@ -1,4 +1,5 @@
 using ActorCluster.Breakers;
+using ActorCluster.Core.Formats;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
 using ActorCluster.Telemetry;
@@ -15,7 +16,7 @@ internal sealed class MemberReports(Replica replica)
     public void Answer()
     {
         replica.PeerCalls.Answer(MemberReport.Question, _ => Report());
-        replica.PeerCalls.Answer(Abilities.Question, _ => new Abilities(Machine.LogFormat.Known, replica.View.Machine.Applied.Index.Value)
+        replica.PeerCalls.Answer(Abilities.Question, _ => new Abilities(LogFormat.Known, replica.View.Machine.Applied.Index.Value)
         {
             SagaDefinitions = replica.IsAside ? null : SagaHandover.DefinitionsOf(replica),
             Projections = replica.Positions.Initial,
@@ -33,7 +34,7 @@ internal sealed class MemberReports(Replica replica)
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
         {
             Revision = status.Revision,
-            LogFormat = Machine.LogFormat.Known,
+            LogFormat = LogFormat.Known,
             Release = Releases.Own,
             Kafka = replica.Node.Default.View.KafkaAddress,
             Concerns = concerns,

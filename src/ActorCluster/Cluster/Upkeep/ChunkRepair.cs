@@ -80,11 +80,9 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
             let first = Math.Max(topic.Log.First, chunk.First)
             select (Chunk: chunk, Wanted: new WantedEvents(topic.Name, first, chunk.Last, Erasures.LastIndex(state.Store)))).ToList());
 
-        // Earlier releases do not know the question.
-        var mayAsk = await replica.InspectOwnOrSpareAsync(state => state.Get<EventStore>().Archive.KeepsBatches);
         foreach (var (chunk, wanted) in chunks)
         {
-            if (!IsReadable(chunk) && !(mayAsk && await MakeRoomAsync() && await TryFetchAsync(chunk, wanted)))
+            if (!IsReadable(chunk) && !(await MakeRoomAsync() && await TryFetchAsync(chunk, wanted)))
             {
                 return false;
             }
@@ -117,7 +115,7 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
     private async Task FileSpareEventsAsync()
     {
         var chunks = replica.Log.Spare.Inspect(state => state.Get<EventStore>().Archive.InMemory());
-        var request = new SnapshotMessage.FileEvents(chunks, IsFormatAgreed: true);
+        var request = new SnapshotMessage.FileEvents(chunks);
         var filed = await replica.Log.SnapshotActor.Ask<SnapshotMessage.EventsFiled>(request, stopping);
         replica.Log.Spare.Inspect(state =>
         {

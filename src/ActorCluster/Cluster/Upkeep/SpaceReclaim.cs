@@ -48,7 +48,7 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
 
         // A checkpoint is cheap, and spares the next start a replay.
         if (isIdle && applied - replica.View.Member.Snapshot.Value > 2 * IdleEntries && before.Store is not null
-            && replica.Formats.Agreed >= Machine.LogFormat.CheckedOutcomes && replica.WhenServing.IsCompletedSuccessfully)
+            && replica.WhenServing.IsCompletedSuccessfully)
         {
             replica.Log.RequestSnapshot(new(applied));
         }

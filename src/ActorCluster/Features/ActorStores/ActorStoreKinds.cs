@@ -1,9 +1,9 @@
 using ActorCluster.Core;
 using ActorCluster.Core.ActorStores;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
 using static ActorCluster.OperationCost;
-using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.ActorStores.Wire;
 
 namespace ActorCluster.ActorStores;
@@ -16,7 +16,7 @@ internal sealed class ActorStoreKinds : IOperationSet
 
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.Changes, ChangeActors>(Field.ActorsFieldNumber, LogFormat.Actors, ActorTranslation.ToCore, CostOf),
+        new ProtobufKind<Proto.Changes, ChangeActors>(LogKind.Actors, ActorTranslation.ToCore, CostOf),
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) =>

@@ -1,10 +1,10 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
 using static ActorCluster.Core.Auth.AuthOperation;
 using static ActorCluster.OperationCost;
-using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Auth.Wire;
 
 namespace ActorCluster.Auth;
@@ -14,7 +14,7 @@ internal sealed class AuthKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.ChangeAuth, AuthOperation>(Field.AuthFieldNumber, LogFormat.First, AuthTranslation.ToCore, CostOf),
+        new ProtobufKind<Proto.ChangeAuth, AuthOperation>(LogKind.Auth, AuthTranslation.ToCore, CostOf),
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) =>

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
@@ -32,10 +33,10 @@ internal sealed class CommitApi(Replica replica)
         // An ended delivery is the first thing to be reported. Sagas start early, so that they can hear the events of their own commit.
         Operation[] operations =
         [
-            LogFormat.OperationOf(LogFormat.RequireKeysKind, new TxnRequest { Compare = { conditions } }),
+            WireOperations.Of(LogKind.RequireKeys, new TxnRequest { Compare = { conditions } }),
             .. request.Delivery is { } delivery ? TopicKinds.Acknowledging(delivery) : [],
             new() { Txn = new() { Success = { writes } } },
-            .. request.StreamConditions.Select(each => LogFormat.OperationOf(TopicKinds.StreamConditionKind, each.Encode().Span)),
+            .. request.StreamConditions.Select(each => WireOperations.Of(LogKind.RequireStreamVersion, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),
             .. workflows.Select(WorkflowCommands.ToWire),
             .. new EventsApi(replica).WithIds(context.Request, batches).Select(TopicService.OperationOf),

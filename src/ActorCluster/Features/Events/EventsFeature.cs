@@ -27,7 +27,7 @@ internal sealed class EventsFeature : ServedFeature
         replica.Background.On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
         var senders = new WebhookSenders(replica.Background, topics.Calls, replica.Node.Services.Get<HttpClient>(), replica.Breakers);
         replica.Services.Add(new KafkaUpkeep(replica)).Start(replica.Background);
-        new TopicUpkeep(topics.Calls, senders, replica.Formats).Start(replica.Background);
+        new TopicUpkeep(topics.Calls, senders).Start(replica.Background);
     }
 
     public override void Declare(RouteTable routes) => Http.EventRoutes.Declare(routes);

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -78,23 +79,8 @@ internal sealed class GroupCalls(
     /// Refuses the events if the member holds each in the given delivery, and otherwise none. A refusal of 1 and 2 of one key counts no
     /// delivery for 2, so only 1 shows that a request is a repetition.
     /// </summary>
-    /// <remarks>The rules compare the deliveries. While a member of an earlier release runs, this node compares them instead.</remarks>
-    public async Task<TopicChanged> RefuseAsync(SettleEvents refusal, IReadOnlyList<int> deliveries, CancellationToken cancellationToken)
-    {
-        var named = Checked(refusal with { Deliveries = deliveries });
-        if (await ReadBeforeChangeAsync(() => replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, cancellationToken).AsTask()))
-        {
-            return await ChangeAsync(named, cancellationToken);
-        }
-
-        // This entry settles nothing. Unlike a linearizable read, it also waits for an earlier copy that is in the log but not committed.
-        var barrier = refusal with { Outcome = Settlement.Release, Offsets = [long.MaxValue], Reason = "" };
-        var unchanged = await ChangeAsync(barrier, cancellationToken);
-        var query = new HeldDeliveriesQuery(refusal.Topic, refusal.Group, refusal.Member, refusal.Offsets);
-        var held = await AskAsync<HeldDeliveries>(query, Consistency.Local, cancellationToken);
-        long[] notHeld = [.. refusal.Offsets.Where((_, i) => held.Deliveries[i] != deliveries[i])];
-        return notHeld.Length > 0 ? unchanged with { NotHeld = notHeld } : await ChangeAsync(refusal, cancellationToken);
-    }
+    public Task<TopicChanged> RefuseAsync(SettleEvents refusal, IReadOnlyList<int> deliveries, CancellationToken cancellationToken) =>
+        ChangeAsync(refusal with { Deliveries = deliveries }, cancellationToken);
 
     /// <summary>Null means all dead letters, and an empty list none. The operation itself takes an empty list for all.</summary>
     public async Task<TopicChanged> RedriveAsync(
@@ -124,7 +110,7 @@ internal sealed class GroupCalls(
         {
             MaxEvents = Math.Min(receive.MaxEvents, settings.MaxFetchEvents),
             FallbackRedeliverAfterMs = (long)settings.RedeliverAfter.TotalMilliseconds,
-            IsAscending = guardsUpTo && replica.Formats?.Agreed >= LogFormat.CheckedOutcomes,
+            IsAscending = guardsUpTo,
         };
         if (receive.Rejoin)
         {
@@ -140,17 +126,16 @@ internal sealed class GroupCalls(
 
             // In an answer with 2, 3 and a redriven 1 of one key, completing "up to 2" would cover 1 before it is done.
             receive = receive with { OnePerKey = wantsOnePerKey || (guardsUpTo && due.HasEventsOutOfOrder) };
-            var isRevised = due.NeedsShortScan || due.HasOtherMembers;
             var nowMs = time.GetUtcNow().ToUnixTimeMilliseconds();
-            var dueInMs = Math.Min(due.AtUnixMs, isRevised ? due.StandInAtUnixMs : long.MaxValue) - nowMs;
+            var dueInMs = Math.Min(due.AtUnixMs, due.StandInAtUnixMs) - nowMs;
             var leftMs = (wait - time.GetElapsedTime(began)).TotalMilliseconds;
             if (mustAsk || dueInMs <= 0)
             {
                 // Any member can stand in, so one tries for all. None yields twice in a row: asking also keeps a member in its group.
                 var forAnyMember = due.AtUnixMs > nowMs ? 1 : due.ForAnyMember;
                 var received = forAnyMember > 0 && !mustAsk && !hasYielded
-                    ? await _competing.AskAsync((receive.Topic, receive.Group), forAnyMember, () => TakeAsync(due, isRevised))
-                    : await TakeAsync(due, isRevised);
+                    ? await _competing.AskAsync((receive.Topic, receive.Group), forAnyMember, () => TakeAsync(due))
+                    : await TakeAsync(due);
                 hasYielded = received is null;
                 if (isFrugal && received is { Events.Count: 0 } && leftMs > 0)
                 {
@@ -186,19 +171,18 @@ internal sealed class GroupCalls(
             receive = receive with { Rejoin = false, CreateAt = null };
         }
 
-        async Task<Received> TakeAsync(ReceiveDue due, bool isRevised)
+        async Task<Received> TakeAsync(ReceiveDue due)
         {
-            var operation = isRevised && !receive.IsAscending
-                ? LogFormat.OperationOf(LogFormat.RevisedReceiveKind, TopicChangeTranslation.ToWire(receive))
-                : TopicChangeTranslation.OperationOf(receive);
+            var operation = receive.IsAscending
+                ? TopicChangeTranslation.OperationOf(receive)
+                : WireOperations.Of(LogKind.Receive, TopicChangeTranslation.ToWire(receive));
             var answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operation), cancellationToken);
 
             // Only receiving frees the heap of unsettled events. So a full one refuses no member, and no group's first member.
-            isFrugal = answer.Failure?.Code == Code.NoSpace && (due.Generation != 0 || !due.HasOtherMembers)
-                && await replica.CanUseFormatAsync(LogFormat.SafeDeployments, cancellationToken);
+            isFrugal = answer.Failure?.Code == Code.NoSpace && (due.Generation != 0 || !due.HasOtherMembers);
             if (isFrugal)
             {
-                var frugal = LogFormat.OperationOf(TopicKinds.FrugalReceiveKind, TopicChangeTranslation.ToWire(receive));
+                var frugal = WireOperations.Of(LogKind.FrugalReceive, TopicChangeTranslation.ToWire(receive));
                 answer = await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), frugal), cancellationToken);
             }
 

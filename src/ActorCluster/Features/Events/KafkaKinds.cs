@@ -1,8 +1,10 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
+using ActorCluster.Legacy;
 using ActorCluster.Machine;
 using static ActorCluster.OperationCost;
 
@@ -11,32 +13,19 @@ namespace ActorCluster.Events;
 /// <summary>Kafka's partitions, producers and groups. Every member applies them, whether or not it serves Kafka clients.</summary>
 internal sealed class KafkaKinds : IOperationSet
 {
-    /// <summary>A produce whose batches may be compressed.</summary>
-    public const int PackedProduceKind = 1750;
-
-    public const int ProduceKind = 1570;
-    public const int ChangeKind = 1571;
-
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<ProduceBatches>(
-            PackedProduceKind, LogFormat.SafeDeployments, bytes => KafkaCoding.DecodeProduce(bytes, Decompression.Unpack), CostOf),
-        new HandCodedKind<ShapeTopic>(CleanupChange.Kind, LogFormat.SafeDeployments, CleanupChange.Decode, CostOf),
-        new HandCodedKind<ProduceBatches>(ProduceKind, LogFormat.CheckedOutcomes, KafkaCoding.DecodeProduce, CostOf)
-        {
-            RevisedIn = LogFormat.SafeDeployments,
-        },
-        new HandCodedKind<KafkaOperation>(ChangeKind, LogFormat.CheckedOutcomes, KafkaCoding.Decode, CostOf)
-        {
-            RevisedIn = LogFormat.SafeDeployments,
-        },
-        new HandCodedKind<KafkaOperation>(OffsetCoding.Kind, LogFormat.SafeDeployments, OffsetCoding.Decode, CostOf),
-        new HandCodedKind<KafkaOperation>(TransactionCoding.Kind, LogFormat.SafeDeployments, TransactionCoding.Decode, CostOf),
+        new HandCodedKind<ProduceBatches>(LogKind.KafkaProduce, bytes => KafkaCoding.DecodeProduce(bytes, Decompression.Unpack), CostOf),
+        new HandCodedKind<ShapeTopic>(LogKind.KafkaCleanup, CleanupChange.Decode, CostOf),
+        RetiredEventKinds.KafkaProduce(CostOf),
+        new HandCodedKind<KafkaOperation>(LogKind.KafkaChange, KafkaCoding.Decode, CostOf),
+        new HandCodedKind<KafkaOperation>(LogKind.KafkaOffsets, OffsetCoding.Decode, CostOf),
+        new HandCodedKind<KafkaOperation>(LogKind.KafkaTransaction, TransactionCoding.Decode, CostOf),
     ];
 
     public static Machine.Wire.Operation ToWire(KafkaOperation operation) => operation is IHandCoded coded
-        ? LogFormat.OperationOf(coded)
-        : LogFormat.OperationOf(ChangeKind, KafkaCoding.Encode(operation).Span);
+        ? WireOperations.Of(coded)
+        : WireOperations.Of(LogKind.KafkaChange, KafkaCoding.Encode(operation).Span);
 
     /// <summary>The cost of giving a topic so many partitions.</summary>
     public static HeapGrowth PartitionsOf(string topic, long count) => new(HeapKind.Partitions, counts =>

@@ -75,7 +75,7 @@ internal sealed class KafkaUpkeep(Replica replica)
             return NextRun.WhenWoken;
         }
 
-        for (var from = ""; from is not null && replica.Formats.Agreed >= LogFormat.SafeDeployments;)
+        for (var from = ""; from is not null;)
         {
             var page = await ReadAsync(new ExpiryQuery(from, RetentionMs, NowUnixMs), cancellation);
             await ExecuteAsync(page.Due, cancellation);

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using Kind = ActorCluster.Events.Wire.TopicChange.KindOneofCase;
 
@@ -36,7 +37,7 @@ internal static class TopicChangeTranslation
         _ => throw new FormatException("a change of a topic without a kind"),
     };
 
-    /// <exception cref="FormatException">The bytes are not of <see cref="LogFormat.QualifiedChangeKind"/>.</exception>
+    /// <exception cref="FormatException">The bytes are not of <see cref="LogKind.QualifiedChange"/>.</exception>
     public static TopicChange ReadQualified(ReadOnlyMemory<byte> bytes)
     {
         var (wire, numbers, laterOptions) = EventKinds.ReadQualified(bytes);
@@ -51,17 +52,17 @@ internal static class TopicChangeTranslation
         };
     }
 
-    /// <summary>The oldest kind of operation that can express the change.</summary>
+    /// <summary>The simplest kind of operation that can express the change.</summary>
     public static Machine.Wire.Operation OperationOf(TopicChange change) => change switch
     {
         ConfigureTopic topic when CleanupCoding.IsNeeded(topic) => EventKinds.Qualified(
-            ToWire(change), topic.Only is { } only ? [(int)only] : [], ChangeCoding.LaterOptionsOf(change), TopicKinds.CleanupOptionsKind),
+            ToWire(change), topic.Only is { } only ? [(int)only] : [], ChangeCoding.LaterOptionsOf(change), LogKind.CleanupOptions),
         ConfigureTopic { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only], ChangeCoding.LaterOptionsOf(change)),
         ConfigureGroup { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only], ChangeCoding.LaterOptionsOf(change)),
         ConfigureTopic or ConfigureGroup when ChangeCoding.LaterOptionsOf(change) is { } later =>
             EventKinds.Qualified(ToWire(change), [], later),
-        Core.IHandCoded coded => LogFormat.OperationOf(coded),
-        DeclareInterest declare => LogFormat.OperationOf(TopicKinds.DeclareInterestKind, ChangeCoding.Encode(declare).Span),
+        Core.IHandCoded coded => WireOperations.Of(coded),
+        DeclareInterest declare => WireOperations.Of(LogKind.DeclareInterest, ChangeCoding.Encode(declare).Span),
         ReceiveEvents { IsAscending: true } => EventKinds.Qualified(ToWire(change), []),
         SettleEvents { Deliveries: { } deliveries } => EventKinds.Qualified(ToWire(change), deliveries),
         _ => new() { TopicChange = ToWire(change) },

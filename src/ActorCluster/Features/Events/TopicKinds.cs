@@ -1,10 +1,11 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
+using ActorCluster.Legacy;
 using ActorCluster.Machine;
 using static ActorCluster.NamedPermissions;
 using static ActorCluster.OperationCost;
-using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Events.Wire;
 
 namespace ActorCluster.Events;
@@ -12,71 +13,44 @@ namespace ActorCluster.Events;
 /// <summary>Topics and consumer groups.</summary>
 internal sealed class TopicKinds : IOperationSet
 {
-    public const int RequireDeliveryKind = 1720;
-    public const int DeclareInterestKind = 1721;
-    public const int StreamConditionKind = 1730;
-
-    /// <summary>A receive that a full heap does not refuse. It hands out unsettled events, and opens more only if there are few.</summary>
-    public const int FrugalReceiveKind = 1740;
-
-    /// <summary>A qualified change of a topic that names options of compaction.</summary>
-    public const int CleanupOptionsKind = 1752;
-
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.Publish, Publish>(Field.PublishFieldNumber, LogFormat.First, EventsTranslation.ToCore, CostOf)
+        new ProtobufKind<Proto.Publish, Publish>(LogKind.Publish, EventsTranslation.ToCore, CostOf)
         {
             FastDecoder = EventsTranslation.DecodePublish,
             Permission = (caller, publish) => CheckWriteAsync(caller, Named($"+topics/{publish.Topic}")),
-            RevisedIn = LogFormat.CheckedOutcomes,
-            Revised = (publish, isAlone) => !isAlone || publish.ExpectedLast is not null,
         },
         new ProtobufKind<Proto.FetchGroup, FetchGroup>(
-            Field.FetchFieldNumber,
-            LogFormat.First,
-            EventsTranslation.ToCore,
-            fetch => ContinuesWork with { Group = (fetch.Topic, fetch.Group) })
+            LogKind.Fetch, EventsTranslation.ToCore, fetch => ContinuesWork with { Group = (fetch.Topic, fetch.Group) })
         {
             Permission = (caller, fetch) => CheckGroupAsync(caller, fetch.Topic, fetch.Group),
         },
-        new ProtobufKind<Proto.AcknowledgeGroup, AcknowledgeGroup>(
-            Field.AcknowledgeFieldNumber, LogFormat.First, EventsTranslation.ToCore, _ => FreesSpace)
+        new ProtobufKind<Proto.AcknowledgeGroup, AcknowledgeGroup>(LogKind.Acknowledge, EventsTranslation.ToCore, _ => FreesSpace)
         {
             Permission = (caller, acknowledge) => CheckGroupAsync(caller, acknowledge.Topic, acknowledge.Group),
         },
-        new ProtobufKind<Proto.TopicChange, TopicChange>(
-            Field.TopicChangeFieldNumber, LogFormat.First, TopicChangeTranslation.ToCore, CostOf)
-        {
-            RevisedIn = LogFormat.CheckedOutcomes,
-            Revised = (change, _) => change is RedriveGroup or DeleteTopic or ConfigureTopic { Options.RemoveConsumed: true },
-        },
-        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(LogFormat.ShortScanKind, LogFormat.ShortScans, ShortScan, CostOf),
+        new ProtobufKind<Proto.TopicChange, TopicChange>(LogKind.TopicChange, TopicChangeTranslation.ToCore, CostOf),
+        RetiredEventKinds.Receive(ReadReceive, CostOf),
+        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(LogKind.Receive, ReadReceive, CostOf),
         new ProtobufKind<Proto.TopicChange, ReceiveEvents>(
-            LogFormat.RevisedReceiveKind, LogFormat.RevisedReceives, wire => ShortScan(wire) with { StandsIn = true }, CostOf),
-        new ProtobufKind<Proto.TopicChange, ReceiveEvents>(
-            FrugalReceiveKind,
-            LogFormat.SafeDeployments,
-            wire => ShortScan(wire) with { StandsIn = true, IsAscending = true, MaxOpen = 4 },
+            LogKind.FrugalReceive,
+            wire => ReadReceive(wire) with { IsAscending = true, MaxOpen = 4 },
             receive => CostOf(receive) with { Heap = null }),
-        new HandCodedKind<TopicChange>(
-            LogFormat.QualifiedChangeKind, LogFormat.CheckedOutcomes, TopicChangeTranslation.ReadQualified, CostOf),
-        new HandCodedKind<TopicChange>(CleanupOptionsKind, LogFormat.SafeDeployments, TopicChangeTranslation.ReadQualified, CostOf),
-        new HandCodedKind<ReportProjections>(
-            LogFormat.ProjectionsKind, LogFormat.CheckedOutcomes, EventKinds.ReadProjections, _ => StoresNothing),
-        new HandCodedKind<Publish>(LogFormat.ExtendedPublishKind, LogFormat.CheckedOutcomes, block => PublishCoding.Decode(block), CostOf),
-        new HandCodedKind<PauseGroup>(PauseGroup.Kind, LogFormat.CheckedOutcomes, PauseGroup.Decode, CostOf),
-        new HandCodedKind<StreamOperation>(LogFormat.StreamKind, LogFormat.CheckedOutcomes, ChangeCoding.DecodeStream, CostOf),
-        new HandCodedKind<RequireStreamVersion>(
-            StreamConditionKind, LogFormat.SafeDeployments, RequireStreamVersion.Decode, _ => StoresNothing),
-        new HandCodedKind<RequireDelivery>(
-            RequireDeliveryKind, LogFormat.SafeDeployments, ChangeCoding.DecodeDelivery, _ => StoresNothing),
-        new HandCodedKind<DeclareInterest>(DeclareInterestKind, LogFormat.SafeDeployments, ChangeCoding.DecodeInterest, CostOf),
+        new HandCodedKind<TopicChange>(LogKind.QualifiedChange, TopicChangeTranslation.ReadQualified, CostOf),
+        new HandCodedKind<TopicChange>(LogKind.CleanupOptions, TopicChangeTranslation.ReadQualified, CostOf),
+        new HandCodedKind<ReportProjections>(LogKind.Projections, EventKinds.ReadProjections, _ => StoresNothing),
+        new HandCodedKind<Publish>(LogKind.ExtendedPublish, block => PublishCoding.Decode(block), CostOf),
+        new HandCodedKind<PauseGroup>(LogKind.PauseGroup, PauseGroup.Decode, CostOf),
+        new HandCodedKind<StreamOperation>(LogKind.Stream, ChangeCoding.DecodeStream, CostOf),
+        new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamVersion, RequireStreamVersion.Decode, _ => StoresNothing),
+        new HandCodedKind<RequireDelivery>(LogKind.RequireDelivery, ChangeCoding.DecodeDelivery, _ => StoresNothing),
+        new HandCodedKind<DeclareInterest>(LogKind.DeclareInterest, ChangeCoding.DecodeInterest, CostOf),
     ];
 
     /// <summary>The operations that tie a command to one delivery, and acknowledge its event.</summary>
     public static Machine.Wire.Operation[] Acknowledging(RequireDelivery delivery) =>
     [
-        LogFormat.OperationOf(RequireDeliveryKind, ChangeCoding.Encode(delivery).Span),
+        WireOperations.Of(LogKind.RequireDelivery, ChangeCoding.Encode(delivery).Span),
         TopicChangeTranslation.OperationOf(delivery.Acknowledgement),
     ];
 
@@ -90,8 +64,8 @@ internal sealed class TopicKinds : IOperationSet
         _ => null,
     };
 
-    private static ReceiveEvents ShortScan(Proto.TopicChange wire) => TopicChangeTranslation.ToCore(wire) is ReceiveEvents receive
-        ? receive with { IsScanShort = true }
+    private static ReceiveEvents ReadReceive(Proto.TopicChange wire) => TopicChangeTranslation.ToCore(wire) is ReceiveEvents receive
+        ? receive with { IsScanShort = true, StandsIn = true }
         : throw new FormatException($"a change of kind {wire.KindCase} is not a receive");
 
     private static OperationCost CostOf(Publish publish) => BulkData with { Topic = publish.Topic };

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Settings;
@@ -55,14 +56,14 @@ internal sealed class TopicService
     {
         publish = publish with { Trace = publish.Trace ?? Traces.Current };
         return publish.IsExtended()
-            ? LogFormat.OperationOf(LogFormat.ExtendedPublishKind, PublishCoding.Encode(publish).Span)
+            ? WireOperations.Of(LogKind.ExtendedPublish, PublishCoding.Encode(publish).Span)
             : new() { Publish = EventsTranslation.ToWire(publish) };
     }
 
     /// <returns>How many events were erased.</returns>
     public async Task<long> ChangeAsync(StreamOperation change, CancellationToken cancellationToken)
     {
-        var answer = await ExecuteAsync([LogFormat.OperationOf(LogFormat.StreamKind, ChangeCoding.Encode(change).Span)], cancellationToken);
+        var answer = await ExecuteAsync([WireOperations.Of(LogKind.Stream, ChangeCoding.Encode(change).Span)], cancellationToken);
         return ((StreamChanged)answer.Results[0].Local!).ErasedEvents;
     }
 
@@ -102,7 +103,7 @@ internal sealed class TopicService
             .SetTag("messaging.batch.message_count", publish.Events.Count);
         if ((Traces.Current ?? publish.Trace) is var trace && (command.IsEmpty || trace != publish.Trace))
         {
-            var kind = publish.IsExtended() ? LogFormat.ExtendedPublishKind : Operation.PublishFieldNumber;
+            var kind = publish.IsExtended() ? LogKind.ExtendedPublish : Operation.PublishFieldNumber;
             command = CommandBytes.Of(time.GetUtcNow(), kind, [PublishCoding.Encode(publish with { Trace = trace })], replica.Slabs);
         }
 

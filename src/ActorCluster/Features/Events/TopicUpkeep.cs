@@ -9,7 +9,7 @@ namespace ActorCluster.Events;
 /// At the leader, advances the time of topics that no command touches, and keeps a sender for each webhook. It sleeps while no topic waits
 /// for the clock.
 /// </summary>
-internal sealed class TopicUpkeep(GroupCalls calls, WebhookSenders senders, FormatGate formats)
+internal sealed class TopicUpkeep(GroupCalls calls, WebhookSenders senders)
 {
     private const int TopicsOfOneCommand = 100;
 
@@ -21,8 +21,7 @@ internal sealed class TopicUpkeep(GroupCalls calls, WebhookSenders senders, Form
 
     public void Start(BackgroundRunner runner)
     {
-        var agreement = runner.Add(new("the agreement on the log format", TaskRole.Leader, AgreeAsync) { First = NextRun.WhenWoken });
-        var task = runner.Add(new("the upkeep of topics", TaskRole.Leader, cancellation => RunAsync(agreement.Wake, cancellation))
+        var task = runner.Add(new("the upkeep of topics", TaskRole.Leader, RunAsync)
         {
             First = NextRun.After(AfterChange),
             Retry = Backoff.OfMilliseconds(250, LongestPauseMs),
@@ -31,25 +30,10 @@ internal sealed class TopicUpkeep(GroupCalls calls, WebhookSenders senders, Form
         runner.On<TopicAdvanced>(_ => task.WakeAfter(AfterChange));
     }
 
-    /// <summary>Publishers do not wait for this: until it succeeds, their batches are only written twice.</summary>
-    private async Task<NextRun> AgreeAsync(CancellationToken cancellation)
-    {
-        if (formats.Cluster is not { } cluster || await cluster.CanUseAsync(LogFormat.SafeDeployments, cancellation))
-        {
-            await formats.CanUseAsync(LogFormat.SafeDeployments, cancellation);
-        }
-
-        return NextRun.WhenWoken;
-    }
-
-    private async Task<NextRun> RunAsync(Action askForFormat, CancellationToken cancellation)
+    private async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
         var duties = await calls.AskAsync<TopicDuties>(new TopicDutiesQuery(), Consistency.Local, cancellation);
         senders.Follow(duties, cancellation);
-        if (duties.AwaitsBatchFormat)
-        {
-            askForFormat();
-        }
 
         var now = calls.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var due = duties.Maintenance.Where(each => each.AtUnixMs <= now).Select(each => new MaintainTopic(each.Topic));

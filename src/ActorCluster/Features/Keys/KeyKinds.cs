@@ -1,10 +1,10 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
 using static ActorCluster.OperationCost;
-using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Kv.Wire;
 
 namespace ActorCluster.Kv;
@@ -14,13 +14,12 @@ internal sealed class KeyKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.PutRequest, Put>(Field.PutFieldNumber, LogFormat.First, KvTranslation.ToCore, _ => KeyData)
+        new ProtobufKind<Proto.PutRequest, Put>(LogKind.Put, KvTranslation.ToCore, _ => KeyData)
         {
             FastDecoder = KvTranslation.DecodePut,
             Permission = KeyPermissions.CheckPutAsync,
         },
-        new ProtobufKind<Proto.DeleteRangeRequest, DeleteRange>(
-            Field.DeleteRangeFieldNumber, LogFormat.First, KvTranslation.ToCore, _ => FreesSpace)
+        new ProtobufKind<Proto.DeleteRangeRequest, DeleteRange>(LogKind.DeleteRange, KvTranslation.ToCore, _ => FreesSpace)
         {
             Permission = (caller, delete) =>
             {
@@ -28,22 +27,20 @@ internal sealed class KeyKinds : IOperationSet
                 return default;
             },
         },
-        new ProtobufKind<Proto.TxnRequest, Txn>(Field.TxnFieldNumber, LogFormat.First, KvTranslation.ToCore, CostOf)
+        new ProtobufKind<Proto.TxnRequest, Txn>(LogKind.Txn, KvTranslation.ToCore, CostOf)
         {
             Permission = KeyPermissions.CheckTxnAsync,
         },
         new ProtobufKind<Proto.TxnRequest, Txn>(
-            LogFormat.LongTxnKind, LogFormat.LongTxns, txn => KvTranslation.ToCore(txn) with { MaxOperations = int.MaxValue }, CostOf),
+            LogKind.LongTxn, txn => KvTranslation.ToCore(txn) with { MaxOperations = int.MaxValue }, CostOf),
         new ProtobufKind<Proto.TxnRequest, RequireKeys>(
-            LogFormat.RequireKeysKind, LogFormat.CheckedOutcomes, txn => new(KvTranslation.ToCore(txn).Compares), _ => StoresNothing),
-        new ProtobufKind<Proto.CompactionRequest, Compact>(
-            Field.CompactFieldNumber, LogFormat.First, KvTranslation.ToCore, _ => FreesSpace),
+            LogKind.RequireKeys, txn => new(KvTranslation.ToCore(txn).Compares), _ => StoresNothing),
+        new ProtobufKind<Proto.CompactionRequest, Compact>(LogKind.Compact, KvTranslation.ToCore, _ => FreesSpace),
         new ProtobufKind<Proto.AlarmRequest, SetAlarm>(
-            Field.AlarmFieldNumber,
-            LogFormat.First,
+            LogKind.Alarm,
             KvTranslation.ToCore,
             set => SteersWork with { Heap = set.IsRaised ? new(HeapKind.Alarms, Core.Machine.ReplicatedState.AlarmBytes) : null }),
-        new ProtobufKind<Proto.ChangeLeases, LeaseOperation>(Field.LeasesFieldNumber, LogFormat.First, KvTranslation.ToCore, CostOf),
+        new ProtobufKind<Proto.ChangeLeases, LeaseOperation>(LogKind.Leases, KvTranslation.ToCore, CostOf),
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

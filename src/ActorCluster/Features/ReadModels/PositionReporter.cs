@@ -14,7 +14,7 @@ internal sealed class PositionReporter(ReadModelParts parts)
     public IReadOnlyList<ProjectedOffset> Initial => [.. Positions().Select(position => position with { Through = 0 })];
 
     /// <summary>Reports if the log says something else. It blocks while the database is flushed.</summary>
-    /// <param name="isAgreed">Whether the members have agreed on the log format of reports.</param>
+    /// <param name="isAgreed">Whether the log has its first agreement, which carries the <see cref="Initial"/> report.</param>
     public async Task ReportAsync(bool isAgreed)
     {
         var (positions, isAwaited) = (Positions().ToArray(), false);
@@ -25,7 +25,7 @@ internal sealed class PositionReporter(ReadModelParts parts)
             positions[i] = options.Topic.RemoveConsumed ? positions[i] : positions[i] with { Through = 0 };
         }
 
-        if (!isAgreed && !(isAwaited && await parts.Replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, CancellationToken.None)))
+        if (!isAgreed && !isAwaited)
         {
             return;
         }

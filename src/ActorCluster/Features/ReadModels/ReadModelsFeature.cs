@@ -72,7 +72,7 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
         {
             replica.Background.Add(new("the report of the read models' positions", TaskRole.ServingReplica, async _ =>
             {
-                await positions.ReportAsync(replica.Formats.Agreed >= LogFormat.CheckedOutcomes);
+                await positions.ReportAsync(replica.Formats.HasAgreement);
                 return NextRun.After(TimeSpan.FromSeconds(1));
             }));
         }

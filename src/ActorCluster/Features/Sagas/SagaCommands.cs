@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -18,8 +19,8 @@ internal static class SagaCommands
 
     public static Operation OperationOf(StartSaga start) => start.Baseline.IsEmpty
         ? new Operation { StartSaga = SagasTranslation.ToWire(start) }
-        : LogFormat.OperationOf(
-            LogFormat.StartWithBaselineKind,
+        : WireOperations.Of(
+            LogKind.StartSagaWithBaseline,
             new Wire.StartWithBaseline { Start = SagasTranslation.ToWire(start), Baseline = ByteString.CopyFrom(start.Baseline.Span) });
 
     /// <summary>The operations that start a saga that must be new, and tell of it if there is a topic.</summary>
@@ -36,8 +37,8 @@ internal static class SagaCommands
     }
 
     /// <summary>Has a compensation repeated, which is named by its last line in the history.</summary>
-    public static Operation Overtaken(SagaState saga, SagaHistoryEntry done, string note) => LogFormat.OperationOf(
-        LogFormat.OvertakenKind,
+    public static Operation Overtaken(SagaState saga, SagaHistoryEntry done, string note) => WireOperations.Of(
+        LogKind.OvertakenSagaStep,
         new Wire.AdvanceSaga { Id = saga.Id, Step = done.Step, Attempt = done.Attempt, Seen = saga.History.Count, Note = note });
 
     public static AdvanceSaga ReadOvertaken(Wire.AdvanceSaga wire) =>

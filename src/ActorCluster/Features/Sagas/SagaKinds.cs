@@ -1,10 +1,10 @@
 using ActorCluster.Auth;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using static ActorCluster.NamedPermissions;
 using static ActorCluster.OperationCost;
-using Field = ActorCluster.Machine.Wire.Operation;
 using Proto = ActorCluster.Sagas.Wire;
 
 namespace ActorCluster.Sagas;
@@ -14,27 +14,23 @@ internal sealed class SagaKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new ProtobufKind<Proto.StartSaga, StartSaga>(Field.StartSagaFieldNumber, LogFormat.First, SagasTranslation.ToCore, CostOf)
+        new ProtobufKind<Proto.StartSaga, StartSaga>(LogKind.StartSaga, SagasTranslation.ToCore, CostOf)
         {
             Permission = CheckStartAsync,
         },
-        new ProtobufKind<Proto.StartWithBaseline, StartSaga>(
-            LogFormat.StartWithBaselineKind, LogFormat.CheckedOutcomes, SagasTranslation.ToCore, CostOf),
+        new ProtobufKind<Proto.StartWithBaseline, StartSaga>(LogKind.StartSagaWithBaseline, SagasTranslation.ToCore, CostOf),
         new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(
-            Field.AdvanceSagaFieldNumber,
-            LogFormat.First,
+            LogKind.AdvanceSaga,
             wire => SagasTranslation.ToCore(wire) ?? throw new FormatException("a saga's step without an outcome"),
             _ => SteersWork)
         {
             UnknownValue = advance =>
                 advance.Outcome is StepOutcome.Waiting wait && !Enum.IsDefined(wait.For) ? $"Waiting.kind has no value {wait.For}" : null,
         },
-        new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(
-            LogFormat.OvertakenKind, LogFormat.CheckedOutcomes, SagaCommands.ReadOvertaken, _ => SteersWork),
+        new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(LogKind.OvertakenSagaStep, SagaCommands.ReadOvertaken, _ => SteersWork),
         new ProtobufKind<Proto.SignalSaga, SignalSaga>(
-            Field.SignalSagaFieldNumber, LogFormat.First, wire => new(wire.Id, wire.Name, wire.Data.Memory), _ => ContinuesWork),
-        new ProtobufKind<Proto.DeleteSaga, DeleteSaga>(
-            Field.DeleteSagaFieldNumber, LogFormat.First, wire => new(wire.Id, wire.EndedBeforeUnixMs), _ => FreesSpace),
+            LogKind.SignalSaga, wire => new(wire.Id, wire.Name, wire.Data.Memory), _ => ContinuesWork),
+        new ProtobufKind<Proto.DeleteSaga, DeleteSaga>(LogKind.DeleteSaga, wire => new(wire.Id, wire.EndedBeforeUnixMs), _ => FreesSpace),
     ];
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch

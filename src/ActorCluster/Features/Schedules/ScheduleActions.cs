@@ -36,7 +36,7 @@ internal sealed class ScheduleActions(IReplica replica, SagaService sagas, Workf
 
         var (definition, refusal) = sagas.Registry.ForNew(action.Name);
         var input = Encoding.UTF8.GetBytes(action.Input.Length == 0 ? "{}" : action.Input);
-        return definition is not null && SagaStarter.Prepare(schedule, definition, input, null, withBaseline: true).Problem is { } problem
+        return definition is not null && SagaStarter.Prepare(schedule, definition, input, null).Problem is { } problem
             ? Failures.Invalid(problem)
             : refusal;
     }

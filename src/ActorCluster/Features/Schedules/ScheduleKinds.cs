@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
 using static ActorCluster.OperationCost;
@@ -7,15 +8,13 @@ namespace ActorCluster.Schedules;
 /// <summary>Schedules. One kind carries all their operations.</summary>
 internal sealed class ScheduleKinds : IOperationSet
 {
-    private const int ScheduleKind = 1550;
-
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<ScheduleOperation>(ScheduleKind, LogFormat.CheckedOutcomes, ScheduleCoding.Decode, CostOf),
+        new HandCodedKind<ScheduleOperation>(LogKind.Schedule, ScheduleCoding.Decode, CostOf),
     ];
 
     public static Machine.Wire.Operation ToWire(ScheduleOperation operation) =>
-        LogFormat.OperationOf(ScheduleKind, ScheduleCoding.Encode(operation).Span);
+        WireOperations.Of(LogKind.Schedule, ScheduleCoding.Encode(operation).Span);
 
     /// <summary>A run is a second operation in the same command, and has its own cost.</summary>
     private static OperationCost CostOf(ScheduleOperation operation) => operation switch

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Machine;
@@ -8,15 +9,13 @@ namespace ActorCluster.Subscriptions;
 /// <summary>Topics that start or signal workflows. One kind carries all their operations.</summary>
 internal sealed class SubscriptionKinds : IOperationSet
 {
-    private const int SubscriptionKind = 1551;
-
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<SubscriptionOperation>(SubscriptionKind, LogFormat.CheckedOutcomes, SubscriptionCoding.Decode, CostOf),
+        new HandCodedKind<SubscriptionOperation>(LogKind.Subscription, SubscriptionCoding.Decode, CostOf),
     ];
 
     public static Machine.Wire.Operation ToWire(SubscriptionOperation operation) =>
-        LogFormat.OperationOf(SubscriptionKind, SubscriptionCoding.Encode(operation).Span);
+        WireOperations.Of(LogKind.Subscription, SubscriptionCoding.Encode(operation).Span);
 
     private static OperationCost CostOf(SubscriptionOperation operation) => operation switch
     {

@@ -21,10 +21,6 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
 
     private long _lastSentLease;
     private int _isPingDue;
-    private bool _isRevised;
-
-    /// <summary>Whether the log has the worker's hub and version. It cannot have them while a member runs release 0.6.</summary>
-    private bool _isDescribed;
 
     /// <summary>Sends items to the worker. An empty list asks for a ping.</summary>
     public delegate ValueTask Sender(IReadOnlyList<LeasedItem> items, CancellationToken cancellation);
@@ -55,9 +51,7 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
             _isPingDue = 1; // The first ping tells the worker that it is registered.
             try
             {
-                _isDescribed = !worker.HasRevisedFields || await service.CanReviseAsync(cancellation);
-                var registered = _isDescribed ? worker : worker with { Hub = "", NewestVersion = null };
-                await service.ExecuteAsync(new ConnectWorker(registered with { Id = id }), cancellation);
+                await service.ExecuteAsync(new ConnectWorker(worker with { Id = id }), cancellation);
                 await SendLeasesAsync(id, send, cancellation);
             }
             finally
@@ -70,8 +64,8 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
     /// <summary>If the command fails, <see cref="WorkerUpkeep"/> finds the worker without a session.</summary>
     private async Task DisconnectAsync(long id, Ending ending)
     {
-        var isOrderly = ending.IsOrderly && _isRevised;
-        Task closing = service.SubmitAsync([new DisconnectWorker(id, _lastSentLease) { IsOrderly = isOrderly }], CancellationToken.None);
+        var disconnect = new DisconnectWorker(id, _lastSentLease) { IsOrderly = ending.IsOrderly };
+        Task closing = service.SubmitAsync([disconnect], CancellationToken.None);
         if (ending.IsByNode)
         {
             // A node that stops waits for its calls, but not for its commands.
@@ -80,7 +74,7 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
 
         service.Sessions.TryRemove(id, out _);
         service.Breakers.KeepOnly(id, leases: []);
-        if (isOrderly && ending.Gone.CanBeCanceled)
+        if (ending.IsOrderly && ending.Gone.CanBeCanceled)
         {
             ReleaseWhenGoneAsync(id, closing, ending.Gone).Observe("the release of a worker's activities");
         }
@@ -109,15 +103,6 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
         while (await service.AskAsync<LeasedWork>(query with { AfterLease = _lastSentLease }, Consistency.Local, cancellation)
             is { IsGone: false } leased)
         {
-            _isRevised = leased.IsRevised;
-            if (!_isDescribed && _isRevised)
-            {
-                // This takes back the leases that are not for the worker, so they must be read again.
-                await service.ExecuteAsync(new ConnectWorker(worker with { Id = id }), cancellation);
-                _isDescribed = true;
-                continue;
-            }
-
             if (Interlocked.Exchange(ref _isPingDue, 0) == 1)
             {
                 await send([], cancellation);

@@ -1,7 +1,8 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
-using ActorCluster.Machine;
+using ActorCluster.Legacy;
 using static ActorCluster.OperationCost;
 
 namespace ActorCluster.Workflows;
@@ -11,11 +12,8 @@ internal sealed class WorkflowKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<WorkflowOperation>(WorkflowCommands.Kind, LogFormat.CheckedOutcomes, WorkflowCoding.Decode, CostOf)
-        {
-            RevisedIn = WorkflowStore.RevisedFormat,
-        },
-        new HandCodedKind<WorkflowOperation>(WorkflowCommands.RevisedKind, LogFormat.SafeDeployments, WorkflowCoding.Decode, CostOf),
+        RetiredWorkflowKinds.Workflow(CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.Workflow, WorkflowCoding.Decode, CostOf),
     ];
 
     private static OperationCost CostOf(WorkflowOperation operation) => operation switch

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
@@ -43,18 +44,13 @@ internal sealed class WorkflowService(IReplica replica, NodeSettings settings, T
 
     /// <summary>Sends operations as one command. A failure is in the answer.</summary>
     public Task<Answer> SubmitAsync(IEnumerable<WorkflowOperation> operations, CancellationToken cancellation = default) =>
-        SubmitAsync(operations.Select(each => (WorkflowCommands.KindOf(each), WorkflowCoding.Encode(each))), cancellation);
+        SubmitAsync(operations.Select(each => (LogKind.Workflow, WorkflowCoding.Encode(each))), cancellation);
 
-    public Task<Answer> SubmitAsync(int kind, ReadOnlyMemory<byte> operation, CancellationToken cancellation) =>
-        replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), kind, new ReadOnlySequence<byte>(operation)), cancellation);
+    public Task<Answer> SubmitAsync(ReadOnlyMemory<byte> operation, CancellationToken cancellation) =>
+        replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), LogKind.Workflow, new ReadOnlySequence<byte>(operation)), cancellation);
 
     public Task<Answer> SubmitAsync(IEnumerable<(int Kind, ReadOnlyMemory<byte> Bytes)> encoded, CancellationToken cancellation) =>
         replica.ExecuteAsync(CommandBytes.Join(time.GetUtcNow().ToUnixTimeMilliseconds(), encoded), cancellation);
-
-    /// <summary>Whether operations may be <see cref="WorkflowOperation.IsRevised"/>. False while a member is older.</summary>
-    /// <exception cref="ReadUnavailableException">The members have not agreed yet, and no majority answers.</exception>
-    public ValueTask<bool> CanReviseAsync(CancellationToken cancellation) =>
-        replica.CanUseFormatAsync(LogFormat.SafeDeployments, cancellation);
 
     /// <exception cref="CommandFailedException">The query was rejected.</exception>
     /// <exception cref="ReadUnavailableException">This node cannot answer at that level now.</exception>

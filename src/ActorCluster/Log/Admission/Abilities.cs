@@ -15,6 +15,6 @@ internal sealed record Abilities(int LogFormat, long Applied)
     /// <summary>The names of the saga definitions that it would run as the leader. Null while it stops.</summary>
     public IReadOnlyCollection<string>? SagaDefinitions { get; init; }
 
-    /// <summary>The topics that its read models follow. Null from releases that do not tell.</summary>
+    /// <summary>The topics that its read models follow.</summary>
     public IReadOnlyList<Core.Events.ProjectedOffset>? Projections { get; init; }
 }

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
+using ActorCluster.Legacy;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Peers;
 using ActorCluster.StateMachine;
@@ -9,7 +11,7 @@ namespace ActorCluster.Machine;
 /// <summary>
 /// Keeps entries out of the log that a member would skip or apply differently. Before the first command that needs a
 /// <see cref="LogFormat"/>, the log records the latest format that all members know. No node can return to an earlier release afterwards.
-/// While a member is older, such a command is refused. A command whose rules are only revised passes with its earlier meaning.
+/// While a member is older, such a command is refused. A command whose rules the format only changes passes with its earlier meaning.
 /// For a silent member its last answer counts. Safe for use by many threads at once.
 /// </summary>
 /// <param name="peers">Asks the members for their formats.</param>
@@ -17,11 +19,8 @@ namespace ActorCluster.Machine;
 /// <param name="catchUp">Completes once this node has caught up with a majority, and so knows the members.</param>
 /// <param name="record">Submits an agreement to the log.</param>
 internal sealed class FormatGate(
-    IPeerCalls peers, Func<int> agreed, Func<Task> catchUp, Func<Wire.Operation[], Task<Answer>> record) : IFormats
+    IPeerCalls peers, Func<int> agreed, Func<Task> catchUp, Func<Wire.Operation[], Task<Answer>> record)
 {
-    /// <summary>The log has no agreement on an earlier format. Only a member that has answered with a lower one blocks it.</summary>
-    private const int FirstAgreed = LogFormat.CheckedOutcomes;
-
     /// <summary>A member that has just started may miss the first questions.</summary>
     private const int MaxRounds = 3;
 
@@ -29,38 +28,50 @@ internal sealed class FormatGate(
     private readonly ConcurrentDictionary<NodeId, Abilities> _answers = [];
     private Task _survey = Task.CompletedTask;
     private Task<int> _attempt = Task.FromResult(0);
-    private volatile int _unopposed = LogFormat.First;
     private volatile NodeId[] _blockers = [];
 
     /// <summary>For a named space, the default space's gate. A space goes no further, because it can move to any node.</summary>
     public FormatGate? Cluster { get; init; }
 
-    /// <summary>Whether every member is known to run this release, as in a simulation.</summary>
-    public bool IsOneRelease { get; init; }
+    /// <summary>
+    /// The lowest format that the members agree on. A member that has never answered is assumed to know it. If that member does not, it
+    /// stops at the agreement's entry.
+    /// </summary>
+    public int Minimum { get; init; } = LogFormat.Minimum;
 
-    public int Agreed => agreed();
+    /// <summary>Whether this node has applied any agreement.</summary>
+    public bool HasAgreement => Agreed > 0;
+
+    /// <summary>Whether this node has applied the agreement on its latest format.</summary>
+    public bool IsUpToDate => IsOpenFor(LogFormat.Known);
+
+    /// <summary>The members that still take part in the log, although this release cannot run beside theirs.</summary>
+    public IReadOnlyList<NodeId> Unsupported => IsOpenFor(Minimum) ? [] : MembersBelow(Minimum);
 
     /// <summary>The members that have blocked an agreement. Requests do not ask them again until a survey finds them upgraded.</summary>
     public IReadOnlyList<NodeId> Blockers => _blockers;
 
-    private int Ceiling => Cluster is null ? LogFormat.Known : Math.Max(Cluster.Agreed, FirstAgreed);
+    private int Agreed => agreed();
+
+    private int Ceiling => Cluster is null ? LogFormat.Known : Math.Max(Cluster.Agreed, Minimum);
 
     /// <summary>Whether a command may enter the log without <see cref="AdmitAsync"/>.</summary>
-    public bool IsOpenFor(ParsedCommand command) => IsOpenFor(LogFormat.Known) || IsOpenFor(Math.Max(command.Format, RevisionOf(command)));
+    public bool IsOpenFor(ParsedCommand command) => IsUpToDate || IsOpenFor(Math.Max(RequiredBy(command), PreferredBy(command)));
 
     /// <returns>The refusal; null if the command may enter the log.</returns>
     public async Task<Answer?> AdmitAsync(ParsedCommand command, CancellationToken token)
     {
         try
         {
-            if (!await CanUseAsync(command.Format, token))
+            var required = RequiredBy(command);
+            if (!await CanUseAsync(required, token))
             {
-                var older = (command.Format > Ceiling ? Cluster! : this).MembersBelow(command.Format);
+                var older = (required > Cluster?.Agreed ? Cluster : this).MembersBelow(required);
                 var names = older.Length > 0 ? string.Join(", ", older) : "some members";
                 return Failures.Of(Failure.Types.Code.Unavailable, $"this needs a later release at {names}: upgrade or start them first");
             }
 
-            await CanUseAsync(RevisionOf(command), token);
+            await CanUseAsync(PreferredBy(command), token);
             return null;
         }
         catch (ReadUnavailableException alone)
@@ -81,12 +92,6 @@ internal sealed class FormatGate(
             return IsOpenFor(format);
         }
 
-        if (format < FirstAgreed)
-        {
-            await CatchUpAndSurveyAsync().WaitAsync(token);
-            return IsOpenFor(format);
-        }
-
         return !Array.Exists(_blockers, member => IsBelow(member, format)) && await AttemptOnceAsync().WaitAsync(token) >= format;
     }
 
@@ -100,41 +105,33 @@ internal sealed class FormatGate(
 
         async Task AskAgainAsync()
         {
-            await AskAsync(MembersBelow(LogFormat.Known));
+            await AskAsync([.. peers.Others.Where(member => LastFormatOf(member) is null or < LogFormat.Known)]);
             _blockers = _blockers.Length > 0 ? MembersBelow(LogFormat.Known) : _blockers;
         }
     }
 
-    private static int RevisionOf(ParsedCommand command)
+    private static int PreferredBy(ParsedCommand command)
     {
         var format = 0;
         foreach (var operation in command.Operations)
         {
-            if (operation.Kind.IsRevised(operation.Value, isAlone: command.Operations.Length == 1))
-            {
-                format = Math.Max(format, operation.Kind.RevisedIn);
-            }
+            format = Math.Max(format, LogFormat.ThatChanged(operation.Kind.Number));
         }
 
         return format;
     }
 
-    private bool IsOpenFor(int format) => format <= _unopposed || format <= Agreed;
+    private int RequiredBy(ParsedCommand command) => UnagreedLog.MayTake(command) ? 0 : Math.Max(command.Format, Minimum);
+
+    private bool IsOpenFor(int format) => format <= Agreed;
 
     /// <summary>After a space's first agreement, which needs answers with the members' read models, the cluster speaks for them.</summary>
-    private int? LastFormatOf(NodeId member) => IsOneRelease ? LogFormat.Known
-        : Cluster is not null && Agreed > 0 ? Cluster.Agreed
-        : _answers.GetValueOrDefault(member)?.LogFormat;
+    private int? LastFormatOf(NodeId member) =>
+        Cluster is not null && HasAgreement ? Ceiling : _answers.GetValueOrDefault(member)?.LogFormat;
 
-    private bool IsBelow(NodeId member, int format) => (LastFormatOf(member) ?? FirstAgreed - 1) < format;
+    private bool IsBelow(NodeId member, int format) => (LastFormatOf(member) ?? Minimum) < format;
 
     private NodeId[] MembersBelow(int format) => [.. peers.Others.Where(member => IsBelow(member, format))];
-
-    private async Task CatchUpAndSurveyAsync()
-    {
-        await catchUp();
-        await SurveyAsync();
-    }
 
     private Task<int> AttemptOnceAsync()
     {
@@ -148,21 +145,21 @@ internal sealed class FormatGate(
     private async Task<int> AttemptAsync()
     {
         await catchUp();
-        if (Agreed >= Ceiling)
+        if (Agreed >= Ceiling || (Cluster is not null && !await Cluster.CanUseAsync(Minimum, CancellationToken.None)))
         {
             return Agreed;
         }
 
         // All members are asked again, because one may have returned to an earlier release.
-        await AskAsync(IsOneRelease ? [peers.Self] : [peers.Self, .. peers.Others]);
+        await AskAsync([peers.Self, .. peers.Others]);
         for (var round = 1; round < MaxRounds; round++)
         {
             await AskAsync([.. peers.Others.Where(member => LastFormatOf(member) is null)]);
         }
 
         _blockers = MembersBelow(LogFormat.Known);
-        var common = peers.Others.Select(member => LastFormatOf(member) ?? 0).Append(Ceiling).Min();
-        if (common < FirstAgreed || Agreed >= common)
+        var common = peers.Others.Select(member => LastFormatOf(member) ?? Minimum).Append(Ceiling).Min();
+        if (common < Minimum || Agreed >= common)
         {
             return Agreed;
         }
@@ -175,30 +172,18 @@ internal sealed class FormatGate(
     /// <summary>The first agreement names every member's read models, so that retention waits for them from its first event on.</summary>
     private Wire.Operation[] AgreementOn(int format) =>
     [
-        LogFormat.OperationOf(format == FirstAgreed ? LogFormat.AgreementKind : LogFormat.SecondAgreementKind, new Events.Wire.Nothing()),
+        WireOperations.Of(LogFormat.AgreementOn(format), new Events.Wire.Nothing()),
         .. from member in peers.Others.Append(peers.Self)
            let projections = _answers.GetValueOrDefault(member)?.Projections
-           where Agreed == 0 && projections is not null
+           where !HasAgreement && projections is not null
            select EventKinds.Projections(member.Name, projections),
     ];
 
-    private async Task AskAsync(NodeId[] members)
+    private Task AskAsync(NodeId[] members) => Task.WhenAll(members.Select(async member =>
     {
-        await Task.WhenAll(members.Select(async member =>
+        if ((await peers.AskAsync(member, Abilities.Question, default)).Value is { } abilities)
         {
-            if ((await peers.AskAsync(member, Abilities.Question, default)).Value is { } abilities)
-            {
-                _answers[member] = abilities;
-            }
-        }));
-        var lowest = peers.Others.Select(LastFormatOf).Append(FirstAgreed - 1).Min()!.Value;
-        _unopposed = Math.Max(LogFormat.First, lowest);
-    }
-}
-
-internal static class ReplicaFormats
-{
-    /// <inheritdoc cref="FormatGate.CanUseAsync"/>
-    public static ValueTask<bool> CanUseFormatAsync(this IReplica replica, int format, CancellationToken cancellationToken) =>
-        replica.Formats?.CanUseAsync(format, cancellationToken) ?? new(true);
+            _answers[member] = abilities;
+        }
+    }));
 }

@@ -1,41 +1,53 @@
 using ActorCluster.Background;
+using ActorCluster.Core.Formats;
 using Akka.Event;
 
 namespace ActorCluster.Machine;
 
-/// <summary>Learns the members' releases from the start on, until the log records that all know the latest format.</summary>
-internal sealed class FormatSurvey(Replica replica)
+/// <summary>
+/// Learns the members' releases from the start on, until the log records that all know the latest format. Stops this node if a member's
+/// release is too old to run beside it.
+/// </summary>
+internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fault, ILoggingAdapter log)
 {
-    /// <summary>A busy cluster agrees on the log format before its first snapshot, so that this is a checkpoint too.</summary>
     private const int EntriesBeforeAgreement = 10_000;
 
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private bool _hasWarned;
 
-    public void Start() => replica.Background.Add(new("the survey of the members' releases", TaskRole.ServingReplica, RunAsync));
+    /// <summary>Without an agreement, large batches are written twice, and a member that stops later can block new features.</summary>
+    private bool IsAgreementDue => gate.HasAgreement || view.Counts?.HasHadBatches == true
+        || view.Member is { Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement };
+
+    public void Start(BackgroundRunner runner) => runner.Add(new("the survey of the members' releases", TaskRole.ServingReplica, RunAsync));
 
     private async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
-        var gate = replica.Formats;
-        if (gate.Agreed >= LogFormat.Known)
+        if (gate.IsUpToDate)
         {
             return NextRun.WhenWoken;
         }
 
         await gate.SurveyAsync().WaitAsync(cancellation);
-
-        // Without an agreement, every snapshot rewrites the whole state, and a member that stops later blocks new features.
-        var isInUse = gate.Agreed > 0 || replica.View.Member is { Snapshot.Value: > 0 } or { Last.Value: > EntriesBeforeAgreement };
-        if (isInUse && replica.View.Member.LeaderRules is not null)
+        if (gate.Unsupported is [_, ..] unsupported)
         {
-            await gate.CanUseAsync(gate.Agreed == 0 ? LogFormat.CheckedOutcomes : LogFormat.Known, cancellation);
+            var release = $"0.{gate.Minimum}.0";
+            var problem = $"this release cannot run beside one before {release}, which runs at {string.Join(", ", unsupported)}: "
+                + $"upgrade every node to {release} first, or stop all nodes before you upgrade them";
+            fault.Report(problem, null, NodeFailureKind.NotAdmitted);
+            return NextRun.WhenWoken;
         }
 
-        if (!_hasWarned && gate is { Agreed: < LogFormat.Known, Blockers: [_, ..] blockers })
+        if (IsAgreementDue && view.Member.LeaderRules is not null && await gate.CanUseAsync(gate.Minimum, cancellation))
+        {
+            await gate.CanUseAsync(LogFormat.Known, cancellation);
+        }
+
+        if (!_hasWarned && gate is { IsUpToDate: false, Blockers: [_, ..] blockers })
         {
             _hasWarned = true;
-            replica.Scope.Log.Warning(
+            log.Warning(
                 "The log follows the rules of the earlier release until these members answer with this one: {0}.",
                 string.Join(", ", blockers));
         }

@@ -20,7 +20,6 @@ internal sealed class LogAdmission
         Formats = new FormatGate(replica.PeerCalls, () => view.Counts?.AgreedFormat ?? 0, () => ReadAsync(null, default), RecordAsync)
         {
             Cluster = replica.IsDefault ? null : replica.Node.Default.Formats,
-            IsOneRelease = replica.IsSimulated,
         };
         var operations = new TxnLimit(replica.Settings.Requests.MaxOperations, AppendAsync);
         Capacity = new NodeCapacity(replica.Settings, view, ReadAsync, operations.ExecuteAsync)

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -8,7 +9,7 @@ namespace ActorCluster.StateMachine;
 /// Enforces <c>actorcluster.requests.max-operations</c> before a transaction enters the log, because applying an entry must not depend on a
 /// node's settings. In the log a plain transaction has at most <see cref="KvRules.MaxTxnOperations"/> operations: earlier releases refused
 /// a longer one when they applied it, and their logs must give the same state. So a longer one is written as
-/// <see cref="LogFormat.LongTxnKind"/>.
+/// <see cref="LogKind.LongTxn"/>.
 /// </summary>
 /// <param name="maxOperations">The setting.</param>
 /// <param name="execute">Submits a command to the log.</param>
@@ -33,7 +34,7 @@ internal sealed class TxnLimit(int maxOperations, Func<ParsedCommand, Cancellati
         }
 
         var admitted = command.Operations.Any(IsLong)
-            ? command.WithKinds(each => IsLong(each) ? LogFormat.LongTxnKind : each.Kind.Number)
+            ? command.WithKinds(each => IsLong(each) ? LogKind.LongTxn : each.Kind.Number)
             : command;
         return execute(admitted, cancellation);
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using Google.Protobuf;
 
 namespace ActorCluster.Machine;
@@ -19,7 +20,7 @@ namespace ActorCluster.Machine;
 internal static class EventKinds
 {
     public static Wire.Operation Qualified(
-        Events.Wire.TopicChange change, IEnumerable<int> numbers, byte[]? options = null, int kind = LogFormat.QualifiedChangeKind) =>
+        Events.Wire.TopicChange change, IEnumerable<int> numbers, byte[]? options = null, int kind = LogKind.QualifiedChange) =>
         OperationOf(
             kind,
             [Field(1, change.ToByteArray()), .. numbers.Select(each => Field(2, each)), options is null ? [] : Field(3, options)]);
@@ -55,7 +56,7 @@ internal static class EventKinds
     {
         var encoded = positions.Select(each =>
             Field(2, [.. Field(1, each.Model), .. Field(2, each.Topic), .. Field(3, each.Through), .. Field(4, each.IsShared ? 1 : 0)]));
-        return OperationOf(LogFormat.ProjectionsKind, [Field(1, member), .. encoded]);
+        return OperationOf(LogKind.Projections, [Field(1, member), .. encoded]);
     }
 
     /// <exception cref="FormatException">The bytes are not such a message.</exception>

@@ -12,9 +12,6 @@ public interface IReplica
     /// <summary>The name of this node.</summary>
     NodeId Name { get; }
 
-    /// <summary>Null for a replica without other members, which may use every format.</summary>
-    internal IFormats? Formats => null;
-
     /// <summary>A large command that is encoded here enters the log without another copy.</summary>
     internal Machine.PayloadSlabs? Slabs => null;
 

@@ -1,21 +1,19 @@
 using ActorCluster.Auth;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using Google.Protobuf;
 
 namespace ActorCluster;
 
 /// <summary>Declares one kind of operation in the log. The store of the decoded operation's feature applies it.</summary>
-/// <param name="number">The field number in machine.proto's Operation.</param>
-/// <param name="format">The first <see cref="LogFormat"/> that has this kind.</param>
-internal abstract class DeclaredKind(int number, int format)
+/// <param name="number">Its <see cref="LogKind"/>.</param>
+internal abstract class DeclaredKind(int number)
 {
     public int Number => number;
 
-    public int Format => format;
-
-    /// <summary>The latest format that has changed the rules of this kind. The members try to agree on it first. 0 for none.</summary>
-    public int RevisedIn { get; init; }
+    /// <summary>The first log format that has this kind.</summary>
+    public int Format { get; } = LogFormat.ThatAdded(number);
 
     /// <summary>The content's schema; null if no .proto file has it.</summary>
     public virtual MessageParser? Parser => null;
@@ -30,9 +28,6 @@ internal abstract class DeclaredKind(int number, int format)
     /// <summary>Decides which limits refuse the operation.</summary>
     public abstract OperationCost CostOf(Operation operation);
 
-    /// <summary>Whether <see cref="RevisedIn"/> changes this operation's rules.</summary>
-    public virtual bool IsRevised(Operation operation, bool isAlone) => true;
-
     /// <exception cref="AccessRefusedException">The caller may not send the operation.</exception>
     public virtual ValueTask AuthorizeAsync(Caller caller, IMessage content)
     {
@@ -43,7 +38,7 @@ internal abstract class DeclaredKind(int number, int format)
 
 /// <summary>A kind whose content is a message of a .proto file.</summary>
 internal sealed class ProtobufKind<TWire, TOperation>(
-    int number, int format, Func<TWire, TOperation> toCore, Func<TOperation, OperationCost> cost) : DeclaredKind(number, format)
+    int number, Func<TWire, TOperation> toCore, Func<TOperation, OperationCost> cost) : DeclaredKind(number)
     where TWire : IMessage<TWire>, new()
     where TOperation : Operation
 {
@@ -63,9 +58,6 @@ internal sealed class ProtobufKind<TWire, TOperation>(
     /// <summary>Checks a caller's permissions. If null, only root may send the operation.</summary>
     public Func<Caller, TWire, ValueTask>? Permission { get; init; }
 
-    /// <summary>Narrows <see cref="DeclaredKind.RevisedIn"/> to some operations. Its second argument: whether one is alone.</summary>
-    public Func<TOperation, bool, bool>? Revised { get; init; }
-
     public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
     {
         if (FastDecoder is { } decode)
@@ -83,16 +75,14 @@ internal sealed class ProtobufKind<TWire, TOperation>(
 
     public override OperationCost CostOf(Operation operation) => cost((TOperation)operation);
 
-    public override bool IsRevised(Operation operation, bool isAlone) => Revised?.Invoke((TOperation)operation, isAlone) ?? true;
-
     public override ValueTask AuthorizeAsync(Caller caller, IMessage content) =>
         Permission?.Invoke(caller, (TWire)content) ?? base.AuthorizeAsync(caller, content);
 }
 
 /// <summary>A kind that only nodes write, with a codec of its own. The decoder must throw on anything that it does not know.</summary>
 internal sealed class HandCodedKind<TOperation>(
-    int number, int format, Func<ReadOnlyMemory<byte>, TOperation> decode, Func<TOperation, OperationCost> cost)
-    : DeclaredKind(number, format)
+    int number, Func<ReadOnlyMemory<byte>, TOperation> decode, Func<TOperation, OperationCost> cost)
+    : DeclaredKind(number)
     where TOperation : Operation
 {
     public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)

@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Machine;
@@ -10,26 +11,23 @@ namespace ActorCluster;
 /// <summary>The clocks of the log and of the leases. Each operation is a list of varints.</summary>
 internal sealed class TimeKinds : IOperationSet
 {
-    private const int AdvanceLeaseClockKind = 1530;
-    private const int ResetTimeKind = 1531;
-
     public IEnumerable<DeclaredKind> Kinds =>
     [
-        new HandCodedKind<AdvanceLeaseClock>(AdvanceLeaseClockKind, LogFormat.CheckedOutcomes, DecodeAdvance, _ => StoresNothing),
-        new HandCodedKind<ResetTime>(ResetTimeKind, LogFormat.CheckedOutcomes, DecodeReset, _ => StoresNothing),
+        new HandCodedKind<AdvanceLeaseClock>(LogKind.AdvanceLeaseClock, DecodeAdvance, _ => StoresNothing),
+        new HandCodedKind<ResetTime>(LogKind.ResetTime, DecodeReset, _ => StoresNothing),
     ];
 
     public static WireOperation ToWire(AdvanceLeaseClock advance) => OperationOf(
-        AdvanceLeaseClockKind,
+        LogKind.AdvanceLeaseClock,
         [advance.FromMs, advance.ElapsedMs, .. advance.Leases.SelectMany(rest => (long[])[rest.Id, rest.Stamp, rest.LeftMs])]);
 
-    public static WireOperation ToWire(ResetTime reset) => OperationOf(ResetTimeKind, [reset.ToUnixMs]);
+    public static WireOperation ToWire(ResetTime reset) => OperationOf(LogKind.ResetTime, [reset.ToUnixMs]);
 
     private static WireOperation OperationOf(int kind, long[] numbers)
     {
         var content = new RecordWriter();
         Array.ForEach(numbers, content.Number);
-        return LogFormat.OperationOf(kind, content.Written.Span);
+        return WireOperations.Of(kind, content.Written.Span);
     }
 
     private static AdvanceLeaseClock DecodeAdvance(ReadOnlyMemory<byte> content)

@@ -11,9 +11,7 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
 {
     private const string Cluster = "Cluster";
     private const string From = "From";
-
-    /// <summary>The fields that name the asked member. Release 0.6.0 reads one or the other, depending on the address.</summary>
-    private static readonly string[] Addressee = ["Member", "To"];
+    private const string Addressee = "Member";
 
     private readonly List<Handler> _handlers = [];
 
@@ -64,7 +62,7 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
         var message = question.Encode(request);
         message.TryAdd(Cluster, replica.ClusterId);
         message[From] = Self.Name;
-        Array.ForEach(Addressee, field => message[field] = member.Name);
+        message[Addressee] = member.Name;
         return replica.Peers.ActorOf(member, replica.Scope.PathOf(question.Address)) is { } receiver
             ? await question.SendAsync(replica.System, receiver, message)
             : default;
@@ -86,7 +84,7 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
     /// <summary>A node of another cluster may have taken a member's address. Read models name the ID in the journal, even if 0.</summary>
     private bool IsForThisMember(JsonObject message) =>
         (ulong?)message[Cluster] is { } cluster && (cluster == replica.ClusterId || cluster == replica.View.ClusterId)
-        && Array.TrueForAll(Addressee, field => ((string?)message[field] ?? Self.Name) == Self.Name);
+        && (string?)message[Addressee] == Self.Name;
 
     /// <summary>Stays silent about a question that is unknown or meant for another member.</summary>
     private async Task RespondAsync(string address, byte[] json, IActorRef sender)

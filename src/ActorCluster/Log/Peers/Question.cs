@@ -78,6 +78,6 @@ internal readonly record struct Reply<TResponse>(TResponse? Value, string? Error
     where TResponse : class;
 
 /// <summary>The node that has asked.</summary>
-/// <param name="Name">Empty if it does not tell. Release 0.6.0 tells it only in questions of upkeep.</param>
+/// <param name="Name">Empty if it is no member.</param>
 /// <param name="Address">The address from which the question came.</param>
 internal readonly record struct Asker(string Name, Address Address);

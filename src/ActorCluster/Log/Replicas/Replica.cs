@@ -81,8 +81,6 @@ internal sealed class Replica : IReplica
 
     public FormatGate Formats => Log.Admission.Formats;
 
-    IFormats IReplica.Formats => Formats;
-
     PayloadSlabs IReplica.Slabs => Log.Requests.Slabs;
 
     /// <summary>The members in the latest configuration of the log; empty until the log is read.</summary>

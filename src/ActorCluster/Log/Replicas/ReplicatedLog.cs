@@ -83,8 +83,6 @@ internal sealed class ReplicatedLog : IReplica
 
     public LogAdmission Admission { get; }
 
-    IFormats IReplica.Formats => Admission.Formats;
-
     PayloadSlabs IReplica.Slabs => Requests.Slabs;
 
     public PeerDirectory Peers => _parts.Peers;

@@ -12,13 +12,13 @@ internal sealed class EventFiles(ISnapshotFolder folder)
     public SegmentLinks Segments => field ??= new(folder, _inUse);
 
     /// <summary>Writes the chunks that have no place yet, and adds their places. If it throws, the others stay where they are.</summary>
-    public void Write(IReadOnlyList<EventChunk> chunks, Dictionary<EventChunk, ChunkPlace> places, bool isQuick = false)
+    public void Write(IReadOnlyList<EventChunk> chunks, Dictionary<EventChunk, ChunkPlace> places)
     {
         chunks = [.. chunks.Where(chunk => !places.ContainsKey(chunk))];
         IOException? unreadable = null;
         for (var next = 0; next < chunks.Count;)
         {
-            using var part = new EventFilePart(folder, "new", new(isQuick));
+            using var part = new EventFilePart(folder, "new", new(isQuick: true));
             List<(EventChunk Chunk, long Position, int Length)> written = [];
             for (; next < chunks.Count && part.Length < FullBytes; next++)
             {

@@ -139,7 +139,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
     {
         Dictionary<EventChunk, ChunkPlace> places = [];
         Try("events cannot stay in their segments, and are copied", () => _events.Segments.Link(filing.Chunks, filing.Entries, places));
-        Try("events cannot be moved to a new file", () => _events.Write(filing.Chunks, places, isQuick: filing.IsFormatAgreed));
+        Try("events cannot be moved to a new file", () => _events.Write(filing.Chunks, places));
         return places;
     }
 

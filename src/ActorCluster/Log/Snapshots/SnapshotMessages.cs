@@ -47,7 +47,7 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     }
 
     /// <summary>Write these chunks into event files; answered with <see cref="EventsFiled"/>.</summary>
-    public sealed record FileEvents(IReadOnlyList<EventChunk> Chunks, bool IsFormatAgreed = false) : SnapshotMessage
+    public sealed record FileEvents(IReadOnlyList<EventChunk> Chunks) : SnapshotMessage
     {
         /// <summary>The entries that have brought the chunks. A chunk that the journal has in a segment need not be written.</summary>
         public IReadOnlyList<Entry> Entries { get; init; } = [];

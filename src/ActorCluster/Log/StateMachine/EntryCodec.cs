@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
@@ -142,7 +143,7 @@ internal static class EntryCodec
 
                 for (var kinds = new WireReader(fields.Bytes()); kinds.Next(); kinds.Skip())
                 {
-                    found |= kinds.Field is >= LogFormat.LongTxnKind and <= LastReservedKind && operations.Find(kinds.Field) is null;
+                    found |= kinds.Field is >= LogKind.LongTxn and <= LastReservedKind && operations.Find(kinds.Field) is null;
                 }
             }
 

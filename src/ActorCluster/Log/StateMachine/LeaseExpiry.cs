@@ -85,7 +85,7 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
 
     private void Applied(LeaseClockAdvanced advanced) => Change(now => _aging.Applied(advanced, now));
 
-    /// <summary>Admission refuses the entry while a member is of an earlier release. The next one then counts its time.</summary>
+    /// <summary>If the entry is refused, the next one counts its time.</summary>
     private void ProposeAdvance(TimeSpan now)
     {
         if (_advancing is not { IsCompleted: false } && _aging.Next(now) is { } advance)

@@ -79,7 +79,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         var isDue = (_entries >= settings.Entries || _bytes >= settings.Bytes)
             && _weight >= Math.Min(_sizeOfLast / 2, MostLogs * settings.Bytes);
         isDue |= state.Applied.Index > _unusable;
-        isDue |= _isLastPortable && _sizeOfLast > SlowToLoadBytes && _entries > 0 && StoreToCheckpoint(state) is not null;
+        isDue |= _isLastPortable && _sizeOfLast > SlowToLoadBytes && _entries > 0 && state.Context.Store is RocksStore;
         if (isReplay || IsBusy || !isDue)
         {
             return;
@@ -207,16 +207,12 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         _copiedBytes = state.EventArchive.CopiedBytes;
     }
 
-    /// <summary>Null while a member may run an earlier release, which needs the rows in the stream.</summary>
-    private static RocksStore? StoreToCheckpoint(ReplicatedState state) =>
-        state.Counts.AgreedFormat >= AgreeOnFormat.CheckedOutcomes ? state.Context.Store as RocksStore : null;
-
     /// <summary>The state is captured before its events are filed. Otherwise the snapshot would copy all that arrive meanwhile.</summary>
     private void Begin(ReplicatedState state, IReadOnlyList<Core.Events.EventChunk> chunks)
     {
         var before = _lastBegun;
         EventFile[] eventFiles = [.. state.EventArchive.Files.Cast<EventFile>()];
-        var store = StoreToCheckpoint(state);
+        var store = state.Context.Store as RocksStore;
         _cursor = state.BeginSnapshot(StateFormat.BlockSize, eventFiles, isCheckpoint: store is not null);
         (_isLastPortable, _lastBegun) = (store is null, state.Applied.Index);
         var begin = new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration) { EventFiles = eventFiles };
@@ -235,7 +231,7 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         if (chunks.Count > 0)
         {
             _filing = (begin, before);
-            files.Tell(new SnapshotMessage.FileEvents(chunks, state.Counts.AgreedFormat > 0) { Entries = _large }, self);
+            files.Tell(new SnapshotMessage.FileEvents(chunks) { Entries = _large }, self);
         }
         else
         {

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Machine;
 using Xunit;
 
@@ -10,7 +11,7 @@ public sealed class DeliveryCommitTests
 
     public DeliveryCommitTests()
     {
-        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
         _bus.Configure(new() { RedeliverAfterMs = 1000, BackoffMs = 0 });
         _bus.Publish("k");
     }

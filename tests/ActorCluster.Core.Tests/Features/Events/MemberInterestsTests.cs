@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Machine;
 using Xunit;
 
@@ -12,7 +13,7 @@ public sealed class MemberInterestsTests
 
     public MemberInterestsTests()
     {
-        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
         _bus.Configure(new());
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Tests.Events;
@@ -51,7 +52,7 @@ public sealed class ProducerTests
     [InlineData(false)]
     public void A_batch_succeeds_only_after_all_earlier_ones_and_with_its_offset_under_seeds(bool isKnown)
     {
-        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
         for (var seed = 0; seed < 50; seed++)
         {
             var random = new Random(seed);
@@ -69,7 +70,7 @@ public sealed class ProducerTests
     [Fact]
     public void A_forgotten_producer_must_begin_at_0_in_every_partition()
     {
-        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
         _bus.Produce(0, [1], new(_id, 0, 0));
         _bus.Now += (long)TimeSpan.FromDays(9).TotalMilliseconds;
         _bus.Run<Outcome>(new NewProducer());

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
@@ -67,7 +68,7 @@ internal sealed class WorkflowRig
         return State.Apply(new EntryId(new Term(1), State.Applied.Index.Next), new Command(NowUnixMs, [.. decoded]));
     }
 
-    public void Agree() => Apply(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+    public void Agree() => Apply(new AgreeOnFormat(LogFormat.SafeDeployments));
 
     public int Do(WorkflowOperation operation)
     {

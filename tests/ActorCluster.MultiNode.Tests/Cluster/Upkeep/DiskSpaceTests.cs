@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Core.Formats;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Upkeep;
 using Xunit;
@@ -107,7 +108,7 @@ public sealed class DiskSpaceTests
         await using var served = await ServedNode.AloneAsync();
         var (node, log) = (served.Node, served.Node.Replica.Log);
         await Eventually.HoldsAsync(
-            "the format is agreed", () => log.Admission.Formats.CanUseAsync(Machine.LogFormat.Known, default).AsTask());
+            "the format is agreed", () => log.Admission.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
         await node.Replica.CatchUpAsync(default(CancellationToken));
         var last = node.Replica.View.Machine.Applied;
         var obstacle = Directory.CreateDirectory(Path.Combine(log.Snapshots.Path, $"{last.Index}-{last.Term}.snapshot.part"));

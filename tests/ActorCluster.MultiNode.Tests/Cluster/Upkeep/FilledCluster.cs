@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Core.Formats;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Upkeep;
@@ -20,7 +21,7 @@ internal sealed class FilledCluster(ServedNode[] nodes) : IAsyncDisposable
         await Task.WhenAll(cluster.Nodes.Select(node => node.Node.WhenServing)).WaitAsync(ServedNode.Patience);
         var log = cluster.Nodes[0].Node.Replica.Log;
         await Eventually.HoldsAsync(
-            "the format is agreed", () => log.Admission.Formats.CanUseAsync(Machine.LogFormat.Known, default).AsTask());
+            "the format is agreed", () => log.Admission.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
         await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
         foreach (var round in Enumerable.Range(0, Rounds * ValuesInRound).Chunk(ValuesInRound))
         {

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
@@ -34,12 +35,12 @@ public sealed class LargeBacklogTests : PatientTestKit
     }
 
     [Theory]
-    [InlineData(LogFormat.ShortScanKind, false)]
-    [InlineData(LogFormat.RevisedReceiveKind, true)]
+    [InlineData(LogKind.Format4Receive, false)]
+    [InlineData(LogKind.Receive, true)]
     public void Each_kind_of_receive_in_the_log_keeps_its_meaning(int kind, bool standsIn)
     {
         var receive = new ReceiveEvents("t", "g", "m", 1);
-        var bytes = CommandBytes.Of(LogFormat.OperationOf(kind, TopicChangeTranslation.ToWire(receive)));
+        var bytes = CommandBytes.Of(WireOperations.Of(kind, TopicChangeTranslation.ToWire(receive)));
 
         Assert.True(CommandCodec.TryDecode(bytes, out var command, out _));
         Assert.Equal(receive with { IsScanShort = true, StandsIn = standsIn }, Assert.Single(command.Operations));

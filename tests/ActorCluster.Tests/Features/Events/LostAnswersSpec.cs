@@ -118,12 +118,10 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
         Assert.Single(hook.Calls);
     }
 
-    [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public async Task A_web_hook_does_not_repeat_a_refusal_for_the_next_delivery(bool isUpgraded)
+    [Fact]
+    public async Task A_web_hook_does_not_repeat_a_refusal_for_the_next_delivery()
     {
-        var replica = new RefusalLostOnce(_replica, isUpgraded);
+        var replica = new RefusalLostOnce(_replica);
         await using var hook = await ScriptedNode.StartAsync(HttpProtocols.Http1, ScriptedNode.Json(400, "{}"));
         var options = new GroupOptions { MaxAttempts = 2, BackoffMs = 0, Webhook = new($"http://{hook.Address}/", "secret") };
         await _topics.ConfigureGroupAsync("t", "g", options);
@@ -141,7 +139,7 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
     }
 
     /// <summary>Its first refusal is committed, the member receives the event again, and then the refusal's answer is lost.</summary>
-    private sealed class RefusalLostOnce(FakeReplica replica, bool isUpgraded) : IReplica
+    private sealed class RefusalLostOnce(FakeReplica replica) : IReplica
     {
         private ReadOnlyMemory<byte> _receive;
         private int _settlements;
@@ -150,16 +148,14 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
 
         public TaskCompletionSource Repeated { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        IFormats? IReplica.Formats { get; } = isUpgraded ? null : FakePeers.MixedCluster();
-
         public async Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
         {
-            var operation = ActorCluster.Machine.Wire.Command.Parser.ParseFrom(command.Span).Operations[0];
+            var operation = Admitted.Of(command).Operations[0].Value;
             var answer = await replica.ExecuteAsync(command, cancellationToken);
-            if (operation.TopicChange?.Receive is { } receive)
+            if (operation is ReceiveEvents receive)
             {
-                receive.Rejoin = false;
-                _receive = ActorCluster.Machine.CommandBytes.Of(DateTimeOffset.UtcNow, operation);
+                var again = TopicChangeTranslation.OperationOf(receive with { Rejoin = false });
+                _receive = ActorCluster.Machine.CommandBytes.Of(DateTimeOffset.UtcNow, again);
             }
             else if (++_settlements == 1)
             {

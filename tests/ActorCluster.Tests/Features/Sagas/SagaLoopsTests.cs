@@ -106,14 +106,5 @@ public sealed class SagaLoopsTests(SagaHost host)
         await RefusedAsync("cannot be the pivot", host.StartAsync("{'pivot':true," + Reserve[1..], Items(200)));
     }
 
-    [Fact]
-    public void A_loop_is_refused_until_every_member_can_read_it_also_in_a_child()
-    {
-        var json = host.Define($"{{'name':'c','saga':{{'definition':{{'name':'child','steps':[{Ask}]}}}}}}");
-        var definition = host.Node.Replica.SagaService.Registry.ForNew("s", System.Text.Encoding.UTF8.GetBytes(json)).Definition!;
-        Assert.Null(SagaStarter.Prepare("s", definition, "[1]"u8.ToArray(), null, withBaseline: true).Problem);
-        Assert.Contains("on every member", SagaStarter.Prepare("s", definition, "[1]"u8.ToArray(), null, withBaseline: false).Problem);
-    }
-
     private static object Items(params int[] codes) => new { items = codes.Select((code, at) => new { sku = $"s{at}", code }).ToList() };
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using Xunit;
 

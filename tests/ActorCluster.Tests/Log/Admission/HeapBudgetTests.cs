@@ -1,5 +1,6 @@
 using ActorCluster.Auth.Wire;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Storage;
@@ -211,7 +212,7 @@ public sealed class HeapBudgetTests
     private static Operation Of(TopicChange change) => TopicChangeTranslation.OperationOf(change);
 
     private static Operation Of(KafkaOperation operation) =>
-        LogFormat.OperationOf(KafkaKinds.ChangeKind, KafkaCoding.Encode(operation).Span);
+        WireOperations.Of(LogKind.KafkaChange, KafkaCoding.Encode(operation).Span);
 
     private static Operation AlarmOf(int member, AlarmAction action) =>
         new() { Alarm = new() { MemberID = (ulong)member, Action = action } };

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json.Nodes;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using ActorCluster.Peers;
 using ActorCluster.Upkeep;
@@ -12,7 +13,7 @@ namespace ActorCluster.Tests.Peers;
 
 public sealed class PeerCallsTests
 {
-    /// <summary>The requests as release 0.6.0 writes them, and a part of the response that it reads.</summary>
+    /// <summary>The released requests, and a part of the response that the asking member reads.</summary>
     private static readonly (string Address, string Fields, string Response)[] Released =
     [
         ("report", """ "Member":"n2","Move":0,"Breaker":"","WithDefinitions":false,"WithActions":false """, "\"Role\":"),
@@ -22,10 +23,10 @@ public sealed class PeerCallsTests
         ("actorcluster-control", """ "Member":"n2","Move":1,"Breaker":"b","Successor":null """, "[{\"Dependency\":\"b\""),
         ("report", """ "Member":"n2","Move":2,"Breaker":"b","WithDefinitions":false,"WithActions":false """, "\"State\":\"closed\""),
         ("actorcluster-control", """ "Member":"n2","Move":0,"Breaker":"","Successor":"n9" """, "\"Outcome\":"),
-        ("actorcluster-upkeep", """ "Topic":0,"Number":0,"Name":"","Count":0,"From":"n1","To":"n2" """, "\u0001"),
-        ("actorcluster-upkeep", """ "Topic":4,"Number":1,"Name":"","Count":0,"From":"n1","To":"n2" """, "\"Positions\":"),
+        ("actorcluster-upkeep", """ "Topic":0,"Number":0,"Name":"","Count":0,"From":"n1","Member":"n2","To":"n2" """, "\u0001"),
+        ("actorcluster-upkeep", """ "Topic":4,"Number":1,"Name":"","Count":0,"From":"n1","Member":"n2","To":"n2" """, "\"Positions\":"),
         ("actorcluster-rejoin", """ "Name":"n9","NewId":1,"Remoting":"r:1","Client":"c:1","Http":"h:1" """, "knows no member n9"),
-        ("read-models", """ "Move":0,"Name":null,"IsSharedDone":false,"ChangeId":null """, "\"Models\":[]"),
+        ("read-models", """ "Member":"n2","Move":0,"Name":null,"IsSharedDone":false,"ChangeId":null """, "\"Models\":[]"),
     ];
 
     [Fact]

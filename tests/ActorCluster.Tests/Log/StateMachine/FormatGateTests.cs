@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.StateMachine;
@@ -12,11 +13,13 @@ public sealed class FormatGateTests
     internal static readonly byte[] OfLaterRelease = Convert.FromHexString("1203FA7C00");
 
     private static readonly Operation Actors = new() { Actors = new() };
-    private static readonly Operation LongTxn = LogFormat.OperationOf(LogFormat.LongTxnKind, []);
+    private static readonly Operation LongTxn = WireOperations.Of(LogKind.LongTxn, []);
+    private static readonly Operation KafkaChange = ActorCluster.Events.KafkaKinds.ToWire(new Core.Kafka.NewProducer());
     private static readonly Operation Append = new() { Publish = new() { ExpectedLastOffset = 0 } };
 
-    private readonly FormatGate _gate;
     private readonly List<string> _log = [];
+    private FormatGate _gate;
+    private int _minimum = LogFormat.Minimum;
     private int? _formatOfPeer = LogFormat.Known;
     private int _agreed;
     private bool _isCutOff;
@@ -33,24 +36,48 @@ public sealed class FormatGateTests
     }
 
     [Theory]
-    [InlineData(LogFormat.RevisedReceives)]
-    [InlineData(null)]
-    public async Task Only_earlier_commands_pass_until_an_older_or_unknown_member_is_upgraded(int? format)
+    [InlineData(0, 0)]
+    [InlineData(LogFormat.StandIns, 0)]
+    [InlineData(LogFormat.CheckedOutcomes, 0)]
+    [InlineData(LogFormat.CheckedOutcomes, LogFormat.CheckedOutcomes)]
+    public async Task No_command_falls_back_to_the_rules_of_an_unsupported_member(int format, int agreed)
     {
         _formatOfPeer = format;
-        Assert.Null((await SendAsync(Append)).Failure);
-        Assert.Contains("n2: upgrade", (await SendAsync(EventKinds.Projections("n1", []))).Failure.Message);
-        _formatOfPeer = LogFormat.Known;
+        _agreed = agreed;
         await _gate.SurveyAsync();
-        await SendAsync(Append);
-        Assert.Equal(["command", "agreement", "command"], _log);
+        Assert.Equal("n2", Assert.Single(_gate.Unsupported).Name);
+        Assert.Contains("n2: upgrade", (await SendAsync(Append)).Failure.Message);
+        Assert.Contains("n2: upgrade", (await SendAsync(KafkaChange)).Failure.Message);
+        Assert.False(await GateOf(() => _agreed, _gate).CanUseAsync(LogFormat.Minimum, default));
+        Assert.Empty(_log);
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(LogFormat.CheckedOutcomes)]
+    public async Task A_member_that_has_never_answered_does_not_block_the_minimum(int agreed)
+    {
+        _formatOfPeer = null;
+        _agreed = agreed;
+        Assert.Null((await SendAsync(KafkaChange)).Failure);
+        Assert.Equal(["agreement", "command"], _log);
+        Assert.Equal(LogFormat.Minimum, _agreed);
+    }
+
+    [Fact]
+    public async Task Commands_from_before_agreements_record_none()
+    {
+        await SendAsync(LongTxn);
+        await SendAsync(Actors);
+        Assert.Equal(["command", "command"], _log);
     }
 
     [Theory]
     [InlineData(null, true)]
-    [InlineData(LogFormat.RevisedReceives, false)]
+    [InlineData(LogFormat.CheckedOutcomes, false)]
     public async Task The_last_answer_of_a_member_counts(int? laterAnswer, bool isAgreed)
     {
+        SupportTwoFormats();
         await _gate.SurveyAsync();
         _formatOfPeer = laterAnswer;
         Assert.Equal(isAgreed, await _gate.CanUseAsync(LogFormat.Known, default));
@@ -64,23 +91,27 @@ public sealed class FormatGateTests
         Assert.Empty(_log);
     }
 
-    [Fact]
-    public async Task A_member_of_the_previous_release_blocks_only_the_latest_format()
+    [Theory]
+    [InlineData(LogFormat.CheckedOutcomes)]
+    [InlineData(null)]
+    public async Task A_member_of_the_previous_or_an_unknown_release_blocks_only_the_latest_format(int? format)
     {
-        _formatOfPeer = LogFormat.CheckedOutcomes;
+        SupportTwoFormats();
+        _formatOfPeer = format;
         Assert.False(await _gate.CanUseAsync(LogFormat.Known, default));
-        Assert.Null((await SendAsync(EventKinds.Projections("n1", []))).Failure);
+        Assert.Null((await SendAsync(KafkaChange)).Failure);
         Assert.Equal(LogFormat.CheckedOutcomes, _agreed);
 
         _formatOfPeer = LogFormat.Known;
         await _gate.SurveyAsync();
-        Assert.True(await _gate.CanUseAsync(LogFormat.Known, default));
-        Assert.Equal(["agreement", "command", "agreement"], _log);
+        await SendAsync(KafkaChange);
+        Assert.Equal(["agreement", "command", "agreement", "command"], _log);
     }
 
     [Fact]
     public async Task A_space_follows_the_format_of_the_cluster_also_while_a_member_is_down()
     {
+        SupportTwoFormats();
         var clusterFormat = LogFormat.CheckedOutcomes;
         var cluster = GateOf(() => clusterFormat, cluster: null);
         var space = GateOf(() => _agreed, cluster);
@@ -96,38 +127,12 @@ public sealed class FormatGateTests
     [Fact]
     public async Task A_space_names_the_member_that_holds_the_cluster_back()
     {
+        SupportTwoFormats();
         _formatOfPeer = LogFormat.CheckedOutcomes;
         var cluster = GateOf(() => LogFormat.CheckedOutcomes, cluster: null);
         await cluster.SurveyAsync();
-        var latest = Admitted.Of(CommandBytes.Of(LogFormat.OperationOf(LogFormat.SecondAgreementKind, [])));
+        var latest = Admitted.Of(CommandBytes.Of(WireOperations.Of(LogKind.AgreeOnSafeDeployments, [])));
         Assert.Contains("n2: upgrade", (await GateOf(() => _agreed, cluster).AdmitAsync(latest, default))!.Failure.Message);
-    }
-
-    [Fact]
-    public async Task A_format_from_before_agreements_is_refused_while_an_older_member_runs_and_records_nothing()
-    {
-        _formatOfPeer = LogFormat.Actors;
-        Assert.Contains("n2: upgrade", (await SendAsync(LongTxn)).Failure.Message);
-        Assert.Null((await SendAsync(Actors)).Failure);
-        _formatOfPeer = null;
-        Assert.Contains("n2: upgrade", (await SendAsync(LongTxn)).Failure.Message);
-        _formatOfPeer = LogFormat.Known;
-        await SendAsync(LongTxn);
-        Assert.Equal(["command", "command"], _log);
-    }
-
-    [Fact]
-    public async Task A_member_that_has_never_answered_blocks_no_format_from_before_agreements()
-    {
-        _formatOfPeer = null;
-        _isCutOff = true;
-        Assert.Equal(Failure.Types.Code.Unavailable, (await SendAsync(LongTxn)).Failure.Code);
-        _isCutOff = false;
-        Assert.Null((await SendAsync(LongTxn)).Failure);
-
-        _formatOfPeer = LogFormat.First;
-        await _gate.SurveyAsync();
-        Assert.Contains("n2: upgrade", (await SendAsync(LongTxn)).Failure.Message);
     }
 
     [Fact]
@@ -141,6 +146,13 @@ public sealed class FormatGateTests
         Assert.False(ParsedCommand.TryParse(Admitted.Operations, cutOff, out _, out _));
     }
 
+    /// <summary>As in a release that adds a format.</summary>
+    private void SupportTwoFormats()
+    {
+        _minimum = LogFormat.CheckedOutcomes;
+        _gate = GateOf(() => _agreed, cluster: null);
+    }
+
     private FormatGate GateOf(Func<int> agreed, FormatGate? cluster) => new(
         new FakePeers((member, _) => (member == "n1" ? LogFormat.Known : _formatOfPeer) is { } own ? new Abilities(own, 0) : null, "n2"),
         agreed,
@@ -152,6 +164,7 @@ public sealed class FormatGateTests
         })
     {
         Cluster = cluster,
+        Minimum = _minimum,
     };
 
     private async Task<Answer> SendAsync(Operation operation)

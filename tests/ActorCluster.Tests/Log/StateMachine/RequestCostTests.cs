@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
@@ -78,7 +79,7 @@ public sealed class RequestCostTests : PatientTestKit
     {
         var block = PublishCoding.Encode(new Publish("t", [.. Enumerable.Repeat(new NewEvent("", "", new byte[2_000]), 100)]));
         HashSet<byte[]> slabs = [];
-        Execute(CommandBytes.Of(LogFormat.OperationOf(LogFormat.SecondAgreementKind, [])));
+        Execute(CommandBytes.Of(WireOperations.Of(LogKind.AgreeOnSafeDeployments, [])));
 
         var bytes = BytesOf(() =>
         {
@@ -143,7 +144,7 @@ public sealed class RequestCostTests : PatientTestKit
         public ActorCluster.Machine.Wire.OperationResult Encode(OperationResult result) => Admitted.Operations.Encode(result);
     }
 
-    private sealed class CountedKind(DeclaredKind inner, CountedKinds counts) : DeclaredKind(inner.Number, inner.Format)
+    private sealed class CountedKind(DeclaredKind inner, CountedKinds counts) : DeclaredKind(inner.Number)
     {
         public override Operation Decode(ReadOnlyMemory<byte> content, bool isStrict, out string? unknown)
         {

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.StateMachine;
@@ -28,7 +29,7 @@ public sealed class StrictEntryTests
         {
             // A later case of a oneof replaces an earlier one, so the operation stays complete.
             byte[] whole = [.. content, .. Minimal(schema)];
-            var isQualified = kind == LogFormat.QualifiedChangeKind;
+            var isQualified = kind == LogKind.QualifiedChange;
             var command = CommandBytes.Join(7, [(kind, isQualified ? Nested(1, whole) : whole)]);
             Assert.Contains($"has no {(isEnum ? "value" : "field")} {Unknown}", Operations.WhyNotSkipped(Entry(command, isStrict: true)));
             Assert.Equal(!isQualified, CommandCodec.TryDecode(Entry(command, isStrict: false), out _, out _));
@@ -49,10 +50,10 @@ public sealed class StrictEntryTests
     [InlineData(Operation.AdvanceSagaFieldNumber, "7A020863")] // a new kind of wait
     [InlineData(1530, "000007")]
     [InlineData(1531, "0007")]
-    [InlineData(LogFormat.ProjectionsKind, "0A007A00")]
-    [InlineData(LogFormat.ProjectionsKind, "0A00120A0A001200180020007801")]
-    [InlineData(LogFormat.QualifiedChangeKind, "0A0252007801")]
-    [InlineData(LogFormat.QualifiedChangeKind, "0A021A00108080808004")] // a new option
+    [InlineData(LogKind.Projections, "0A007A00")]
+    [InlineData(LogKind.Projections, "0A00120A0A001200180020007801")]
+    [InlineData(LogKind.QualifiedChange, "0A0252007801")]
+    [InlineData(LogKind.QualifiedChange, "0A021A00108080808004")] // a new option
     [InlineData(Unknown, "")]
     public void An_unknown_case_is_refused_before_the_log_and_stops_a_node_only_in_a_strict_entry(int kind, string hex)
     {
@@ -78,7 +79,7 @@ public sealed class StrictEntryTests
     private static ReadOnlyMemory<byte> Entry(ReadOnlyMemory<byte> command, bool isStrict) =>
         CommandBytes.Named(command, new(1, 2), isStrict);
 
-    private static MessageDescriptor SchemaOf(int kind) => kind == LogFormat.QualifiedChangeKind
+    private static MessageDescriptor SchemaOf(int kind) => kind == LogKind.QualifiedChange
         ? ActorCluster.Events.Wire.TopicChange.Descriptor
         : Operations.Find(kind)!.Parser!.ParseFrom(ByteString.Empty).Descriptor;
 

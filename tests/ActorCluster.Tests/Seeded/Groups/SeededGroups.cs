@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.StateMachine;
@@ -115,7 +116,7 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
         var replica = node.Running.Replica;
         if (bug == SeededGroupBug.NoMemberStandsIn)
         {
-            replica.Intercept((command, _) => command.Has(LogFormat.RevisedReceiveKind) ? ReceiveOwnEventsAsync(replica, command) : null);
+            replica.Intercept((command, _) => command.Has(LogKind.Receive) ? ReceiveOwnEventsAsync(replica, command) : null);
         }
 
         foreach (var group in Groups)

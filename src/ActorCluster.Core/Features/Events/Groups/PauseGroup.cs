@@ -1,11 +1,11 @@
+using ActorCluster.Core.Formats;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>Stops or resumes the deliveries of a group. Its members can still settle the events that they hold.</summary>
 public sealed record PauseGroup(string Topic, string Group, bool IsPaused) : GroupChange(Topic, Group), IHandCoded
 {
-    internal const int Kind = 1515;
-
-    int IHandCoded.Kind => Kind;
+    int IHandCoded.Kind => LogKind.PauseGroup;
 
     internal static PauseGroup Decode(ReadOnlyMemory<byte> bytes) =>
         ChangeCoding.Whole(bytes, (ref from) => new PauseGroup(from.Text(), from.Text(), from.Flag()));

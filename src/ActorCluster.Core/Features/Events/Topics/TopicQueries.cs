@@ -163,9 +163,6 @@ public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Ma
 
     /// <summary>The earliest <see cref="Maintenance"/> that clients wait for: delayed events, or the next part of an index.</summary>
     internal long AwaitedAtUnixMs { get; init; } = long.MaxValue;
-
-    /// <summary>Large batches are written twice, because the members have not agreed on the latest log format.</summary>
-    internal bool AwaitsBatchFormat { get; init; }
 }
 
 /// <summary>A group whose events are pushed, and how long one request may take.</summary>

@@ -1,9 +1,11 @@
+using ActorCluster.Core.Formats;
+
 namespace ActorCluster.Core.Kafka;
 
 /// <summary>An operation that <see cref="OffsetCoding"/> writes.</summary>
 internal interface IOffsetOperation : IHandCoded
 {
-    int IHandCoded.Kind => OffsetCoding.Kind;
+    int IHandCoded.Kind => LogKind.KafkaOffsets;
 
     void IHandCoded.Write(RecordWriter writer) => OffsetCoding.Write(writer, (GroupOperation)this);
 }
@@ -11,8 +13,6 @@ internal interface IOffsetOperation : IHandCoded
 /// <summary>The log's form of the operations on offsets that need format 7: the group, a verb, and the other parameters.</summary>
 internal static class OffsetCoding
 {
-    public const int Kind = 1770;
-
     private enum Verb : byte
     {
         Commit = 0,

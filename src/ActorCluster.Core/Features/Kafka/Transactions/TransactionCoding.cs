@@ -3,8 +3,6 @@ namespace ActorCluster.Core.Kafka;
 /// <summary>The log's form of the operations on transactions: the ID, a verb, and the other parameters in their order.</summary>
 internal static class TransactionCoding
 {
-    public const int Kind = 1771;
-
     private enum Verb : byte
     {
         Init = 0,

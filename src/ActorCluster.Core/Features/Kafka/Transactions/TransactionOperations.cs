@@ -1,3 +1,4 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kafka;
@@ -13,7 +14,7 @@ internal sealed record TransactionOutcome(
 /// <summary>Changes one transactional ID, after its timeout. The result is a <see cref="TransactionOutcome"/>.</summary>
 internal abstract record TransactionOperation(string Id) : KafkaOperation, IHandCoded
 {
-    public int Kind => TransactionCoding.Kind;
+    public int Kind => LogKind.KafkaTransaction;
 
     public void Write(RecordWriter writer) => TransactionCoding.Write(writer, this);
 

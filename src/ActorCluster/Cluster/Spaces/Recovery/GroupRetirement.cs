@@ -40,7 +40,7 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
 
     /// <summary>Why the group cannot be ended now; null if it can.</summary>
     public async Task<string?> FindObstacleAsync(CancellationToken cancellation) =>
-        await FindUnconfirmedAsync(isChanged: false, RecoveryTimeout, cancellation) is [_, ..] silent
+        await FindUnconfirmedAsync(RecoveryTimeout, cancellation) is [_, ..] silent
             ? $"there is no response from {string.Join(", ", silent)}. Nodes that are only cut off would keep serving the old space. "
                 + $"Reconnect them, or make sure that they are stopped and add --gone {string.Join(',', silent)}"
             : null;
@@ -59,7 +59,7 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
     /// <exception cref="CommandFailedException">Nodes have fallen silent meanwhile.</exception>
     public async Task ConfirmAsync(CancellationToken cancellation)
     {
-        if (await FindUnconfirmedAsync(isChanged: true, RecoveryTimeout, cancellation) is [_, ..] silent)
+        if (await FindUnconfirmedAsync(RecoveryTimeout, cancellation) is [_, ..] silent)
         {
             // Clients would repeat the request after an unknown outcome, and take the missing space for a success.
             throw Conflict($"the change is stored, but {string.Join(", ", silent)} did not confirm it, "
@@ -70,7 +70,7 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
     /// <summary>A deletion succeeds without the space's nodes, because scripts delete lost spaces.</summary>
     /// <returns>A warning; null if the group can commit nothing more.</returns>
     public async Task<string?> ConfirmDeletionAsync(CancellationToken cancellation) =>
-        await FindUnconfirmedAsync(isChanged: true, DeletionTimeout, cancellation) is [_, ..] silent
+        await FindUnconfirmedAsync(DeletionTimeout, cancellation) is [_, ..] silent
             ? $"{string.Join(", ", silent)} did not confirm the deletion of space '{space.Name}', and may still serve it: "
                 + "stop or reconnect them before you use that name again"
             : null;
@@ -78,14 +78,13 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
     private static CommandFailedException Conflict(string message) => new(Failures.Of(Code.Conflict, message).Failure);
 
     /// <summary>The silent nodes; none if they cannot serve by themselves, or are all gone.</summary>
-    private async Task<List<NodeId>> FindUnconfirmedAsync(bool isChanged, TimeSpan within, CancellationToken cancellation)
+    private async Task<List<NodeId>> FindUnconfirmedAsync(TimeSpan within, CancellationToken cancellation)
     {
         if (!space.Layout.IsServedIn(Root.ClusterId))
         {
             return [];
         }
 
-        var isUpgraded = await Root.Formats.CanUseAsync(LogFormat.SafeDeployments, cancellation);
         using var timeout = new CancellationTokenSource(within, Root.Log.Time);
         using var done = CancellationTokenSource.CreateLinkedTokenSource(cancellation, timeout.Token);
         var silent = space.Layout.All.Select(seat => seat.Node).Distinct().Order().ToList();
@@ -106,7 +105,7 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
         {
             try
             {
-                await (isUpgraded ? AskAsync(node, done.Token) : isChanged ? WaitUntilDroppedAsync(node, done.Token) : Task.CompletedTask);
+                await AskAsync(node, done.Token);
                 return node;
             }
             catch (Exception cause) when (cause is RelayException or OperationCanceledException)
@@ -123,22 +122,5 @@ internal sealed class GroupRetirement(NodeSpaces spaces, Space space, IReadOnlyL
         request.Number((long)space.Layout.Group);
         await call.SendAsync(request.Written);
         await call.ReceiveAsync(cancellation);
-    }
-
-    /// <summary>A node of release 0.6 shows that it has dropped a group by refusing calls to it.</summary>
-    private async Task WaitUntilDroppedAsync(NodeId node, CancellationToken cancellation)
-    {
-        for (var isDropped = false; !isDropped; await Root.Log.DelayAsync(PollMs, cancellation))
-        {
-            try
-            {
-                using var call = spaces.Relay.Open(node, space.Layout.Group, RelayProtocol.Members);
-                await call.ReceiveAsync(cancellation);
-            }
-            catch (RelayException refusal)
-            {
-                isDropped = refusal.Message.EndsWith(SpaceAccess.NotHeld, StringComparison.Ordinal);
-            }
-        }
     }
 }

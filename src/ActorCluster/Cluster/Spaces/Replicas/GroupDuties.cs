@@ -1,5 +1,6 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
 using Akka.Event;
@@ -119,7 +120,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, HostedSpace hosted, Replica
     /// <summary>A new group agrees on the log format while all its members answer.</summary>
     private async Task<bool> IsFoundedAsync(Space space) => space.Layout.Stage == SpaceStage.Moving
         || (replica.View.Member.LeaderRules?.Followers.All(follower => follower.Match > LogIndex.Zero) == true
-            && await replica.Formats.CanUseAsync(Machine.LogFormat.CheckedOutcomes, CancellationToken.None));
+            && await replica.Formats.CanUseAsync(LogFormat.Minimum, CancellationToken.None));
 
     /// <summary>Transfers leadership to the planned leader, if that is in good health.</summary>
     private async Task HandOverAsync(Layout layout)

@@ -80,12 +80,6 @@ internal sealed class SpacesApi(Replica replica)
     {
         var (name, body) = (context.NameInPath("space"), await context.BodyAsync<NewSpaceBody>());
         var create = new CreateSpace(name, body.Replicas, body.QuotaBytes, replica.Settings.Spaces.MaxCount);
-        if (Spaces.Plan.Current.Deleted.Contains(name))
-        {
-            // Records the members' agreement, if the name was deleted before their upgrade.
-            await replica.Formats.CanUseAsync(CreateSpace.TenantFormat, context.RequestAborted);
-        }
-
         await Spaces.Plan.ChangeAsync(create, context.RequestAborted);
         await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
         for (var waited = TimeSpan.Zero; !Find(name).Layout.IsServedIn(replica.ClusterId); waited += LookAgain)

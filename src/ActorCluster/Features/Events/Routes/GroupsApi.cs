@@ -88,7 +88,6 @@ internal sealed class GroupsApi(Replica replica)
         await HttpReplies.WriteAsync(context, new SettledReply(settled.Position.Value, settled.Count, settled.NotHeld));
     }
 
-    /// <summary>While a node runs an earlier release, the member is told so at once, and follows the group's filter.</summary>
     public async Task DeclareAsync(HttpContext context)
     {
         var body = await context.BodyAsync<DeclareBody>();
@@ -96,13 +95,8 @@ internal sealed class GroupsApi(Replica replica)
         {
             MayCreate = body.Create,
         };
-        var isPossible = await replica.CanUseFormatAsync(LogFormat.SafeDeployments, context.RequestAborted);
-        if (isPossible)
-        {
-            await ChangeAsync(context, declare);
-        }
-
-        await HttpReplies.WriteAsync(context, new DeclaredReply(isPossible));
+        await ChangeAsync(context, declare);
+        await HttpReplies.WriteAsync(context, new DeclaredReply(IsDeclared: true));
     }
 
     public async Task LeaveAsync(HttpContext context)

@@ -34,13 +34,13 @@ internal sealed record ModelAnswer(IReadOnlyList<ReadModelReport> Models, string
     /// <summary>The change at which the read model stands still; null if there is none, or the question was about several.</summary>
     public FailedChange? Failed { get; init; }
 
-    /// <summary>For each read model in SQLite: the last position whose change its source has lost. An earlier release tells none.</summary>
+    /// <summary>For each read model in SQLite: the last position whose change its source has lost.</summary>
     public Dictionary<string, long> LostThrough { get; init; } = [];
 
-    /// <summary>For each read model with tables: their <see cref="Declaration.HashOfRows"/>. An earlier release tells none.</summary>
+    /// <summary>For each read model with tables: their <see cref="Declaration.HashOfRows"/>.</summary>
     public Dictionary<string, string> RowHashes { get; init; } = [];
 
-    /// <summary>The read models that have not reached their database since the start. An earlier release tells none.</summary>
+    /// <summary>The read models that have not reached their database since the start.</summary>
     public List<string> Unopened { get; init; } = [];
 }
 

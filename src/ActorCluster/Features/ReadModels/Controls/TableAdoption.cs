@@ -122,7 +122,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, I
                 return why;
             }
 
-            // The donor may run an earlier release.
+            // The donor may have lacked the disk space to add them.
             TablesCopy.AddChecksums(scratch, log);
 
             // A write-ahead log of the lost file must not be applied to this one.

@@ -60,12 +60,6 @@ internal sealed class OvertakenActions(
 
     private async Task<bool> TryRepeatAsync(SagaState saga, SagaState called, SagaHistoryEntry last)
     {
-        if (!await replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, stopping))
-        {
-            Warn(called, "the compensation is repeated only when all members have answered with this release");
-            return false;
-        }
-
         var operation = SagaCommands.Overtaken(saga, last, $"the action was still running at {replica.Name}: the compensation runs again");
         var failure = (await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operation), stopping)).Failure;
         if (failure is { Code: not (Failure.Types.Code.Conflict or Failure.Types.Code.Unavailable) })

@@ -128,7 +128,7 @@ public sealed partial record SagaDefinition
     /// <summary>How long one attempt may take.</summary>
     public TimeSpan? StepTimeout { get; private init; }
 
-    /// <summary>Whether it or a child that it carries has <c>forEach</c>, which earlier releases cannot read.</summary>
+    /// <summary>Whether it or a child that it carries has <c>forEach</c>.</summary>
     internal bool HasLoops { get => field || Steps.Any(step => step.Child?.Inline?.HasLoops == true); init; }
 
     /// <summary>Gives the definition for an input. If this is not null, <see cref="Steps"/> are only a sample.</summary>

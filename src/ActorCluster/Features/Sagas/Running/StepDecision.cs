@@ -192,8 +192,7 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
 
         var origin = new SagaPlan { Parent = saga.Id, Depth = saga.Flow.Plan.Depth + 1 };
         var input = Evaluate(context => Encoding.UTF8.GetBytes(wanted.Input(context)));
-        var withBaseline = !saga.Baseline.IsEmpty && (SagaBaseline.IsNeededBy(its) || SagaRights.Of(saga).IsLimited);
-        var (start, problem) = SagaStarter.Prepare(id, its, input, origin, withBaseline, saga);
+        var (start, problem) = SagaStarter.Prepare(id, its, input, origin, saga);
         return problem is null
             ? commit with { Effects = SagaCommands.StartNew(start with { Trace = saga.Trace }, its.Topic) }
             : Fail(problem, null);

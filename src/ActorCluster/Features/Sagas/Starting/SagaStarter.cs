@@ -57,13 +57,7 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
             SagaDefinition? known = null;
             var isVerbatim = verbatim?.TryGetValue(wire, out known) == true;
             var (definition, refusal) = isVerbatim ? (known, null) : DefinitionOf(asked);
-            var (withBaseline, unavailable) = await GetsBaselineAsync(definition, cancellationToken);
-            if (unavailable is not null)
-            {
-                return unavailable;
-            }
-
-            var (start, invalid) = Complete(asked, definition, withBaseline);
+            var (start, invalid) = Complete(asked, definition);
             refusal ??= invalid;
             if (isVerbatim || refusal is null)
             {
@@ -104,30 +98,10 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         }
     }
 
-    /// <summary>No saga gets a baseline while a member runs an earlier release.</summary>
-    private async ValueTask<(bool Gets, Answer? Refusal)> GetsBaselineAsync(SagaDefinition? definition, CancellationToken token)
-    {
-        try
-        {
-            var isNeeded = definition is not null && SagaBaseline.IsNeededBy(definition);
-            return (isNeeded && await replica.CanUseFormatAsync(LogFormat.CheckedOutcomes, token), null);
-        }
-        catch (ReadUnavailableException cause)
-        {
-            return (false, Failures.Of(Failure.Types.Code.Unavailable, cause.Message));
-        }
-    }
-
     private async Task<Answer> StartOnceAsync(
         string id, SagaDefinition definition, string input, long? startAtUnixMs, CancellationToken cancellationToken)
     {
-        var (withBaseline, unavailable) = await GetsBaselineAsync(definition, cancellationToken);
-        if (unavailable is not null)
-        {
-            return unavailable;
-        }
-
-        var (start, problem) = PrepareRoot(id, definition, Encoding.UTF8.GetBytes(input), startAtUnixMs, withBaseline);
+        var (start, problem) = PrepareRoot(id, definition, Encoding.UTF8.GetBytes(input), startAtUnixMs);
         if (problem is not null)
             return await AgainAsync(start, cancellationToken) ?? Failures.Invalid(problem);
         if (definition.Topic is { } topic)
@@ -144,10 +118,10 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
     }
 
     private (StartSaga Start, string? Problem) PrepareRoot(
-        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, long? startAt, bool withBaseline)
+        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, long? startAt)
     {
         var origin = startAt is > 0 and { } at ? new SagaPlan { StartAtUnixMs = at } : null;
-        var (start, problem) = Prepare(id, definition, input, origin, withBaseline);
+        var (start, problem) = Prepare(id, definition, input, origin);
         problem ??= ChildOutputCheck.Problem(definition) is { } mistyped ? $"saga '{id}' cannot be started: {mistyped}" : null;
         return problem is null && registry.MissingChildOf(definition) is { } missing
             ? (start, $"saga '{id}' cannot be started: this node has no definition '{missing}' for its child saga")
@@ -156,7 +130,7 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
 
     /// <summary>The start of a saga, and why it is refused, if it is. The origin has its parent or its time to start.</summary>
     public static (StartSaga Start, string? Problem) Prepare(
-        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, SagaPlan? origin, bool withBaseline, SagaState? parent = null)
+        string id, SagaDefinition definition, ReadOnlyMemory<byte> input, SagaPlan? origin, SagaState? parent = null)
     {
         if (!SagaJson.IsJson(input))
         {
@@ -168,15 +142,15 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         var text = Encoding.UTF8.GetString(input.Span);
         (definition, var problem) = definition.For(text);
         problem ??= id is "." or ".." ? "in a URL its id would be a folder" : definition.ProblemWith(text);
-        problem ??= definition.HasLoops && !withBaseline ? "forEach needs this release on every member" : null;
         var steps = definition.Steps.Select(step => step.Name);
         var rights = SagaRights.OfNew(definition, parent);
-        problem ??= rights.IsLimited && !withBaseline ? "runAs needs this release on every member" : null;
+        problem ??= rights.IsLimited && parent is { Baseline.IsEmpty: true } ? "runAs needs a parent that has recorded its starter" : null;
         var start = new StartSaga(id, definition.Name, definition.Json, input, [.. steps]) { Trace = Traces.Current };
         try
         {
             var context = new SagaStepContext(id, "", 1, "", text, new Dictionary<string, string>()) { Definition = definition };
-            var baseline = withBaseline ? SagaBaseline.Of(definition, context, rights) : default;
+            var needsBaseline = SagaBaseline.IsNeededBy(definition) || rights.IsLimited;
+            var baseline = needsBaseline ? SagaBaseline.Of(definition, context, rights) : default;
             start = start with { Baseline = baseline, Plan = definition.PlanFor(context with { Baseline = baseline }, origin) };
         }
         catch (SagaStepFailedException cause)
@@ -192,13 +166,13 @@ internal sealed class SagaStarter(IReplica replica, SagaRegistry registry, TimeP
         : registry.ForNew(asked.Id, asked.DefinitionJson);
 
     /// <summary>The start of a saga with what its definition says of it, and why that refuses it, if it does.</summary>
-    private (StartSaga Start, Answer? Refusal) Complete(StartSaga asked, SagaDefinition? definition, bool withBaseline)
+    private (StartSaga Start, Answer? Refusal) Complete(StartSaga asked, SagaDefinition? definition)
     {
         if (asked.Input.IsEmpty)
             asked = asked with { Input = "{}"u8.ToArray() };
         if (definition is null)
             return (asked, null);
-        var (start, problem) = PrepareRoot(asked.Id, definition, asked.Input, asked.Plan?.StartAtUnixMs, withBaseline);
+        var (start, problem) = PrepareRoot(asked.Id, definition, asked.Input, asked.Plan?.StartAtUnixMs);
         if (asked.Definition.Length > 0 && asked.Definition != definition.Name)
             problem = $"saga '{asked.Id}': its definition is '{definition.Name}', and not '{asked.Definition}'";
         else if (asked.Steps.Count > 0 && !asked.Steps.SequenceEqual(start.Steps))

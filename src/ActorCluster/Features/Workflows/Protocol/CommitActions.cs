@@ -30,11 +30,6 @@ internal sealed class CommitActions(Replica replica, CommitReader read)
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
             await replica.Gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
-            if (streams.Count > 0 && !await replica.WorkflowService.CanReviseAsync(call.RequestAborted))
-            {
-                return action with { Failure = new("unavailable", "a condition on a stream needs release 0.7: upgrade the nodes") };
-            }
-
             if (ProblemOfRoom([operations[0], .. batches.Select(TopicService.OperationOf)], streams.Count) is { } problem)
             {
                 return action with { Failure = new("no_space", problem) };

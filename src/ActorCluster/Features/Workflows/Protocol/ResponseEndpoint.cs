@@ -114,7 +114,7 @@ internal sealed class ResponseEndpoint(Replica replica)
         var wire = P.OrchestratorResponse.Parser.ParseFrom(completion.Turn);
         var basis = BasisOf(completion);
         var isWhole = wire is { IsPartial: false, ChunkIndex: null or 0 };
-        return isWhole && BrokenCallIn(wire) is null && replica.Formats.Agreed >= WorkflowStore.RevisedFormat
+        return isWhole && BrokenCallIn(wire) is null
             && await ReadTurnAsync(token, wire, call) is { Refusal: null } response
                 ? new(basis, completion.EarlyUnixMs, response.Events)
                 : null;
@@ -134,13 +134,10 @@ internal sealed class ResponseEndpoint(Replica replica)
         return response with { Events = events };
     }
 
-    /// <summary>The rules of release 0.6 would fail the instance. While they apply, the turn is given back instead.</summary>
     private Task DropTurnAsync(string token, WorkflowFailure mismatch)
     {
         var end = new WorkflowEvent(WorkflowEventKind.Ended) { Status = WorkflowStatus.Failed, Failure = mismatch };
-        return replica.Formats.Agreed >= WorkflowStore.RevisedFormat
-            ? _responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]))
-            : AbandonAsync(token, WorkKind.Turn, ProtocolValues.ToWire(mismatch)!);
+        return _responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]));
     }
 
     private Task CompleteActivityAsync(P.ActivityResponse wire, HttpContext call) =>

@@ -30,7 +30,7 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
             Tags = TagsOf(request.Tags),
             Trace = ToCore(request.ParentTraceContext),
             Replaces = request.OrchestrationIdReusePolicy is { } policy ? ToCore(policy.ReplaceableStatus) : WorkflowStatuses.Ended,
-            Hub = await HubAsync(context),
+            Hub = WorkerStream.HubOf(context),
         };
         try
         {
@@ -49,7 +49,7 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
         {
             Version = old.Version,
             Tags = old.Tags,
-            Hub = old.Hub != "" ? old.Hub : await HubAsync(context),
+            Hub = old.Hub != "" ? old.Hub : WorkerStream.HubOf(context),
         };
         return await ExecuteAsync(start, context, new P.RestartInstanceResponse { InstanceId = start.Id });
     }
@@ -116,7 +116,7 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
         {
             RequestId = (Guid.TryParse(request.RequestId, out var given) ? given : Guid.NewGuid()).ToString(),
             DueUnixMs = DueOf(request.ScheduledTime),
-            Hub = await HubAsync(context),
+            Hub = WorkerStream.HubOf(context),
         };
         return await ExecuteAsync(signal, context, new P.SignalEntityResponse());
     }
@@ -138,10 +138,6 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
     private static string NewId() => $"{Guid.CreateVersion7():N}";
 
     private static GrpcException NotFound(string id) => new(GrpcStatusCode.NotFound, WorkflowNames.NotFound(id).Message);
-
-    /// <summary>While a member runs release 0.6, work has no hub.</summary>
-    private async Task<string> HubAsync(ServerCallContext context) =>
-        WorkerStream.HubOf(context) is not "" and var hub && await _service.CanReviseAsync(context.CancellationToken) ? hub : "";
 
     private InstanceLists Lists(ServerCallContext context) => new(_service, context.CancellationToken);
 

@@ -41,7 +41,7 @@ internal sealed class WorkersService(Replica replica)
         var cancellation = call.RequestAborted;
         var service = replica.WorkflowService;
         List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
-        if (OperationsOf(report, running) is [_, ..] operations && await service.CanReviseAsync(cancellation))
+        if (OperationsOf(report, running) is [_, ..] operations)
         {
             (await service.SubmitAsync(operations, cancellation)).EnsureSuccess();
         }

@@ -38,9 +38,6 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     /// <summary>The time of day that the other members are told.</summary>
     public Func<long?> TimeToTell { get; set; } = () => null;
 
-    /// <summary>Whether all members can join pieces. Until then, envelopes are sent whole.</summary>
-    public Func<bool> MaySplit { get; init; } = () => false;
-
     /// <summary>
     /// The connection to a member is lost. Until it is heard again it is sent entries only now and then, so that a member that is down
     /// costs nothing.
@@ -175,7 +172,7 @@ internal sealed class Outbox(NodeId self, PeerDirectory peers, ITimeProvider clo
     {
         _parcels.Remove(to);
         var envelope = new PeerEnvelope(self, to, Identity, parcel.Messages, parcel.Commands, parcel.Refused) { Receipt = parcel.Receipt };
-        if (!_lanes.TryGetValue(to, out var lane) && envelope.Weight > BulkLane.PieceBytes && MaySplit())
+        if (!_lanes.TryGetValue(to, out var lane) && envelope.Weight > BulkLane.PieceBytes)
         {
             _lanes[to] = lane = new(Send, clock);
         }

@@ -30,10 +30,7 @@ internal sealed class RuleRunner(RoleParts parts)
     /// <summary>The role that takes the next input; null while the member is suspended.</summary>
     public Role? Role { get; private set; }
 
-    public Outbox Outbox { get; } = new(parts.Settings.Name, parts.Peers, parts.Scheduler)
-    {
-        MaySplit = () => parts.View.Counts?.AgreedFormat >= Machine.LogFormat.SafeDeployments,
-    };
+    public Outbox Outbox { get; } = new(parts.Settings.Name, parts.Peers, parts.Scheduler);
 
     public PieceAssembly Pieces { get; } = new();
 

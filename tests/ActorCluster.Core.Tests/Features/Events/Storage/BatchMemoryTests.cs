@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using Xunit;
@@ -10,7 +11,7 @@ public sealed class BatchMemoryTests
 {
     private readonly EventBus _bus = new();
 
-    public BatchMemoryTests() => _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+    public BatchMemoryTests() => _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
 
     private EventArchive Archive => _bus.State.EventArchive;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
@@ -14,7 +15,7 @@ public sealed class CompactionTests
 
     private readonly EventBus _bus = new();
 
-    public CompactionTests() => _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+    public CompactionTests() => _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
 
     private string Kept => string.Join(' ', _bus.Read("t").Where(each => !each.IsErased).Select(each => $"{each.Offset}{each.Key}"));
 

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Tests.Kafka;
@@ -29,7 +30,7 @@ public sealed class StorageSimulationTests
         var random = new Random(seed);
         var batches = new SampleBatches(random, keys: random.Next(5, 200));
         var policy = (CleanupPolicy)(1 + (seed % 3));
-        Apply(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        Apply(new AgreeOnFormat(LogFormat.SafeDeployments));
         Apply(new ShapeTopic("t", IsNew: true, 1 + (seed % 2 * 2), MaxAgeMs: 3000, PartitionBytes: random.Next(5000, 150_000))
         {
             Cleanup = new(policy, CleanupPolicy.Both, null, MaxLagMs: 300, TombstoneMs: 900),
@@ -62,7 +63,7 @@ public sealed class StorageSimulationTests
     {
         var random = new Random(seed);
         var batches = new SampleBatches(random, keys: random.Next(2, 30));
-        Apply(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        Apply(new AgreeOnFormat(LogFormat.SafeDeployments));
         Apply(new ShapeTopic("t", IsNew: true, 1 + (seed % 2)));
         Apply(new ConfigureGroup("t", "g", new() { MaxAttempts = 2, BackoffMs = 200, RedeliverAfterMs = 1000, BlockKey = seed % 3 == 0 }));
         for (var step = 0; step < 100; step++)

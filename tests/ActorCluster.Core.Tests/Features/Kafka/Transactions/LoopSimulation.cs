@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Tests.Events;
@@ -33,7 +34,7 @@ internal sealed class LoopSimulation(int seed, LoopBug bug)
 
     public HashSet<Anomaly> Run()
     {
-        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
         _bus.Run<Outcome>(new ShapeTopic("in", IsNew: true, Inputs));
         var readers = new LoopReaders(_bus, _attempts);
         List<Worker> workers = [];

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
@@ -18,7 +19,7 @@ public sealed partial class TransactionTests
 
     public TransactionTests()
     {
-        _bus.Do(new AgreeOnFormat(AgreeOnFormat.SafeDeployments));
+        _bus.Do(new AgreeOnFormat(LogFormat.SafeDeployments));
         _bus.Run<Outcome>(new ShapeTopic("t", IsNew: true, 2));
         _a = Init("a");
         _b = Init("b");

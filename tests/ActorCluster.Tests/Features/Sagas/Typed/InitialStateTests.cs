@@ -104,13 +104,15 @@ public sealed class InitialStateTests(SagaHost host)
     }
 
     [Fact]
-    public async Task A_start_beside_members_of_an_earlier_release_needs_no_new_format()
+    public async Task A_saga_that_an_earlier_release_has_started_without_a_baseline_keeps_its_generated_values()
     {
-        var (definition, mixed) = (Failing.With(saga => saga.PublishingTo(_name)).Build(), new MixedCluster(Node.Replica.Log));
+        var definition = Failing.With(saga => saga.PublishingTo(_name)).Build();
         Node.Sagas.Registry.Register(definition);
-        await new SagaStarter(mixed, Node.Sagas.Registry, TimeProvider.System).StartAsync(_name, definition, Input, null, default);
+        var (start, _) = SagaStarter.Prepare(_name, definition, System.Text.Encoding.UTF8.GetBytes(Input), null);
+        var command = SagaCommands.Start(DateTimeOffset.UtcNow, start with { Baseline = default });
+        (await Node.Replica.ExecuteAsync(command, default)).EnsureSuccess();
         await Node.EndAsync(_name);
-        Assert.Equal((LogFormat.First, 1), (Assert.Single(mixed.Formats), _seen.DistinctBy(Generated).Count()));
+        Assert.Single(_seen.DistinctBy(Generated));
     }
 
     private static (Guid, Guid, Guid, Guid) Generated(Payment payment) => (payment.Id, payment.Receipt, payment.Nonce, payment.Lines[0].Id);
@@ -125,24 +127,6 @@ public sealed class InitialStateTests(SagaHost host)
     {
         await See(payment, step, token);
         throw new TimeoutException();
-    }
-
-    private sealed class MixedCluster(IReplica node) : IReplica
-    {
-        public List<int> Formats { get; } = [];
-
-        public Core.NodeId Name => node.Name;
-
-        IFormats IReplica.Formats { get; } = FakePeers.MixedCluster();
-
-        public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
-        {
-            Formats.Add(Admitted.Of(command).Format);
-            return node.ExecuteAsync(command, cancellationToken);
-        }
-
-        public Task<ReadAnswer> ReadAsync(Core.Query query, ReadDemand level, CancellationToken cancellationToken) =>
-            node.ReadAsync(query, level, cancellationToken);
     }
 
     private sealed record Line(string Sku)

@@ -63,7 +63,7 @@ public sealed class TypeChangesTests
 
     private static SagaState Start(SagaDefinition definition, string input)
     {
-        var (start, problem) = SagaStarter.Prepare("s", definition, Encoding.UTF8.GetBytes(input), null, withBaseline: true);
+        var (start, problem) = SagaStarter.Prepare("s", definition, Encoding.UTF8.GetBytes(input), null);
         Assert.Null(problem);
         return new("s", "r", default, start.Input, start.Steps, SagaStatus.Running, 0, 1, 0, [], [], 0, 0) { Baseline = start.Baseline };
     }

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.Replication;

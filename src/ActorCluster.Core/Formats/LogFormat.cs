@@ -1,0 +1,65 @@
+namespace ActorCluster.Core.Formats;
+
+/// <summary>
+/// The table of the log's formats. A format adds <see cref="LogKind">kinds of operations</see> or changes rules. From
+/// <see cref="CheckedOutcomes"/> on, an entry records the members' agreement on a format, and the entries after it follow its rules.
+/// </summary>
+internal static class LogFormat
+{
+    /// <summary>The operations of keys, leases, users, events and sagas.</summary>
+    public const int First = 1;
+
+    /// <summary>Adds the leases and journals of Akka.NET's actors.</summary>
+    public const int Actors = 2;
+
+    /// <summary>Adds <see cref="LogKind.LongTxn"/>.</summary>
+    public const int LongTxns = 3;
+
+    /// <summary>Adds <see cref="LogKind.Format4Receive"/>.</summary>
+    public const int ShortScans = 4;
+
+    /// <summary>Adds <see cref="LogKind.Receive"/>.</summary>
+    public const int StandIns = 5;
+
+    /// <summary>Release 0.6: adds workflows, spaces, schedules and Kafka. Repeated events are compared.</summary>
+    public const int CheckedOutcomes = 6;
+
+    /// <summary>Release 0.7: workflows and consumer groups stay right while an application's code changes.</summary>
+    public const int SafeDeployments = 7;
+
+    /// <summary>Every running member must know this format. It is the latest one of the release before this.</summary>
+    public const int Minimum = SafeDeployments;
+
+    /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
+    public const int Known = SafeDeployments;
+
+    /// <summary>The formats on which an entry can record an agreement.</summary>
+    public static IEnumerable<int> Recorded => Enumerable.Range(CheckedOutcomes, Known - CheckedOutcomes + 1);
+
+    /// <summary>The first format that has a kind.</summary>
+    public static int ThatAdded(int kind) => kind switch
+    {
+        >= LogKind.AgreeOnSafeDeployments => SafeDeployments,
+        >= LogKind.AgreeOnCheckedOutcomes => CheckedOutcomes,
+        LogKind.Receive => StandIns,
+        LogKind.Format4Receive => ShortScans,
+        LogKind.LongTxn => LongTxns,
+        LogKind.Actors => Actors,
+        _ => First,
+    };
+
+    /// <summary>The latest format that has changed a kind's rules, or 0. The members try to agree on it before such an operation.</summary>
+    public static int ThatChanged(int kind) => kind switch
+    {
+        LogKind.KafkaChange or LogKind.SpacePlan => SafeDeployments,
+        _ => 0,
+    };
+
+    /// <summary>The kind that records the members' agreement on a format.</summary>
+    public static int AgreementOn(int format) => format switch
+    {
+        CheckedOutcomes => LogKind.AgreeOnCheckedOutcomes,
+        SafeDeployments => LogKind.AgreeOnSafeDeployments,
+        _ => throw new ArgumentOutOfRangeException(nameof(format), format, "no entry records this format"),
+    };
+}

@@ -1,0 +1,65 @@
+namespace ActorCluster.Core.Formats;
+
+/// <summary>
+/// The table of the kinds of operations in the log. A kind's number is its field number in machine.proto's Operation. Kinds from 1500 on
+/// have no name there, so that only nodes can write them. A kind whose name begins with "Format" is replayed, but no longer written.
+/// </summary>
+internal static class LogKind
+{
+    // Formats 1 and 2
+    public const int Put = 1;
+    public const int DeleteRange = 2;
+    public const int Txn = 3;
+    public const int Compact = 4;
+    public const int Leases = 5;
+    public const int Alarm = 6;
+    public const int Publish = 10;
+    public const int Fetch = 11;
+    public const int Acknowledge = 12;
+    public const int TopicChange = 13;
+    public const int StartSaga = 20;
+    public const int AdvanceSaga = 21;
+    public const int SignalSaga = 22;
+    public const int DeleteSaga = 23;
+    public const int Auth = 40;
+    public const int Actors = 80;
+
+    // Formats 3 to 5
+    public const int LongTxn = 1500; // a transaction that was admitted with more than 128 operations
+    public const int Format4Receive = 1501;
+    public const int Receive = 1502; // limits its search in bytes, and stands in for silent members
+
+    // Format 6
+    public const int AgreeOnCheckedOutcomes = 1510;
+    public const int RequireKeys = 1511;
+    public const int QualifiedChange = 1512; // a partial update, a refusal that names its deliveries, or an ascending receive
+    public const int Projections = 1513;
+    public const int ExtendedPublish = 1514; // with expected versions, a delay, or events that are binary or expire
+    public const int PauseGroup = 1515;
+    public const int Stream = 1516;
+    public const int StartSagaWithBaseline = 1520;
+    public const int OvertakenSagaStep = 1521;
+    public const int AdvanceLeaseClock = 1530;
+    public const int ResetTime = 1531;
+    public const int Schedule = 1550;
+    public const int Subscription = 1551;
+    public const int Format6Workflow = 1560;
+    public const int Format6KafkaProduce = 1570;
+    public const int KafkaChange = 1571;
+    public const int SpacePlan = 1580;
+    public const int Forward = 1581;
+
+    // Format 7
+    public const int AgreeOnSafeDeployments = 1700;
+    public const int Workflow = 1710;
+    public const int RequireDelivery = 1720;
+    public const int DeclareInterest = 1721;
+    public const int RequireStreamVersion = 1730;
+    public const int FrugalReceive = 1740; // for a full heap: hands out unsettled events, and opens more only if there are few
+    public const int KafkaProduce = 1750;
+    public const int KafkaCleanup = 1751;
+    public const int CleanupOptions = 1752; // a qualified change of a topic that names options of compaction
+    public const int KafkaOffsets = 1770;
+    public const int KafkaTransaction = 1771;
+    public const int RefoundSpace = 1790;
+}
