@@ -29,7 +29,7 @@ internal static class BreakersCommand
         var node = ClusterNode.Start(
             ConfigurationFactory.ParseString($$"""
                 actorcluster {
-                  data-directory = "{{folder.FullName.Replace("\\", "/")}}"
+                  data-directory = {{ConfigFile.Quote(folder.FullName)}}
                   members.app { client = "127.0.0.1:{{ports[0]}}", http = "127.0.0.1:{{ports[1]}}", remoting = "127.0.0.1:{{ports[2]}}" }
                 }
                 akka { loglevel = ERROR, stdout-loglevel = ERROR }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using ActorCluster.MultiNode.Tests.Harness;
 using ActorCluster.Sagas;
+using ActorCluster.Server.Nodes;
 using ActorCluster.Tests.Harness;
 using ActorCluster.Tests.Sagas.Simulation;
 
@@ -95,7 +96,7 @@ internal static class SagasCommand
         var folder = Directory.CreateTempSubdirectory("actorcluster-sagas-");
         var at = Server.Nodes.ClusterLayout.OnFreePorts(3, folder.FullName, null).Nodes.Select(each => each.Client).ToArray();
         var settings = Akka.Configuration.ConfigurationFactory.ParseString($$"""
-            actorcluster { data-directory = "{{folder.FullName}}", log.level = WARNING }
+            actorcluster { data-directory = {{ConfigFile.Quote(folder.FullName)}}, log.level = WARNING }
             # A short log, whose entries would otherwise be most of what is measured.
             actorcluster { snapshot.bytes = 1MiB, raft.compaction.tail-entries = 100 }
             actorcluster.members.n { client = "{{at[0]}}", http = "{{at[1]}}", remoting = "{{at[2]}}" }

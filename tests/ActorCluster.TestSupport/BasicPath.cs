@@ -1,27 +1,23 @@
+using System.Runtime.InteropServices;
+
 namespace ActorCluster.TestSupport;
 
-/// <summary>A value for PATH that has only .NET and the utilities that every system has.</summary>
+/// <summary>A value for PATH that has only .NET, and on Windows the system's own folder.</summary>
 internal static class BasicPath
 {
-    private static readonly string[] Programs =
-        ["dotnet", "sh", "cat", "dirname", "env", "head", "mkfifo", "nice", "readlink", "sleep", "tail", "true", "uname"];
-
-    /// <summary>Links the programs into a folder that lasts as long as this process.</summary>
+    /// <summary>On Unix, links <c>dotnet</c> into a folder that lasts as long as this process.</summary>
     public static string Create()
     {
+        // The runtime is in ROOT/shared/Microsoft.NETCore.App/VERSION.
+        var root = Path.GetFullPath("../../..", RuntimeEnvironment.GetRuntimeDirectory());
         if (OperatingSystem.IsWindows())
         {
-            return string.Join(Path.PathSeparator, ForeignProgram.Find("dotnet.exe") is { } host ? Path.GetDirectoryName(host) : "",
-                Environment.SystemDirectory);
+            return string.Join(Path.PathSeparator, root, Environment.SystemDirectory);
         }
 
         var folder = Directory.CreateTempSubdirectory("actorcluster-path-");
         AppDomain.CurrentDomain.ProcessExit += (_, _) => folder.Delete(recursive: true);
-        foreach (var file in Programs.Select(ForeignProgram.Find).OfType<string>())
-        {
-            File.CreateSymbolicLink(Path.Combine(folder.FullName, Path.GetFileName(file)), Path.GetFullPath(file));
-        }
-
+        File.CreateSymbolicLink(Path.Combine(folder.FullName, "dotnet"), Path.Combine(root, "dotnet"));
         return folder.FullName;
     }
 }

@@ -3,8 +3,8 @@ using Xunit;
 namespace ActorCluster.TestSupport;
 
 /// <summary>
-/// A test that drives a program which does not come with .NET (<see cref="ForeignProgram"/> knows them all). Where the program cannot be
-/// used the test is skipped, with the reason.
+/// A test that needs "unix", "linux" or a program which does not come with .NET (<see cref="ForeignProgram"/> knows them all).
+/// Where that is missing, the test is skipped with the reason.
 /// <c>.ci/run</c> installs every one of them and allows no skip.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]

@@ -6,6 +6,10 @@ namespace ActorCluster.TestSupport;
 /// <summary>
 /// The programs that some tests drive and that do not come with .NET. A test reaches one only through this class and only if it declares
 /// it, so a missing declaration also fails on a machine that has the program.
+/// <para>
+/// A system is declared in the same way: "unix" for a shell, signals, links and file modes, and "linux" for /proc and Linux's TCP.
+/// Every program but git implies "linux", because the tests are written for its Linux build.
+/// </para>
 /// </summary>
 public static class ForeignProgram
 {
@@ -28,6 +32,10 @@ public static class ForeignProgram
     /// <summary>Why a program cannot be used here; null where it can.</summary>
     public static string? WhyUnusable(string program) => Reasons.GetOrAdd(program, name => name switch
     {
+        "git" => WhyMissing(name, "git"),
+        "unix" => OperatingSystem.IsWindows() ? "this test needs Linux or macOS" : null,
+        _ when !OperatingSystem.IsLinux() => "this test needs Linux",
+        "linux" => null,
         "chromium" => WhyMissing(name, "chromium"),
         "etcd" => WhyMissing(name, "etcd-server"),
         "etcd3" or "kafkajs" => WhyModuleIsMissing(name),
@@ -35,7 +43,6 @@ public static class ForeignProgram
         "python3-kafka" => WhyMissing(DebianPython, name) ?? WhyFailed(DebianPython, "-c", "import kafka"),
         "durabletask-js" => WhyModuleIsMissing("@microsoft/durabletask-js"),
         "etcdctl" => WhyMissing(name, "etcd-client"),
-        "git" => WhyMissing(name, "git"),
         "zdump" => WhyMissing(name, "libc-bin") ?? WhyMissing("/usr/share/zoneinfo/tzdata.zi", "tzdata"),
         "prlimit" => WhyMissing(name, "util-linux"),
         "script" => WhyMissing(name, "bsdutils"),
@@ -44,7 +51,6 @@ public static class ForeignProgram
         "systemd-analyze" => WhyMissing(name, "systemd"),
         "helm" or "kubectl" or "kube-apiserver" or "kube-controller-manager" or "docker-compose" =>
             Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
-        "/dev/full" => File.Exists(name) ? null : $"this system has no {name}",
         "mount" => WhyMissing(name, "mount") ?? WhyMountsAreRefused(),
         _ => throw new ArgumentOutOfRangeException(nameof(program), program, "a program that no test is known to need"),
     });
@@ -55,6 +61,7 @@ public static class ForeignProgram
     {
         var needed = program switch
         {
+            "sh" or "cat" or "env" or "mkfifo" => "unix",
             "ss" => "ip",
             "umount" or "cp" => "mount",
             "node" => Declared.Value?.FirstOrDefault(NodeModules.Contains) ?? NodeModules[0],
@@ -70,7 +77,7 @@ public static class ForeignProgram
     public static ProcessStartInfo Command(string program, params IEnumerable<string> arguments) =>
         new(PathOf(program), arguments) { Environment = { ["PATH"] = FullPath } };
 
-    /// <summary>A fixture calls this at each use of a program that an earlier test has started.</summary>
+    /// <summary>A fixture calls this at each use of a system's feature, or of a program that an earlier test has started.</summary>
     /// <exception cref="InvalidOperationException">The running test has not declared the program.</exception>
     public static void Require(string program)
     {
@@ -80,7 +87,8 @@ public static class ForeignProgram
         }
     }
 
-    internal static void Declare(IEnumerable<string> programs) => Declared.Value = [.. programs];
+    internal static void Declare(IEnumerable<string> programs) =>
+        Declared.Value = [.. programs.SelectMany<string, string>(need => need is "git" or "unix" ? [need] : [need, "linux", "unix"])];
 
     /// <summary>Takes outside programs off the PATH of this process and its children.</summary>
     internal static void HideUndeclared()
@@ -89,12 +97,13 @@ public static class ForeignProgram
         Environment.SetEnvironmentVariable("PATH", BasicPath.Create());
     }
 
-    internal static string? Find(string program)
+    private static string? Find(string program)
     {
         var packaged = Directory.Exists(DebianPostgres)
             ? Directory.GetDirectories(DebianPostgres).OrderDescending().Select(version => Path.Combine(version, "bin"))
             : [];
-        return packaged.Concat(FullPath.Split(Path.PathSeparator)).Select(each => Path.Combine(each, program)).FirstOrDefault(File.Exists);
+        var file = OperatingSystem.IsWindows() ? $"{program}.exe" : program;
+        return packaged.Concat(FullPath.Split(Path.PathSeparator)).Select(each => Path.Combine(each, file)).FirstOrDefault(File.Exists);
     }
 
     private static string? WhyMissing(string program, string package) =>

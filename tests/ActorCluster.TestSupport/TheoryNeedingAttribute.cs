@@ -2,7 +2,7 @@ using Xunit;
 
 namespace ActorCluster.TestSupport;
 
-/// <summary>A theory that drives a program which does not come with .NET: see <see cref="FactNeedingAttribute"/>.</summary>
+/// <summary>A theory that needs a certain system or an outside program: see <see cref="FactNeedingAttribute"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class TheoryNeedingAttribute : TheoryAttribute, INeedsProgram
 {

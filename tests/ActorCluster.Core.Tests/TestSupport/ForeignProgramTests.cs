@@ -19,4 +19,17 @@ public sealed class ForeignProgramTests
         Assert.True(File.Exists(ForeignProgram.Command("git").FileName));
         Assert.Throws<InvalidOperationException>(() => ForeignProgram.Command("etcdctl"));
     }
+
+    [Fact]
+    public void A_shell_is_refused_to_a_test_that_also_runs_on_Windows()
+    {
+        Assert.Throws<Win32Exception>(() => Process.Start("sh", ["-c", ":"]));
+        Assert.Contains("[FactNeeding(\"unix\")]", Assert.Throws<InvalidOperationException>(() => ForeignProgram.Command("sh")).Message);
+    }
+
+    [FactNeeding("unix")]
+    public void Unix_does_not_imply_Linux() => Assert.Throws<InvalidOperationException>(() => ForeignProgram.Require("linux"));
+
+    [FactNeeding("linux")]
+    public void Linux_implies_Unix() => Assert.True(File.Exists(ForeignProgram.PathOf("sh")));
 }

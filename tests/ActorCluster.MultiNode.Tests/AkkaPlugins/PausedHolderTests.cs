@@ -1,5 +1,4 @@
 using ActorCluster.AkkaPlugins;
-using ActorCluster.MultiNode.Tests.Faults;
 using Akka.Coordination;
 using Xunit;
 
@@ -8,7 +7,7 @@ namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
 [Long]
 public sealed class PausedHolderTests : MultiProcessSpec
 {
-    [Fact]
+    [FactNeeding("unix")]
     public Task A_holder_that_comes_back_from_a_pause_knows_at_once_that_it_has_lost() =>
         InEachProcessAsync(["holder", "next"], () => Role == "holder" ? HoldAsync() : FollowAsync());
 

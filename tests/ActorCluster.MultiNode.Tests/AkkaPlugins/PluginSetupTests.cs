@@ -99,7 +99,7 @@ public sealed class PluginSetupTests(PluginNode node) : IClassFixture<PluginNode
         const string User = "shop \"${x}\" \\ #1";
         using var authority = new TestAuthority();
         authority.Issue("n1");
-        var files = $"cert-file = \"{authority.Folder}/n1.pem\", key-file = \"{authority.Folder}/n1.key\"";
+        var files = authority.HoconOf("n1");
         await using var secured = await ServedNode.AloneAsync($"actorcluster.tls.clients {{ {files} }}");
         await secured.Node.AddUserAsync(User, TestUsers.Permission("readwrite +actors/shop"));
         await secured.Node.EnableAuthAsync();

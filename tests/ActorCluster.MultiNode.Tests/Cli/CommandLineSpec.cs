@@ -50,7 +50,7 @@ public sealed class CommandLineSpec(CommandLineNode shared) : IDisposable
     public async Task UpRefusesWrongSettingsAllAtOnceAndStartsNothing()
     {
         var file = await WriteAsync("wrong.conf", $$"""
-            include "{{await FreeMembersAsync()}}"
+            include {{ConfigFile.Quote(await FreeMembersAsync())}}
             actorcluster.raft.tick = -1
             actorcluster.no-such-key = 1
             """);

@@ -86,25 +86,25 @@ public sealed class EventCommandsTests
         Assert.Equal(1, run.ExitCode);
     }
 
-    [FactNeeding("/dev/full")]
+    [FactNeeding("linux")]
     public async Task A_member_that_cannot_write_its_output_ends_without_asking_for_the_events_again()
     {
         var refusal = ScriptedNode.Json(400, "{}");
         await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(200, Handed), refusal);
         var own = OwnProcess.Command($"subscribe t --group g --shared -e {node.Address}".Split(' '));
-        var run = await Tool.RunAsync("sh", "", ["-c", "exec \"$@\" >/dev/full", "sh", own.FileName, .. own.ArgumentList]);
+        var run = await Tool.RunInShellAsync("exec \"$@\" >/dev/full", own);
         Assert.Equal((1, 1), (run.ExitCode, node.Calls.Count(call => call.Contains("/receive"))));
         Assert.Contains("the output cannot be written", run.Error);
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     [Long]
     public async Task A_member_whose_reader_has_gone_does_not_wait_for_a_leader()
     {
         await using var node = await ScriptedNode.StartAsync(
             ScriptedNode.Json(200, Handed), ScriptedNode.Json(503, """{"error": "no leader", "code": "unavailable"}"""));
         var own = OwnProcess.Command($"subscribe t --group g --shared -e {node.Address}".Split(' '));
-        var run = await Tool.RunAsync("sh", "", ["-c", "\"$@\" | head -n 1", "sh", own.FileName, .. own.ArgumentList]);
+        var run = await Tool.RunInShellAsync("\"$@\" | head -n 1", own);
         Assert.Equal("{\"offset\":1}", run.Output.Trim());
         Assert.DoesNotContain("error", run.Error);
     }

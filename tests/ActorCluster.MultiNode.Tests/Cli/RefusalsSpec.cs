@@ -152,20 +152,18 @@ public sealed class RefusalsSpec(CommandLineNode shared)
         }
     }
 
-    [Fact]
+    [FactNeeding("linux")]
     [Long]
     public async Task LettersThatWouldBeLostAreRefused()
     {
-        if (OperatingSystem.IsWindows()) return;
         Assert.Equal(0, (await Tool.RunAsync(OwnProcess.Command("publish", "letters", "\uFFFD", "-e", shared.Node.Client))).ExitCode);
         var own = OwnProcess.Command("publish", "letters", "--endpoints", shared.Node.Client);
-        var command = string.Join(' ', own.ArgumentList.Prepend(own.FileName).Select(word => $"'{word}'"));
-        var result = await Tool.RunAsync("sh", "", "-c", $$"""{{command}} "$(printf '{"name":"J\374rgen"}')" """);
+        var result = await Tool.RunInShellAsync("""exec "$@" "$(printf '{"name":"J\374rgen"}')" """, own);
         Assert.Equal(2, result.ExitCode);
         Assert.Contains("is not UTF-8", Assert.Single(Lines(result.Error)));
     }
 
-    [Theory]
+    [TheoryNeeding("linux")]
     [InlineData("kv", "put", "a", "1")]
     [InlineData("publish", "second", "1")]
     public async Task AnEndpointThatDropsWhatItIsSentLeavesTheRequestToTheNext(params string[] arguments)

@@ -44,7 +44,7 @@ public sealed class TypedInputTests(CommandLineNode shared)
             ["publish", "resumed", "-", "--id", "x", "--expected-last-offset", "0", "-e", node.Client], lines)).Output;
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task A_backup_goes_where_its_link_leads()
     {
         var node = shared.Node;
@@ -83,7 +83,7 @@ public sealed class TypedInputTests(CommandLineNode shared)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
         var file = Path.Combine(folder, "node.conf");
-        await File.WriteAllTextAsync(file, ServedNode.Member("n1") + $"\nactorcluster.log.file = \"{file}/log\"");
+        await File.WriteAllTextAsync(file, ServedNode.Member("n1") + $"\nactorcluster.log.file = {ConfigFile.Quote($"{file}/log")}");
         var run = await Tool.RunAsync(OwnProcess.Command(
             "node", "--config", file, "--name", "n1", "--data", folder, "-D", "keys.quota-bytes=1", "--stop-with-input"));
         Directory.Delete(folder, recursive: true);

@@ -63,7 +63,7 @@ public sealed class WrongArgumentsSpec
         Assert.Contains("no client address of a node", Assert.Single(result.Error.Split('\n', StringSplitOptions.RemoveEmptyEntries)));
     }
 
-    [Theory]
+    [TheoryNeeding("linux")]
     [InlineData("kv", "get", "a")]
     [InlineData("saga", "list")]
     [Long]
@@ -103,11 +103,10 @@ public sealed class WrongArgumentsSpec
         }
     }
 
-    [Fact]
+    [FactNeeding("linux")]
     public async Task AFileThatCannotBeReadIsNamed()
     {
         const string file = "/proc/self/mem"; // Not even for root.
-        if (!File.Exists(file)) return;
         var result = await CommandLine.RunAsync("check", "history", file);
 
         Assert.Equal(2, result.ExitCode);

@@ -83,9 +83,8 @@ public sealed class CoordinationClientTests(SharedCluster shared) : IDisposable
         Assert.EndsWith(" s of 600 s left\na b\n", await RunAsync(0, "lease", "show", lease));
         await RunAsync(0, "lease", "revoke", lease);
         Assert.Contains("has ended", await RunAsync(1, "lease", "keep-alive", lease));
-        Assert.StartsWith("gate/", await RunAsync(7, "lock", "gate", "--", "sh", "-c", "echo $ACTORCLUSTER_LOCK_KEY; exit 7"));
+        Assert.Contains("Microsoft.NETCore.App", await RunAsync(0, "lock", "gate", "--", "dotnet", "--list-runtimes"));
         Assert.Contains("no leader", await RunAsync(1, "elect", "gate"));
-        await RunAsync(128 + 15, "lock", "gate", "--", "sh", "-c", "kill -TERM $PPID; exec tail -f /dev/null");
         Assert.Contains("needs a name", await RunAsync(2, "lock", "", "true"));
     }
 
@@ -102,7 +101,7 @@ public sealed class CoordinationClientTests(SharedCluster shared) : IDisposable
         var start = OwnProcess.Command(arguments);
         start.Environment["ACTORCLUSTER_ENDPOINTS"] = Endpoints;
 
-        // The program under a lock inherits the output of the process, and signals that process.
+        // The program under a lock inherits the output of the process.
         var result = await (arguments[0] == "lock" ? Tool.RunAsync(start) : CommandLine.RunAsync([.. arguments, "-e", Endpoints]));
         Assert.True(result.ExitCode == exitCode, result.ToString());
         return result.Output + result.Error;

@@ -21,7 +21,7 @@ public sealed class DemoSpec
         Assert.Contains("It adds up.", result.Output);
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task AStoppedDemoLeavesNoFolder()
     {
         var temp = Directory.CreateTempSubdirectory("demo-temp-");
@@ -29,7 +29,7 @@ public sealed class DemoSpec
         (start.Environment["TMPDIR"], start.RedirectStandardOutput) = (temp.FullName, true);
         using var demo = System.Diagnostics.Process.Start(start)!;
         await demo.StandardOutput.ReadLineAsync();
-        await Tool.RunAsync("sh", "", "-c", $"kill -TERM {demo.Id}");
+        UnixSignal.Send(demo.Id, UnixSignal.Terminate);
         await demo.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
         var left = temp.GetDirectories("actorcluster-demo-*");
         temp.Delete(recursive: true);

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server;
 using ActorCluster.Server.Nodes;
 
@@ -44,8 +43,7 @@ internal sealed class Sandbox
         int.Parse(File.ReadAllText($"/proc/{command.Id}/task/{command.Id}/children"), CultureInfo.InvariantCulture), UnixSignal.Terminate);
 
     /// <summary>Runs a shell command as root, outside any sandbox.</summary>
-    public static Task ShellAsync(string script) =>
-        new ProcessStartInfo("sh", ["-ec", script]) { Environment = { ["PATH"] = ForeignProgram.FullPath } }.OutputAsync();
+    public static Task ShellAsync(string script) => ForeignProgram.Command("sh", "-ec", script).OutputAsync();
 
     /// <summary>Replaces all names that this sandbox can resolve.</summary>
     public void Resolve(IEnumerable<(string Address, string Host)> names)

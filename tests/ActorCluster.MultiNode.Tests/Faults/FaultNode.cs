@@ -16,6 +16,7 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
 
     private readonly ConcurrentQueue<string> output = new();
     private Process? process;
+    private bool wasPaused;
 
     public int Number => number;
 
@@ -85,7 +86,8 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
 
     public async Task KillAsync()
     {
-        UnixSignal.Send(process!.Id, UnixSignal.Kill);
+        if (process!.HasExited) throw new InvalidOperationException($"{Name} has ended by itself:\n{string.Join('\n', Output)}");
+        process.Kill();
         await process.WaitForExitAsync();
         IsDead = true;
     }
@@ -93,12 +95,20 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
     /// <summary>All that it has is gone.</summary>
     public void LoseFolder() => Directory.Delete(DataFolder, recursive: true);
 
-    /// <summary>SIGTERM, and waits for the end of the process, which must be an orderly one.</summary>
+    /// <summary>Sends SIGTERM, or on Windows closes the input, and waits for an orderly end of the process.</summary>
     public async Task StopAsync()
     {
-        UnixSignal.Send(process!.Id, UnixSignal.Terminate);
+        if (OperatingSystem.IsWindows())
+        {
+            process!.StandardInput.Close();
+        }
+        else
+        {
+            UnixSignal.TerminateOrKill(process!);
+        }
+
         await EndAsync();
-        if (process.ExitCode != 0) throw new InvalidOperationException($"{Name} stopped with exit code {process.ExitCode}:\n{string.Join('\n', Output)}");
+        if (process!.ExitCode != 0) throw new InvalidOperationException($"{Name} stopped with exit code {process.ExitCode}:\n{string.Join('\n', Output)}");
     }
 
     /// <summary>Waits until it has ended by itself.</summary>
@@ -108,7 +118,11 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
         return process!.ExitCode;
     }
 
-    public void Pause() => UnixSignal.Send(process!.Id, UnixSignal.Stop);
+    public void Pause()
+    {
+        UnixSignal.Send(process!.Id, UnixSignal.Stop);
+        wasPaused = true;
+    }
 
     public void Resume() => UnixSignal.Send(process!.Id, UnixSignal.Continue);
 
@@ -117,7 +131,7 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
     {
         if (IsRunning)
         {
-            Resume();
+            if (wasPaused) Resume();
             process!.StandardInput.Close();
             await EndAsync();
         }

@@ -19,6 +19,7 @@ internal sealed class FullPort : IDisposable
 
     public static async Task<FullPort> OpenAsync()
     {
+        ForeignProgram.Require("linux");
         var port = new FullPort();
         await port._waits.ConnectAsync((IPEndPoint)port._listener.LocalEndPoint!);
         return port;

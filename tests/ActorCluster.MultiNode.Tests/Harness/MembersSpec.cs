@@ -53,7 +53,7 @@ public abstract class MembersSpec(string settings = "") : MultiProcessSpec
     /// <param name="lookup">Asks other members at their clients' addresses; null: they cannot be asked.</param>
     protected void StartMember(MemberLookup? lookup = null)
     {
-        var config = ConfigurationFactory.ParseString($"actorcluster.data-directory = \"{Folder}/data\"")
+        var config = ConfigurationFactory.ParseString($"actorcluster.data-directory = {ConfigFile.Quote(Path.Combine(Folder, "data"))}")
             .WithFallback(ConfigurationFactory.ParseString(settings))
             .WithFallback(ConfigurationFactory.ParseString(_members));
         _node = ClusterNode.Start(config, new NodeId(Role), lookup);

@@ -3,9 +3,13 @@ using ActorCluster.Client.Wire;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
 
-/// <summary>What a program printed and how it ended.</summary>
+/// <summary>What a program printed, with \n as the line end on every system, and how it ended.</summary>
 internal sealed record ToolResult(int ExitCode, string Output, string Error)
 {
+    public string Output { get; init; } = Output.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
+
+    public string Error { get; init; } = Error.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
+
     public override string ToString() => $"exit code {ExitCode}\n{Output}\n{Error}";
 }
 
@@ -16,6 +20,10 @@ internal static class Tool
 
     public static Task<ToolResult> RunAsync(string program, string input, params string[] arguments) =>
         RunAsync(new ProcessStartInfo(program, arguments), input);
+
+    /// <summary>Runs a script in <c>sh</c>, where <c>"$@"</c> stands for the command.</summary>
+    public static Task<ToolResult> RunInShellAsync(string script, ProcessStartInfo command) =>
+        RunAsync(ForeignProgram.Command("sh", ["-c", script, "sh", command.FileName, .. command.ArgumentList]));
 
     public static async Task<ToolResult> RunAsync(ProcessStartInfo start, string input = "")
     {

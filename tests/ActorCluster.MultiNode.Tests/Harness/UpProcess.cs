@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
@@ -44,7 +43,7 @@ internal sealed class UpProcess : IAsyncDisposable
     /// <summary>Stops it with all its nodes.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (!_process.HasExited) UnixSignal.Send(_process.Id, UnixSignal.Terminate);
+        UnixSignal.TerminateOrKill(_process);
         await _process.WaitForExitAsync();
         _process.Dispose();
     }

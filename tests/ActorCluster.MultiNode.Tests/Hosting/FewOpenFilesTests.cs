@@ -96,7 +96,7 @@ public sealed class FewOpenFilesTests : IAsyncLifetime
 
     private static Task WarnsAsync(ClusterClient node, string text) => Eventually.HoldsAsync(
         text,
-        async () => !OperatingSystem.IsLinux() || $"{await node.CallAsync(HttpMethod.Get, "/status", null, default)}".Contains(text));
+        async () => $"{await node.CallAsync(HttpMethod.Get, "/status", null, default)}".Contains(text));
 
     private async Task StartAsync(int limit)
     {

@@ -13,7 +13,7 @@ public sealed class ProgramFolderTests
     [Fact]
     public void The_notices_have_each_package_with_a_copyright_line_and_each_license_with_its_text()
     {
-        var notices = File.ReadAllText(Path.Combine(Folder, "THIRD-PARTY-NOTICES.txt"));
+        var notices = File.ReadAllText(Path.Combine(Folder, "THIRD-PARTY-NOTICES.txt")).ReplaceLineEndings("\n");
         var dependencies = JsonNode.Parse(File.ReadAllText(Path.Combine(Folder, "ActorCluster.Server.deps.json")))!;
         var packages = dependencies["targets"]!.AsObject().Last().Value!.AsObject()
             .Where(each => (each.Value!["runtime"] ?? each.Value["native"]) is not null && !each.Key.StartsWith("ActorCluster"))

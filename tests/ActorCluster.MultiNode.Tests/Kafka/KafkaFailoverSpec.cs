@@ -68,7 +68,7 @@ public sealed class KafkaFailoverSpec
     }
 
     /// <summary>The clients' own timeouts are longer than the test, so only the nodes can make them leave the frozen one.</summary>
-    [Fact]
+    [FactNeeding("unix")]
     public async Task A_frozen_leader_stalls_only_its_own_partitions_and_consumers_are_moved_away_from_it()
     {
         await using var cluster = await FaultCluster.StartAsync(servesKafka: true);

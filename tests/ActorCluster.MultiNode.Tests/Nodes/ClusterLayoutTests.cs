@@ -17,7 +17,7 @@ public sealed class ClusterLayoutTests : IDisposable
     [Fact]
     public void Data_directory_is_that_of_the_file_unless_another_is_given()
     {
-        var file = Write($"actorcluster.data-directory = \"{_folder}/mine\"");
+        var file = Write($"actorcluster.data-directory = {ConfigFile.Quote(Path.Combine(_folder, "mine"))}");
         Assert.Equal(Path.Combine(_folder, "mine"), ClusterLayout.Of(3, null, file).DataDirectory);
         Assert.Equal(Path.Combine(_folder, "other"), ClusterLayout.Of(3, Path.Combine(_folder, "other"), file).DataDirectory);
         Assert.Equal(Path.GetFullPath("./data"), ClusterLayout.Of(3, null, null).DataDirectory);

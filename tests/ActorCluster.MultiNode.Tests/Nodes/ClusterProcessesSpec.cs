@@ -72,7 +72,7 @@ public sealed class ClusterProcessesSpec : IDisposable
     {
         var (saga, settings) = (Path.Combine(_folder, "saga.json"), Path.Combine(_folder, "user.conf"));
         await File.WriteAllTextAsync(saga, "none");
-        await File.WriteAllTextAsync(settings, $"actorcluster.sagas.definitions = [\"{saga}\"]");
+        await File.WriteAllTextAsync(settings, $"actorcluster.sagas.definitions = [{ConfigFile.Quote(saga)}]");
         await using var cluster = ClusterProcesses.Start(
             ClusterLayout.OnFreePorts(1, Data, settings), restart: true, fresh, (name, line) => _lines.Enqueue($"{name} | {line}"));
         await cluster.WhenAllEnded.WaitAsync(TimeSpan.FromSeconds(60));

@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.Versioning;
 using ActorCluster.Hocon;
-using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Settings;
@@ -14,7 +13,7 @@ public sealed class NodeProcessTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task Only_the_owner_may_read_new_data()
     {
         const UnixFileMode ReadWrite = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -28,7 +27,7 @@ public sealed class NodeProcessTests : IDisposable
         Assert.Equal(ReadWrite | UnixFileMode.UserExecute, File.GetUnixFileMode(stopped.PutAside(DateTimeOffset.UnixEpoch)!));
     }
 
-    [Fact, Long]
+    [FactNeeding("unix"), Long]
     public async Task A_node_without_a_terminal_goes_on_after_SIGHUP()
     {
         var file = Path.Combine(_folder, "n1.conf");
@@ -36,7 +35,9 @@ public sealed class NodeProcessTests : IDisposable
         var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
 
         // Under nohup the node would inherit that the signal is ignored.
-        var start = OperatingSystem.IsLinux() ? new("env", ["--default-signal=HUP", node.FileName, .. node.ArgumentList]) : node;
+        var start = OperatingSystem.IsLinux()
+            ? ForeignProgram.Command("env", ["--default-signal=HUP", node.FileName, .. node.ArgumentList])
+            : node;
         start.RedirectStandardInput = start.RedirectStandardOutput = true;
         using var process = Process.Start(start)!;
         try
@@ -55,13 +56,15 @@ public sealed class NodeProcessTests : IDisposable
         }
     }
 
-    [Fact, Long]
+    [FactNeeding("unix"), Long]
     public async Task SIGQUIT_ends_a_node_instead_of_only_its_streams()
     {
         var file = Path.Combine(_folder, "n1.conf");
         await File.WriteAllTextAsync(file, ServedNode.Member("n1"));
         var node = OwnProcess.Command("node", "--config", file, "--name", "n1", "--data", _folder);
-        var start = OperatingSystem.IsLinux() ? new("env", ["--default-signal=QUIT", node.FileName, .. node.ArgumentList]) : node;
+        var start = OperatingSystem.IsLinux()
+            ? ForeignProgram.Command("env", ["--default-signal=QUIT", node.FileName, .. node.ArgumentList])
+            : node;
         (start.RedirectStandardOutput, start.WorkingDirectory) = (true, _folder);
         using var process = Process.Start(start)!;
         try

@@ -1,3 +1,4 @@
+using ActorCluster.Server;
 using ActorCluster.Server.Nodes;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
@@ -30,7 +31,8 @@ public sealed class UpSpec : IDisposable
         var pid = System.Text.Json.JsonElement.Parse(await File.ReadAllTextAsync(file)).GetProperty("nodes")[0].GetProperty("pid");
         Directory.CreateDirectory($"{file}.new");
 
-        Faults.UnixSignal.Send(pid.GetInt32(), Faults.UnixSignal.Kill);
+        using var node = System.Diagnostics.Process.GetProcessById(pid.GetInt32());
+        node.Kill();
 
         await Eventually.HoldsAsync("a fourth process serves", () => Task.FromResult(up.Output.Split(" serves clients at ").Length == 5));
         Assert.Contains("nodes.json is out of date", up.Output);
@@ -52,7 +54,7 @@ public sealed class UpSpec : IDisposable
         var settings = Path.Combine(_data, "cluster.conf");
         await using (var up = await UpProcess.ServingAsync(_data))
         {
-            Assert.Contains($"actorcluster member repair n3 --config {settings} --data {_data}", up.Output);
+            Assert.Contains($"actorcluster member repair n3 --config {ShellWord.Of(settings)} --data {ShellWord.Of(_data)}", up.Output);
             Assert.Equal("value", await GetAsync(_nodes[0].Client, "key"));
             await ToolAsync(0, "member", "repair", "n3", "--config", settings, "--data", _data);
         }

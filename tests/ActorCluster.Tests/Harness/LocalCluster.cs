@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Hocon;
 using ActorCluster.Sagas;
 using Akka.Configuration;
 
@@ -32,7 +33,7 @@ internal sealed class LocalCluster : IAsyncDisposable
         config = ConfigurationFactory.ParseString($$"""
             actorcluster {
               cluster-name = "spec"
-              data-directory = "{{folder}}"
+              data-directory = {{HoconWriter.Quote(folder)}}
               members { {{string.Join("\n", members)}} }
               {{settings}}
             }

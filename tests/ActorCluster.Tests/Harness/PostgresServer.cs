@@ -114,7 +114,7 @@ public sealed class PostgresServer : IDisposable
     {
         var start = Environment.UserName == "root"
             ? ForeignProgram.Command("runuser", "-u", "postgres", "--", "sh", "-c", command)
-            : new ProcessStartInfo("sh", ["-c", command]) { Environment = { ["PATH"] = ForeignProgram.FullPath } };
+            : ForeignProgram.Command("sh", "-c", command);
         (start.RedirectStandardInput, start.WorkingDirectory) = (true, Path.GetTempPath());
         return Process.Start(start)!;
     }

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
@@ -19,7 +20,7 @@ public sealed class CarelessHostSpec : IDisposable
     private readonly TaskCompletionSource _mayGoOn = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private string Hocon => $$"""
-        actorcluster.data-directory = "{{_folder}}"
+        actorcluster.data-directory = {{HoconWriter.Quote(_folder)}}
         actorcluster.members.host { client = "127.0.0.1:0", http = "127.0.0.1:0", remoting = "127.0.0.1:0" }
         """;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
+using ActorCluster.Hocon;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -28,7 +29,7 @@ public sealed class ClusterSpec : IAsyncLifetime
         _config = ConfigurationFactory.ParseString($$"""
             actorcluster {
               cluster-name = "spec"
-              data-directory = "{{_folder}}"
+              data-directory = {{HoconWriter.Quote(_folder)}}
               members { {{string.Join("\n", members)}} }
               requests.timeout = 4s
             }

@@ -68,7 +68,7 @@ public sealed class DiskErrorsSpec : IDisposable
     }
 
     /// <summary>Linux answers EINVAL for /proc.</summary>
-    [Fact]
+    [FactNeeding("unix")]
     public void A_file_system_that_cannot_flush_folders_is_tolerated() =>
         Assert.Null(Record.Exception(() => DiskFlush.FlushFolder(OperatingSystem.IsLinux() ? "/proc" : "/dev")));
 
@@ -147,7 +147,7 @@ public sealed class DiskErrorsSpec : IDisposable
         Assert.Equal(raw.SQLITE_IOERR, failure.SqliteErrorCode);
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public void A_folder_that_cannot_be_looked_into_is_not_empty()
     {
         var loop = File.CreateSymbolicLink(Path.Combine(_folder.FullName, "loop"), "loop").FullName;

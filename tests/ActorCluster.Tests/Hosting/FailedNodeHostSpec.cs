@@ -1,3 +1,4 @@
+using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -49,7 +50,7 @@ public sealed class FailedNodeHostSpec : IDisposable
         var builder = WebApplication.CreateEmptyBuilder(new());
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Services.AddRoutingCore().AddActorCluster(options => options.Hocon = $$"""
-            actorcluster.data-directory = "{{_folder}}"
+            actorcluster.data-directory = {{HoconWriter.Quote(_folder)}}
             actorcluster.members.host { client = "127.0.0.1:0", http = "127.0.0.1:0", remoting = "127.0.0.1:0" }
             """);
         return builder.Build();

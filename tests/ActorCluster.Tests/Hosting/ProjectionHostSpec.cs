@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
+using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using ActorCluster.Kv;
 using ActorCluster.ReadModels;
@@ -25,7 +26,7 @@ public sealed class ProjectionHostSpec : IDisposable
         builder.Services.AddActorCluster(options =>
         {
             options.Hocon = $$"""
-                actorcluster.data-directory = "{{_folder}}"
+                actorcluster.data-directory = {{HoconWriter.Quote(_folder)}}
                 actorcluster.members.host { client = "127.0.0.1:{{ports[0]}}", http = "127.0.0.1:{{ports[1]}}", remoting = "127.0.0.1:{{ports[2]}}" }
                 """;
             options.AddProjection<Sales>();

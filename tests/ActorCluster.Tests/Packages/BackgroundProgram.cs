@@ -41,15 +41,7 @@ internal sealed class BackgroundProgram(Process process) : IAsyncDisposable
     /// <summary>Sends SIGTERM, so that the program ends its own processes first. Aspire's are not its children.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (OperatingSystem.IsWindows())
-        {
-            process.Kill(entireProcessTree: true);
-        }
-        else if (!process.HasExited)
-        {
-            await PackedClone.RunAsync(Path.GetTempPath(), "sh", "-c", $"kill {process.Id}");
-        }
-
+        UnixSignal.TerminateOrKill(process);
         await process.WaitForExitAsync();
         process.Dispose();
     }

@@ -65,7 +65,7 @@ public sealed partial class PackedClone : IDisposable
         var tool = Path.Combine(Folder, "tool");
         await RunAsync(
             Folder, "dotnet", "tool", "install", "ActorCluster.Tool", "--tool-path", tool, "--add-source", Packages, "--version", Version);
-        return Path.Combine(tool, "actorcluster");
+        return Directory.GetFiles(tool, "actorcluster*").Single();
     }
 
     private async Task CloneAndPackAsync()
@@ -81,6 +81,12 @@ public sealed partial class PackedClone : IDisposable
 
     public void Dispose()
     {
+        // Git's objects are read-only, and Windows does not delete such files.
+        foreach (var file in new DirectoryInfo(Folder).EnumerateFiles("*", SearchOption.AllDirectories).Where(file => file.IsReadOnly))
+        {
+            file.IsReadOnly = false;
+        }
+
         Directory.Delete(Folder, recursive: true);
         foreach (var package in Directory.GetDirectories(PackagesFolder, "actorcluster*"))
         {

@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Hocon;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Spaces;
@@ -104,7 +105,7 @@ internal sealed class SeededSpaces : IDisposable
     private Config Deployment(NodeId[] names) => ConfigurationFactory.ParseString($$"""
         actorcluster {
           cluster-name = "seeded"
-          data-directory = "{{_folder.FullName.Replace('\\', '/')}}"
+          data-directory = {{HoconWriter.Quote(_folder.FullName)}}
           members { {{string.Join("\n", names.Select(Member))}} }
           log.level = WARNING
           requests.timeout = 2s

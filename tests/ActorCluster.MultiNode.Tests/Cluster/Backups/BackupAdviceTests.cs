@@ -27,10 +27,10 @@ public sealed class BackupAdviceTests : IDisposable
         Assert.Contains("read model m (the events through offset 1 are removed", saved.Error);
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task Saving_does_not_replace_a_pipe_with_a_file()
     {
-        await Tool.RunAsync("mkfifo", "", Backup);
+        await Tool.RunAsync(ForeignProgram.Command("mkfifo", Backup));
 
         var saved = await CommandLine.RunAsync("snapshot", "save", Backup, "-e", $"127.0.0.1:{FreePorts.Take(1)[0]}");
         Assert.Contains("needs an ordinary file", saved.Error);

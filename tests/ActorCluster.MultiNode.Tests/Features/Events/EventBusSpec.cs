@@ -172,7 +172,7 @@ public sealed class EventBusSpec(SharedCluster shared) : IDisposable
         Assert.Contains("\"type\":\"new\"", await subscription);
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task A_consumer_that_is_told_to_stop_leaves_its_group()
     {
         await _client.Topics.ConfigureGroupAsync("stopped", "g", new() { SessionTimeoutMs = 600_000 });
@@ -184,7 +184,7 @@ public sealed class EventBusSpec(SharedCluster shared) : IDisposable
         {
             await consumer.StandardOutput.ReadLineAsync(_patience.Token);
             await WhenAsync("stopped", group => group is { Lag: 0, Members.Count: 1 });
-            await Tool.RunAsync("sh", "", "-c", $"kill -TERM {consumer.Id}");
+            UnixSignal.Send(consumer.Id, UnixSignal.Terminate);
             await WhenAsync("stopped", group => group.Members.Count == 0);
         }
         finally

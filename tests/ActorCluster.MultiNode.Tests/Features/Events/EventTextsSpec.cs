@@ -84,13 +84,12 @@ public sealed class EventTextsSpec(EventTextsSpec.WithReadModel shared) : IClass
         Assert.StartsWith("error: topic 'a b': a name has", subscribe.Error);
     }
 
-    [Fact]
+    [FactNeeding("linux")]
     public async Task AGroupAcknowledgesOnlyWhatTheReaderOfItsOutputTook()
     {
         await PostAsync("seen", """{"events":[{"data":1},{"data":2},{"data":3},{"data":4}]}"""u8.ToArray());
         var own = OwnProcess.Command("subscribe", "seen", "--group", "g", "--endpoints", Endpoints);
-        var command = string.Join(' ', own.ArgumentList.Prepend(own.FileName).Select(word => $"'{word}'"));
-        var head = await Tool.RunAsync("sh", "", "-c", $"{command} | head -n 2");
+        var head = await Tool.RunInShellAsync("\"$@\" | head -n 2", own);
         Assert.Equal(2, head.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
         using var group = JsonDocument.Parse(await http.GetStringAsync(Url("seen/groups/g")));
         Assert.Equal(2, group.RootElement.GetProperty("position").GetInt64());

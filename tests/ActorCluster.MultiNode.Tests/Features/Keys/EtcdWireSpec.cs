@@ -1,7 +1,6 @@
 using System.Text;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
-using ActorCluster.MultiNode.Tests.Faults;
 using Google.Protobuf;
 using Xunit;
 
@@ -102,7 +101,7 @@ public sealed class EtcdWireSpec(SteadyCluster shared)
         Assert.Equal((GrpcStatusCode.InvalidArgument, "etcdserver: key not found"), (nothing.Code, nothing.Message));
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task ATransferOfLeadershipThatFailsIsSaidWithEtcdsTexts()
     {
         var leader = await shared.Cluster.LeaderAsync();

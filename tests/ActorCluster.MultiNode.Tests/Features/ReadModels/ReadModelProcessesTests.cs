@@ -55,7 +55,7 @@ public sealed class ReadModelProcessesTests(PostgresServer server)
         await StrikeWithinBatchAsync(cluster, client, database, LocalCluster.KillAsync);
         await WriteAndReadAsync(cluster, client);
 
-        var frozen = await StrikeWithinBatchAsync(cluster, client, database, node => SignalAsync(node, "STOP"));
+        var frozen = await StrikeWithinBatchAsync(cluster, client, database, PauseAsync);
         try
         {
             using var others = ClientOf([.. cluster.Nodes.Where(node => node.Name != frozen.Name)]);
@@ -64,7 +64,7 @@ public sealed class ReadModelProcessesTests(PostgresServer server)
         }
         finally
         {
-            await SignalAsync(frozen, "CONT");
+            UnixSignal.Send(frozen.Pid, UnixSignal.Continue);
         }
 
         await WriteAndReadAsync(cluster, client);
@@ -89,8 +89,11 @@ public sealed class ReadModelProcessesTests(PostgresServer server)
     private static ActorClusterClient ClientOf(params RunningNode[] nodes) =>
         new(string.Join(',', nodes.Select(node => node.Client)), TimeSpan.FromSeconds(30));
 
-    private static async Task SignalAsync(RunningNode node, string signal) =>
-        Assert.Equal(0, (await Tool.RunAsync("sh", "", "-c", $"kill -{signal} {node.Pid}")).ExitCode);
+    private static Task PauseAsync(RunningNode node)
+    {
+        UnixSignal.Send(node.Pid, UnixSignal.Stop);
+        return Task.CompletedTask;
+    }
 
     private static async Task<string> RunAsync(LocalCluster cluster, params string[] arguments)
     {

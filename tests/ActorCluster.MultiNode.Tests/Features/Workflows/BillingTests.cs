@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
-using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.Hosting;
@@ -89,7 +88,7 @@ public sealed class BillingTests : IAsyncLifetime
             context.CommitAsync(new AtomicCommit().PutValue("billing/setup-fee", 5).PutValue($"billing/accounts/{context.InstanceId}", 5));
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task No_activity_runs_twice_in_a_rolling_restart_of_nodes_and_workers()
     {
         using var client = new ActorClusterClient(Endpoints, retryFor: ServedNode.Patience);
@@ -121,11 +120,7 @@ public sealed class BillingTests : IAsyncLifetime
 
     private static async Task StopAsync(Process worker)
     {
-        if (!worker.HasExited)
-        {
-            UnixSignal.Send(worker.Id, UnixSignal.Terminate);
-        }
-
+        UnixSignal.TerminateOrKill(worker);
         await worker.WaitForExitAsync();
     }
 

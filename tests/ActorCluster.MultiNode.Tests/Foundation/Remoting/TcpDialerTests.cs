@@ -8,7 +8,7 @@ namespace ActorCluster.MultiNode.Tests.Remoting;
 
 public sealed class TcpDialerTests
 {
-    [Fact]
+    [FactNeeding("linux")]
     public async Task A_name_is_reached_after_a_failed_look_up_and_behind_an_address_that_drops_packets()
     {
         using var full = await FullPort.OpenAsync();
@@ -36,7 +36,7 @@ public sealed class TcpDialerTests
         Assert.Contains("not resolved", (await Assert.ThrowsAsync<IOException>(() => connecting)).Message);
     }
 
-    [Fact]
+    [FactNeeding("linux")]
     public async Task A_client_reaches_a_host_whose_first_address_drops_packets()
     {
         using var full = await FullPort.OpenAsync();

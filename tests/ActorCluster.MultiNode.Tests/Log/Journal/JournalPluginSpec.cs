@@ -11,14 +11,9 @@ public sealed class JournalPluginSpec
     private static readonly string[] ForOtherDatabases = ["Akka.Persistence.Sql.dll", "linq2db.dll", "Npgsql.dll"];
 
     /// <summary>They would cost each start its time and each node its memory.</summary>
-    [Fact]
+    [FactNeeding("linux")]
     public async Task What_other_databases_need_is_loaded_by_choice_alone_and_the_log_is_the_same()
     {
-        if (!OperatingSystem.IsLinux())
-        {
-            return;
-        }
-
         await using var cluster = await LocalCluster.StartAsync(settings: "");
         var put = new PutRequest { Key = ByteString.CopyFromUtf8("key"), Value = ByteString.CopyFromUtf8("value") };
         using (var client = cluster.Client())

@@ -19,7 +19,7 @@ public sealed class SqlJournalFeatureTests(PostgresServer server)
     public Task The_same_holds_on_PostgreSQL() =>
         RunAsync(() => $$"""actorcluster.journal { database = postgresql, connection-string = "{{server.NewDatabase()}}" }""");
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task Erased_streams_deleted_topics_and_deleted_spaces_leave_all_files_of_a_running_node()
     {
         await using var node = await ServedNode.AloneAsync(FaultCluster.SqlJournal);
@@ -41,7 +41,7 @@ public sealed class SqlJournalFeatureTests(PostgresServer server)
         async Task<bool> IsInFilesAsync()
         {
             var files = Directory.GetFiles(node.Folder, "*", SearchOption.AllDirectories);
-            var read = await Tool.RunAsync(new System.Diagnostics.ProcessStartInfo("cat", files));
+            var read = await Tool.RunAsync(ForeignProgram.Command("cat", files));
             return read.ExitCode != 0 || read.Output.Contains(secret, StringComparison.Ordinal);
         }
     }

@@ -52,7 +52,7 @@ public sealed class FaultSpec
     /// By no level of read: whoever asked it while it stood still, after others had written, is answered as it goes on. Mostly the others' messages are there first and it leads no
     /// more by then; <see cref="PartitionSpec"/> shows the same where they are not.
     /// </summary>
-    [Fact, Long]
+    [FactNeeding("unix"), Long]
     public async Task ALeaderThatWasStoppedBeyondItsTimeoutAndGoesOnAnswersNothingStale()
     {
         await using var cluster = await FaultCluster.StartAsync();

@@ -17,7 +17,7 @@ public sealed class LimitsSpec
 
     private static readonly HttpClient Http = new(new SocketsHttpHandler { UseProxy = false });
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task What_is_above_the_limit_is_refused_at_once_and_what_was_taken_is_done_once_there_is_a_majority_again()
     {
         await using var cluster = await FaultCluster.StartAsync(settings: Small);

@@ -47,7 +47,7 @@ public sealed class NewMemberTests
         Assert.False(write.IsReached);
     }
 
-    [Fact]
+    [FactNeeding("linux")]
     public async Task The_status_does_not_take_another_member_for_the_one_that_it_asks()
     {
         await using var node = await ServedNode.AloneAsync("actorcluster.listen-host = \"0.0.0.0\"");
@@ -61,7 +61,7 @@ public sealed class NewMemberTests
     public async Task A_repair_gives_a_learner_no_vote()
     {
         await using var node = await ServedNode.AloneAsync();
-        await node.Node.ChangeMembersAsync(Add("127.0.0.2:1", "127.0.0.2:2"), default);
+        await node.Node.ChangeMembersAsync(Add("127.0.0.1:1", "127.0.0.1:2"), default);
         var file = Path.Combine(node.Folder, "the n2.conf");
         await File.WriteAllTextAsync(file, $"{ServedNode.Member("n2")}actorcluster.join = [\"{node.Client}\"]");
 
@@ -69,14 +69,15 @@ public sealed class NewMemberTests
 
         Assert.True(node.Node.Members.Find(new NodeId("n2")) is { Id: not 7, IsToVote: false }, repaired.ToString());
         Assert.Contains("stays a learner", repaired.Output);
-        Assert.Contains($"--config '{file}' --name n2", repaired.Output);
+        var quote = OperatingSystem.IsWindows() ? '"' : '\'';
+        Assert.Contains($"--config {quote}{file}{quote} --name n2", repaired.Output);
     }
 
     [Fact]
     public async Task Moving_the_leader_to_a_learner_names_the_remedy()
     {
         await using var node = await ServedNode.AloneAsync();
-        await node.Node.ChangeMembersAsync(Add("127.0.0.2:1", "127.0.0.2:2"), default);
+        await node.Node.ChangeMembersAsync(Add("127.0.0.1:1", "127.0.0.1:2"), default);
         Assert.Contains("member promote n2", (await node.RunAsync("leader", "move", "n2")).Error);
     }
 

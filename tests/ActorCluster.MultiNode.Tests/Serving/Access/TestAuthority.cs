@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Client.Tls;
+using ActorCluster.Server.Nodes;
 
 namespace ActorCluster.MultiNode.Tests.Access;
 
@@ -45,7 +46,11 @@ internal sealed class TestAuthority : IDisposable
     public PemFiles Trust => new(null, null, CaFile);
 
     /// <summary>The settings of a section of <c>tls</c> for certificates that bear the nodes' names.</summary>
-    public string Hocon => $$"""cert-file = "{{Folder}}/{name}.pem", key-file = "{{Folder}}/{name}.key", ca-file = "{{CaFile}}" """;
+    public string Hocon => $"{HoconOf("{name}")}, ca-file = {ConfigFile.Quote(CaFile)} ";
+
+    /// <summary>The settings for one certificate and its key.</summary>
+    public string HoconOf(string name) =>
+        $"cert-file = {ConfigFile.Quote($"{Folder}/{name}.pem")}, key-file = {ConfigFile.Quote($"{Folder}/{name}.key")}";
 
     public PemFiles Issue(string name, string? onlyFor = null, string address = "127.0.0.1", int days = 1, int fromDay = -7)
     {

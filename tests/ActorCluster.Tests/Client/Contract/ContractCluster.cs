@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Client;
+using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
@@ -37,9 +38,10 @@ public sealed class ContractCluster : IAsyncLifetime
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorCluster(options => options.AddSaga(order).AddProjection<Sales>().Hocon = $$"""
             actorcluster {
-              data-directory = "{{_folder}}/data"
+              data-directory = {{HoconWriter.Quote(Path.Combine(_folder, "data"))}}
               members.n1 { client = "127.0.0.1:{{ports[0]}}", http = "127.0.0.1:{{ports[1]}}", remoting = "127.0.0.1:{{ports[2]}}" }
-              tls.clients { cert-file = "{{_folder}}/node.pem", key-file = "{{_folder}}/node.key" }
+              tls.clients.cert-file = {{HoconWriter.Quote($"{_folder}/node.pem")}}
+              tls.clients.key-file = {{HoconWriter.Quote($"{_folder}/node.key")}}
               auth.bcrypt-cost = 4
             }
             """);

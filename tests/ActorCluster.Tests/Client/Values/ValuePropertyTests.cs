@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
+using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
@@ -42,7 +43,7 @@ public sealed class ValuePropertyTests(SagaHost host)
         var json = new JsonSerializerOptions { PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower, Converters = { new Addresses() } };
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorCluster(options => (options.AddProjection<Visits>().Json, options.Hocon) = (json, $$"""
-            actorcluster.data-directory = "{{folder.FullName}}"
+            actorcluster.data-directory = {{HoconWriter.Quote(folder.FullName)}}
             actorcluster.members.app { client = "{{at[0]}}", http = "{{at[1]}}", remoting = "{{at[2]}}" }
             """));
         using (var application = builder.Build())

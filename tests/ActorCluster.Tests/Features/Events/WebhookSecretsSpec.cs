@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Threading.Channels;
 using ActorCluster.Core.Events;
+using ActorCluster.Hocon;
 using ActorCluster.Tests.Client;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Xunit;
@@ -19,7 +20,7 @@ public sealed class WebhookSecretsSpec
         var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
         var (file, url) = (Path.Combine(folder, "secret"), $"http://{service.Address}/mail");
         await using var cluster = await LocalCluster.OpenAsync(folder, [new("n1")], $$"""
-            events.secrets.mail { file = "{{file.Replace('\\', '/')}}", urls = ["{{url}}"] }
+            events.secrets.mail { file = {{HoconWriter.Quote(file)}}, urls = ["{{url}}"] }
             """);
         var (node, topics) = (cluster.Nodes[0], cluster.Nodes[0].Topics);
 

@@ -16,7 +16,9 @@ namespace ActorCluster.Tests.ReadModels;
 /// <param name="postgres">A connection string; null for SQLite.</param>
 internal sealed class ModelBench(string? postgres) : IReplica, IDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("read models ü#?%41'-");
+    private readonly DirectoryInfo _folder =
+        Directory.CreateTempSubdirectory(string.Concat("read models ü#?%41'-".Split(Path.GetInvalidFileNameChars())));
+
     private readonly List<SteppedNode> _nodes = [];
     private long _now = 1_700_000_000_000;
 

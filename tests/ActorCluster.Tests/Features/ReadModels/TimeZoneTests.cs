@@ -14,7 +14,7 @@ public sealed class TimeZoneTests : IDisposable
 
     public void Dispose() => MoveTo(_before);
 
-    [Theory]
+    [TheoryNeeding("unix")] // Windows ignores TZ.
     [InlineData("2030-01-31 12:00:00", "2030-01-31T12:00:00.0000000+00:00")]
     [InlineData("2030-01-31", "2030-01-31T00:00:00.0000000+00:00")]
     [InlineData("2030-01-31 12:00:00-02", "2030-01-31T12:00:00.0000000-02:00")]

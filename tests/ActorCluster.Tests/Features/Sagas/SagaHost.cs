@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -31,11 +32,11 @@ public sealed class SagaHost : IAsyncLifetime
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddActorCluster(options => options.AddSaga(TypedSagaTests.Definition).Hocon = $$"""
             actorcluster {
-              data-directory = "{{_folder}}"
+              data-directory = {{HoconWriter.Quote(_folder)}}
               members.app { client = "{{at[0]}}", http = "{{at[1]}}", remoting = "{{at[2]}}" }
               breakers.default { max-failures = 1, reset-after = 30m }
               sagas.secrets {
-                bank { file = "{{SecretFile}}", urls = ["{{Service.Url}}/bank"] }
+                bank { file = {{HoconWriter.Quote(SecretFile)}}, urls = ["{{Service.Url}}/bank"] }
                 mail { env = SAGA_TESTS_MAIL, urls = ["{{Service.Url}}"] }
               }
             }

@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Hocon;
 using ActorCluster.Settings;
 using Akka.Configuration;
 using Akka.Event;
@@ -100,7 +101,7 @@ public sealed class DataDirectorySpec : IDisposable
     private NodeSettings Settings() => NodeSettings.Read(
         ConfigurationFactory.ParseString($$"""
             actorcluster {
-              data-directory = "{{_folder}}"
+              data-directory = {{HoconWriter.Quote(_folder)}}
               journal.database = sqlite
               members.n1 { client = "127.0.0.1:1", http = "127.0.0.1:2", remoting = "127.0.0.1:3" }
             }

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Hocon;
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -17,7 +18,7 @@ public sealed class InProcessLifetimeTests : IDisposable
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddHostedService<Diary>().AddActorCluster(options => (options.ServesClients, options.Hocon) = (false, $$"""
-            actorcluster.data-directory = "{{_folder}}"
+            actorcluster.data-directory = {{HoconWriter.Quote(_folder)}}
             actorcluster.members.n1 { client = "127.0.0.1:0", http = "127.0.0.1:0", remoting = "127.0.0.1:0" }
             """));
         using var host = builder.Build();

@@ -142,7 +142,7 @@ public sealed class JournalMoveTests(PostgresServer server) : IDisposable
 
     private Akka.Configuration.Config ConfigOf(string journal) => HoconFile.Parse($$"""
         actorcluster {
-          data-directory = "{{_data}}"
+          data-directory = {{HoconWriter.Quote(_data)}}
           members.n1 { client = "127.0.0.1:1", http = "127.0.0.1:2", remoting = "127.0.0.1:{{LocalCluster.FreePorts(1)[0]}}" }
           journal { {{journal}} }
         }

@@ -1,3 +1,4 @@
+using ActorCluster.Hocon;
 using Akka.Configuration;
 
 namespace ActorCluster.Tests.Journal;
@@ -22,7 +23,7 @@ internal static class JournalPlugins
         akka.persistence.journal.plugin = "{{path}}"
         {{path}} {
           class = "{{Class(plugin)}}"
-          connection-string = "Data Source={{file}}"
+          connection-string = {{HoconWriter.Quote($"Data Source={file}")}}
           provider-name = "SQLite.MS"
           {{more}}
         }

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ActorCluster.Core;
+using ActorCluster.Hocon;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using Akka.Configuration;
@@ -79,7 +80,7 @@ public sealed class DamagedJournalSpec
         var port = ((IPEndPoint)listener.LocalEndpoint).Port;
         return ConfigurationFactory.ParseString($$"""
             actorcluster {
-              data-directory = "{{_folder}}"
+              data-directory = {{HoconWriter.Quote(_folder)}}
               journal.database = sqlite
               members.n1 { client = "127.0.0.1:1", http = "127.0.0.1:2", remoting = "127.0.0.1:{{port}}" }
             }

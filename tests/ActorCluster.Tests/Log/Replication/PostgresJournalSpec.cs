@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Hocon;
 using Akka.Configuration;
 using Xunit;
 
@@ -37,7 +38,7 @@ public sealed class PostgresJournalSpec(PostgresServer server)
         var folder = Directory.CreateTempSubdirectory("actorcluster-");
         var config = ConfigurationFactory.ParseString($$"""
             actorcluster {
-              data-directory = "{{folder.FullName}}"
+              data-directory = {{HoconWriter.Quote(folder.FullName)}}
               members.n1 { client = "127.0.0.1:1", http = "127.0.0.1:2", remoting = "127.0.0.1:{{LocalCluster.FreePorts(1)[0]}}" }
               journal { database = postgresql, connection-string = "{{server.NewDatabase()}}" }
             }
@@ -86,7 +87,7 @@ public sealed class PostgresJournalSpec(PostgresServer server)
         var folder = Directory.CreateTempSubdirectory("actorcluster-");
         var config = ConfigurationFactory.ParseString($$"""
             actorcluster {
-              data-directory = "{{folder.FullName}}"
+              data-directory = {{HoconWriter.Quote(folder.FullName)}}
               members.Node-1 { client = "127.0.0.1:1", http = "127.0.0.1:2", remoting = "127.0.0.1:{{PostgresServer.FreePort()}}" }
               journal { database = postgresql, connection-string = "{{database}}" }
             }
