@@ -29,6 +29,9 @@ public static class ForeignProgram
     /// <summary>The machine's own PATH, which outside programs need to find their parts.</summary>
     public static string FullPath => s_hiddenPath ?? Environment.GetEnvironmentVariable("PATH") ?? "";
 
+    /// <summary>The path of the <c>dotnet.exe</c> that "wine" runs.</summary>
+    public static string WindowsDotnet => Environment.GetEnvironmentVariable("WINDOWS_DOTNET") ?? "";
+
     /// <summary>Why a program cannot be used here; null where it can.</summary>
     public static string? WhyUnusable(string program) => Reasons.GetOrAdd(program, name => name switch
     {
@@ -49,6 +52,8 @@ public static class ForeignProgram
         "postgres" => WhyMissing(name, "postgresql"),
         "ip" => WhyMissing(name, "iproute2") ?? WhyNetworksAreRefused(),
         "systemd-analyze" => WhyMissing(name, "systemd"),
+        "wine" => WhyMissing(name, "wine wine64")
+            ?? (File.Exists(WindowsDotnet) ? null : "WINDOWS_DOTNET does not name a dotnet.exe (see tests/README.md)"),
         "helm" or "kubectl" or "kube-apiserver" or "kube-controller-manager" or "docker-compose" =>
             Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
         "mount" => WhyMissing(name, "mount") ?? WhyMountsAreRefused(),

@@ -38,6 +38,12 @@ internal sealed class BackgroundProgram(Process process) : IAsyncDisposable
         return running;
     }
 
+    public Task KillAsync()
+    {
+        process.Kill();
+        return process.WaitForExitAsync();
+    }
+
     /// <summary>Sends SIGTERM, so that the program ends its own processes first. Aspire's are not its children.</summary>
     public async ValueTask DisposeAsync()
     {

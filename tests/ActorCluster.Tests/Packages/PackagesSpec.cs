@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using Xunit;
 
 namespace ActorCluster.Tests.Packages;
@@ -68,6 +69,26 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
             application.Kill(entireProcessTree: true);
             await application.WaitForExitAsync();
         }
+    }
+
+    [FactNeeding("git", "wine")]
+    public async Task The_tool_runs_as_a_Windows_program_and_keeps_its_data_through_a_kill()
+    {
+        await packed.PackOnceAsync();
+        var folder = Path.Combine(packed.Folder, "windows");
+        await ZipFile.ExtractToDirectoryAsync(Path.Combine(packed.Packages, $"ActorCluster.Tool.any.{packed.Version}.nupkg"), folder);
+        await using var node = new WineNode(Path.Combine(folder, "tools/net10.0/any/ActorCluster.Server.dll"));
+
+        await node.StartAsync();
+        Assert.Equal("OK\r\n", await node.RunAsync("kv", "put", "greeting", "hello"));
+        Assert.Equal("1\r\n", await node.RunAsync("publish", "orders", "42"));
+        Assert.Contains("orders", await node.RunAsync("query", "select name from _topics"));
+        Assert.Contains("checksum", await node.RunAsync("snapshot", "save", "all.backup"));
+        await node.KillAsync();
+
+        await node.StartAsync();
+        Assert.Equal("hello\r\n", await node.RunAsync("kv", "get", "greeting"));
+        Assert.Equal("2\r\n", await node.RunAsync("publish", "orders", "43"));
     }
 
     [FactNeeding("git")]
