@@ -42,7 +42,7 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
             new ClientPorts(kestrel, node.Settings, node.System.Log).ListenForHttp();
         });
-        var target = new RequestTarget(node.Replica, web.Lifetime.ApplicationStopping);
+        var target = new RequestTarget(node.Replica.Served, web.Lifetime.ApplicationStopping);
         web.Run(context => pipeline.AnswerAsync(context, target));
         return await StartServerAsync(web);
     }

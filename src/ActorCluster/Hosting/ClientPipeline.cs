@@ -39,7 +39,7 @@ internal sealed class ClientPipeline
         _crossSite = new CrossSiteGuard(node.Settings.Auth.TrustedOrigins);
         _router = new SpaceRouter(_default.Node.Spaces, AnswerHereAsync);
         var services = CreateServices();
-        var direct = new GrpcEndpoint(node);
+        var direct = new GrpcEndpoint(node.Settings, _default.Metrics.Grpc, node.Uploads, node.System.Log);
         var bound = new GrpcServices(services);
         _guard = new RequestGuard((call, method, target) =>
             method.Service is null ? direct.AnswerAsync(call, method, target) : bound.AnswerAsync(call, method, target));
@@ -80,7 +80,7 @@ internal sealed class ClientPipeline
         // A cache of the application's would give stale reads, and give them to callers without a login.
         var group = application.MapGroup(prefix).WithMetadata(new OutputCacheAttribute { NoStore = true });
         var stopping = application.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        var target = new RequestTarget(_default, stopping) { IsInApplication = true };
+        var target = new RequestTarget(_default.Served, stopping) { IsInApplication = true };
 
         // Without a prefix, a route at "/" would hide the application's fallback or its index.html.
         var hasPrefix = prefix.Trim('/').Length > 0;
@@ -110,7 +110,7 @@ internal sealed class ClientPipeline
     }
 
     /// <summary>A request that another node has relayed has its replica already.</summary>
-    private Task RouteAsync(HttpContext context, Route route, RequestTarget target) => target.Replica.IsDefault
+    private Task RouteAsync(HttpContext context, Route route, RequestTarget target) => target.Served.IsDefault
         ? _router.PassAsync(context, route, target)
         : AnswerHereAsync(context, route, target);
 

@@ -57,6 +57,7 @@ public sealed partial class ClusterNode
     /// <param name="projections">Read models that the application defines as classes.</param>
     /// <param name="setups">Additional setups for the node's actor system.</param>
     /// <param name="values">The serializer with the application's JSON options.</param>
+    /// <param name="environment">The disk, the network and the clock; by default those of this process.</param>
     internal static ClusterNode Start(
         Config config,
         NodeId name,
@@ -64,12 +65,14 @@ public sealed partial class ClusterNode
         IEnumerable<SagaDefinition> sagas,
         IEnumerable<ProjectionClass> projections,
         IReadOnlyList<Setup> setups,
-        Client.ValueSerializer? values = null)
+        Client.ValueSerializer? values = null,
+        NodePlatform? environment = null)
     {
+        environment ??= NodePlatform.OfProcess;
         var settings = NodeSettings.Read(config, name);
         RequiredLibraries.Load(settings);
         var features = FeatureList.Of(settings, sagas, projections, values ?? Client.ValueSerializer.Default);
-        var claim = DataDirectory.Claim(settings);
+        var claim = environment.Disk.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.
         var context = SynchronizationContext.Current;
@@ -88,15 +91,13 @@ public sealed partial class ClusterNode
 
             var system = AkkaConfiguration.Create(settings, config, setups);
             settings = settings with { RemotingProtocol = ((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol };
-            var node = new LocalNode(settings, system, PeerAccess.ByRemoting(system), features);
+            var node = new LocalNode(settings, system, environment, features);
             var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = StoreFolder.Of(settings, system.Log) };
-            var replica = node.Start(new(settings, LogScope.Of(system), node.Peers, Random.Shared, snapshots)
+            var replica = node.Start(new(settings, LogScope.Of(system), node.Peers, snapshots, claim)
             {
                 Lookup = lookup ?? new ClusterLookup(system.Log).MembersAsync,
-                Claim = claim,
-                Wake = InFlightRequests.WakeAfterQueuedWork,
+                StartWarnings = move.Problem is { } problem ? [problem] : [],
             });
-            replica.View.JournalMoveProblem = move.Problem;
             return new ClusterNode(replica);
         }
         catch

@@ -4,6 +4,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Events;
 using ActorCluster.Hosting;
+using ActorCluster.Hosting.InProcess;
 using ActorCluster.Hosting.Spaces;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
@@ -126,7 +127,7 @@ public sealed partial class ClusterNode : IReplica
     /// </summary>
     /// <param name="to">The new leader; null selects the voter whose log is most up to date.</param>
     /// <returns>The outcome, at the latest after twice the longest election timeout.</returns>
-    public Task<TransferAnswer> TransferLeadershipAsync(NodeId? to) => Replica.Log.TransferLeadershipAsync(to);
+    public Task<TransferAnswer> TransferLeadershipAsync(NodeId? to) => Replica.Control.TransferLeadershipAsync(to);
 
     /// <summary>
     /// Changes the cluster's membership. The leader makes the change, whichever node that is. The request waits while no leader is known or
@@ -160,6 +161,9 @@ public sealed partial class ClusterNode : IReplica
 
     Task<Answer> IReplica.ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
         (InScope() ?? Replica).ExecuteAsync(command, cancellationToken);
+
+    /// <summary>Connects a client in this process to the pipeline.</summary>
+    internal InProcessTransport CreateTransport() => new(() => Pipeline, Replica.Served, Replica.Fault, Replica.Scope.WhenStopped);
 
     private Replica? InScope() => ScopedReplica.Of(Replica.Node);
 }

@@ -18,7 +18,7 @@ public static class ClusterNodeExtensions
 
     internal static ClusterCalls CreateCalls(this ClusterNode node, TimeSpan? retryFor = null)
     {
-        var transport = new InProcessTransport(() => node.Pipeline, node.Replica);
+        var transport = node.CreateTransport();
         return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
         {
             Values = node.Replica.Node.Values,

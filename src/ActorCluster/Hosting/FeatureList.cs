@@ -42,8 +42,11 @@ internal static class FeatureList
         new SpacesFeature(),
         new BackupsFeature(),
         new UpkeepFeature(),
+        new RepairFeature(),
+        new DiskCareFeature(),
         new MembersFeature(),
         new StatusFeature(),
+        new MonitoringFeature(),
         new DashboardFeature(),
     ];
 

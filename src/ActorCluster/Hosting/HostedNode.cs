@@ -40,7 +40,8 @@ internal sealed class HostedNode : IAsyncDisposable
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];
-        Node = ClusterNode.Start(settings, node, null, sagas, projections, setups, Client.ValueSerializer.For(options.Json));
+        var platform = services.GetService<NodePlatform>();
+        Node = ClusterNode.Start(settings, node, null, sagas, projections, setups, Client.ValueSerializer.For(options.Json), platform);
     }
 
     public ClusterNode Node { get; }

@@ -1,13 +1,23 @@
 using System.Text.Json;
+using ActorCluster.Auth;
+using ActorCluster.Grpc;
 using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 
 namespace ActorCluster;
 
-/// <summary>What the routes of all features need: each replica's handlers, and the OpenAPI document.</summary>
+/// <summary>What the routes of all features need: each replica's handlers and access checks, and the OpenAPI document.</summary>
 internal sealed class ServingFeature : ServedFeature
 {
-    public override void Start(Replica replica) => replica.Services.Add(new ServedReplica(replica));
+    public override void Start(Replica replica)
+    {
+        var auth = replica.Settings.Auth;
+        var logins = replica.IsDefault
+            ? new Logins(new Passwords(auth.BcryptCost), new Tokens(auth.TokenTtl, replica.Time))
+            : replica.Node.Default.Gate.Logins;
+        var gate = new AccessGate(replica.Users, replica.View, replica, replica.Node.Operations, logins);
+        replica.Services.Add(new ServedReplica(replica, gate));
+    }
 
     public override void Declare(RouteTable routes) => routes.Http(RouteScope.Cluster, _ => routes).Route(
         "GET", OpenApiDocument.Path, table => context => OpenApiDocument.WriteAsync(context, table), AccessRule.Anyone,
@@ -21,5 +31,10 @@ internal static class ServingServices
     extension(Replica replica)
     {
         public ServedReplica Served => replica.Services.Get<ServedReplica>();
+
+        /// <summary>Checks the access rights of client requests. Calls from within the process bypass this check.</summary>
+        public AccessGate Gate => replica.Served.Gate;
+
+        public ResponseHeaders Headers => new(replica.Group, replica.View);
     }
 }

@@ -71,7 +71,7 @@ public sealed class PluginClusterTests : IAsyncLifetime
         await app.StoreAsync("a", 1, [.. Range(600).Select(_ => new Tagged(RandomNumberGenerator.GetBytes(10_000), ["t"]))]);
         await Eventually.HoldsAsync("the events are in files", async () => (await FilesAsync(leader)).Sum(file => file.Length) > 6 << 20);
         await Eventually.HoldsAsync("only a snapshot can bring them", async () =>
-            await leader.Replica.Log.SnapshotAsync(dropsTail: true) && leader.Replica.View.Member.Base > stopped.Next);
+            await leader.Replica.Maintenance.SnapshotAsync(dropsTail: true) && leader.Replica.View.Member.Base > stopped.Next);
         await behind.StartAsync();
         await HoldsAllAsync(behind.Node);
 
@@ -109,7 +109,7 @@ public sealed class PluginClusterTests : IAsyncLifetime
     /// <summary>The tables after a new snapshot.</summary>
     private static async Task<IEnumerable<FileInfo>> FilesAsync(ClusterNode node)
     {
-        await node.Replica.Log.SnapshotAsync();
+        await node.Replica.Maintenance.SnapshotAsync();
         return new DirectoryInfo(DataDirectory.SnapshotsFolder(node.Settings)).GetFiles("*.table").Where(file => file.Exists);
     }
 }

@@ -43,9 +43,8 @@ internal sealed class ServedNode(string name, string settings) : IAsyncDisposabl
     public async Task StartAsync(string more = "", TimeProvider? time = null)
     {
         var config = HoconFile.Parse($"{settings}\n{more}\nactorcluster.data-directory = {ConfigFile.Quote(_folder)}");
-        Node = time is null
-            ? ClusterNode.Start(config, new NodeId(name))
-            : ClusterNode.Start(config, new NodeId(name), null, [], [], [new TimeSetup(time)]);
+        TimeSetup[] setups = time is null ? [] : [new(time)];
+        Node = ClusterNode.Start(config, new NodeId(name), null, [], [], setups, null, FillableDisk.NewPlatform());
         _listener = await ClientListener.StartAsync(Node);
     }
 

@@ -33,7 +33,7 @@ public sealed class UnflushableFolderTests
             await Eventually.HoldsAsync(
                 "the format is agreed", () => served.Node.Replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
             await MemberCommands.PutAsync(served.Client, $"k{run}", "v");
-            Assert.True(await served.Node.Replica.Log.SnapshotAsync(dropsTail: true));
+            Assert.True(await served.Node.Replica.Maintenance.SnapshotAsync(dropsTail: true));
 
             Assert.Equal("v", await MemberCommands.GetAsync(served.Client, "k0"));
             Assert.NotEmpty(Directory.GetFiles(served.Node.Replica.Log.Snapshots.Path, "*.table"));

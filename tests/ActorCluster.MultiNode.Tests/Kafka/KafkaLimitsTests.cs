@@ -16,9 +16,7 @@ public sealed class KafkaLimitsTests : IAsyncLifetime
     public async Task A_full_disk_fails_each_kind_of_producer_with_an_error_instead_of_a_timeout()
     {
         var topic = await _node.CreateAsync();
-        var disk = _node.Served.Node.Replica.Log.Disk!;
-        disk.Gauge = () => new(4L << 30, 100 << 20);
-        disk.Measure();
+        FillableDisk.Show(_node.Served.Node.Replica, 100);
 
         Assert.Equal(ErrorCode.PolicyViolation, await ErrorOfAsync(topic, "acks=1"));
         Assert.Equal(ErrorCode.PolicyViolation, await ErrorOfAsync(topic, "enable.idempotence=true"));

@@ -50,10 +50,5 @@ public sealed class DutyNode : IAsyncLifetime
     internal Replica ReplicaOf(string space) => _awake[space].Replica;
 
     /// <summary>Shows the default replica a disk of 4 GiB, whose reserve is 256 MiB, with so much free space.</summary>
-    internal void ShowDisk(long freeMiB)
-    {
-        var disk = Default.Log.Disk!;
-        disk.Gauge = () => new DiskSpace(4L << 30, freeMiB << 20);
-        disk.Measure();
-    }
+    internal void ShowDisk(long freeMiB) => FillableDisk.Show(Default, freeMiB);
 }

@@ -98,12 +98,7 @@ internal sealed class RouteNode : IAsyncDisposable
     }
 
     /// <inheritdoc cref="DutyNode.ShowDisk"/>
-    public void ShowDisk(long freeMiB)
-    {
-        var disk = ReplicaOf(null).Log.Disk!;
-        disk.Gauge = () => new DiskSpace(4L << 30, freeMiB << 20);
-        disk.Measure();
-    }
+    public void ShowDisk(long freeMiB) => FillableDisk.Show(ReplicaOf(null), freeMiB);
 
     /// <summary>A summary that changes when anything is stored in a space, or removed from it.</summary>
     public async Task<string> ContentAsync(string? space)

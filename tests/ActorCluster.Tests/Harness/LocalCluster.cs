@@ -42,12 +42,22 @@ internal sealed class LocalCluster : IAsyncDisposable
             """);
     }
 
+    private NodePlatform Platform { get; init; } = FillableDisk.NewPlatform();
+
     public IReadOnlyList<ClusterNode> Nodes => [.. nodes.Values.OrderBy(node => node.Name)];
 
     /// <param name="settings">Further settings under actorcluster.</param>
     /// <param name="sagas">Definitions in C#.</param>
     public static Task<LocalCluster> StartAsync(string settings, params SagaDefinition[] sagas) =>
         OpenAsync(Directory.CreateTempSubdirectory("actorcluster-").FullName, Names, settings, sagas);
+
+    public static async Task<LocalCluster> StartAsync(NodePlatform platform, string settings)
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        var cluster = new LocalCluster(folder, Names, settings, []) { Platform = platform };
+        await cluster.StartNodesAsync(Names);
+        return cluster;
+    }
 
     /// <summary>Starts three nodes with the data that are in a folder, at addresses of their own. The folder goes with the cluster.</summary>
     public static async Task<LocalCluster> OpenAsync(string folder, IReadOnlyCollection<NodeId> names, string settings, params SagaDefinition[] sagas)
@@ -64,7 +74,7 @@ internal sealed class LocalCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a node without waiting for it.</summary>
-    public ClusterNode Start(NodeId name) => nodes[name] = ClusterNode.Start(config, name, sagas);
+    public ClusterNode Start(NodeId name) => nodes[name] = ClusterNode.Start(config, name, null, sagas, [], [], null, Platform);
 
     /// <summary>The leader, as a confirmed read of any node knows it.</summary>
     public async Task<ClusterNode> LeaderAsync()

@@ -211,7 +211,7 @@ public sealed class DiskErrorsSpec : IDisposable
         await Eventually.HoldsAsync("it has warned, and another member leads", () =>
         {
             // As if a read of an event file did not return.
-            leader.Replica.View.Machine = leader.Replica.View.Machine with { Applied = EntryId.Zero };
+            new NodeView.MachineWriter(leader.Replica.View).Machine = leader.Replica.View.Machine with { Applied = EntryId.Zero };
             hasWarned |= leader.Replica.Status().Warnings.Any(warning => warning.Contains("has applied nothing"));
             return hasWarned && leader.Replica.Status().Leader is { } now && now != leader.Name;
         });

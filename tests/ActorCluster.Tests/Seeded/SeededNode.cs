@@ -79,6 +79,9 @@ internal sealed class SeededNode
     /// <summary>The sagas that it knows.</summary>
     public IReadOnlyList<SagaDefinition> Sagas { get; set; } = [];
 
+    /// <summary>The features of its next process.</summary>
+    public IReadOnlyList<Feature> Features { get; set; } = ActorCluster.Hosting.FeatureList.All;
+
     /// <summary>By how much its wall clock is ahead of the world's.</summary>
     public TimeSpan WallOffset { get; init; }
 
@@ -156,8 +159,12 @@ internal sealed class SeededNode
             system.EventStream.Subscribe(witness, typeof(Error));
             var peers = new PeerAccess(Endpoint.ActorAt, Watcher: null);
             var features = ActorCluster.Hosting.FeatureList.Of(_settings, Sagas, [], ActorCluster.Client.ValueSerializer.Default);
-            var replica = new LocalNode(_settings, system, peers, features).Start(
-                new(_settings, LogScope.Of(system), peers, process.Random, Snapshots) { Lookup = (_, _) => Task.FromResult(Lookup()) });
+            var environment = new NodePlatform(new InstantDisk(), _ => peers, new SchedulerTime(system.Scheduler), process.Random);
+            var node = new LocalNode(_settings, system, environment, features with { Features = [.. Features.Where(IsSimulated)] });
+            var replica = node.Start(new(_settings, LogScope.Of(system), peers, Snapshots, environment.Disk.Claim(_settings))
+            {
+                Lookup = (_, _) => Task.FromResult(Lookup()),
+            });
             return new ClusterNode(replica);
         });
         Started?.Invoke();
@@ -205,6 +212,14 @@ internal sealed class SeededNode
 
     /// <summary>A disk that is not its own last one takes the place of its disk; it does not run.</summary>
     public void Replace(SeededDisk disk, SeededFolder snapshots) => (Disk, Snapshots, HasWrongData) = (disk, snapshots, true);
+
+    /// <summary>The simulation has no gossip, and no machine to watch.</summary>
+    private bool IsSimulated(Feature feature) => feature switch
+    {
+        ActorCluster.Shared.SharedFeature or MonitoringFeature or ActorCluster.Upkeep.DiskCareFeature => false,
+        ActorCluster.Upkeep.RepairFeature => _settings.Repair.IsAutomatic,
+        _ => true,
+    };
 
     /// <summary>No error may be logged while nothing has gone wrong with the node's disk or with its database.</summary>
     private sealed class ErrorWitness(SeededNode node, SeededProcess process) : UntypedActor

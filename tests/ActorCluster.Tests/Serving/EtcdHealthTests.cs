@@ -43,10 +43,10 @@ public sealed class EtcdHealthTests(EventNode node) : IClassFixture<EventNode>
         await Eventually.HoldsAsync("the size is that of the keys", async () =>
         {
             // Any applied entry replaces the view.
-            node.Node.Replica.View.KeySpace = before with { Bytes = 50_000_000 };
+            new NodeView.KeysWriter(node.Node.Replica.View).KeySpace = before with { Bytes = 50_000_000 };
             return (await StatusAsync()).GetProperty("dbSize").GetString() == "50000000";
         });
-        node.Node.Replica.View.KeySpace = before;
+        new NodeView.KeysWriter(node.Node.Replica.View).KeySpace = before;
     }
 
     private Task<JsonElement> AlarmAsync(string action, string alarm, ulong member = 7) =>

@@ -7,7 +7,7 @@ internal sealed class BackupsFeature : Feature
 {
     public override void Start(Replica replica)
     {
-        if (replica is { IsDefault: true, IsSimulated: false, Settings.Backups: { } settings })
+        if (replica is { IsDefault: true, Settings.Backups: { } settings })
         {
             replica.Background.Add(replica.Services.Add(new ScheduledBackups(replica, settings)).Declaration);
         }

@@ -46,7 +46,7 @@ internal sealed class MemberRemoval(Replica replica)
         // Copying can take so long that a repair has given the name to a new member.
         return id is not null && Members.Find(change.Name) is { } member && member.Id != id
             ? new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.NoSuchMember, $"{change.Name} was replaced meanwhile", Members)
-            : await replica.Log.ChangeAsync(change, cancellationToken);
+            : await replica.Control.ChangeAsync(change, cancellationToken);
     }
 
     private async Task<RemovalObstacle?> PrepareAsync(Core.NodeId leaving)

@@ -17,10 +17,7 @@ internal sealed class MembersFeature : ServedFeature
             RejoinAdmission.Answer(replica);
         }
 
-        if (!replica.IsSimulated)
-        {
-            new FormatSurvey(replica.Formats, replica.View, replica.Fault, replica.Scope.Log).Start(replica.Background);
-        }
+        new FormatSurvey(replica.Formats, replica.View, replica.Fault, replica.Scope.Log).Start(replica.Background);
     }
 
     public override void Declare(RouteTable routes) => Grpc.ClusterService.Declare(routes);
@@ -43,6 +40,6 @@ internal static class MemberChanges
 
         return change is ConfigurationChange.Remove removal
             ? new MemberRemoval(replica).RemoveAsync(removal, cancellation)
-            : replica.Log.ChangeAsync(change, cancellation);
+            : replica.Control.ChangeAsync(change, cancellation);
     }
 }

@@ -11,7 +11,7 @@ internal static class RemoteTransfer
 
     public static void Answer(Replica replica) => replica.PeerCalls.Answer(Question, async (request, _) =>
     {
-        var done = await replica.Log.TransferLeadershipAsync(new NodeId(request.Successor));
+        var done = await replica.Control.TransferLeadershipAsync(new NodeId(request.Successor));
         return new Response(done.Outcome, done.Leader?.Name, done.Term.Value);
     });
 

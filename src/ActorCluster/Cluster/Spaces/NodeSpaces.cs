@@ -29,7 +29,7 @@ internal sealed class NodeSpaces
         Access = new(this);
         Seeds = new(this);
         Backups = new(root.Settings, Seeds);
-        Relay = new(Courier, Access.ServeAsync, root.Setup.Random);
+        Relay = new(Courier, Access.ServeAsync, root.Environment.Random);
         Replicas = new(this);
         Starter = new(this);
         _ticking = root.Background.Add(new("the care of the spaces", TaskRole.Replica, TickAsync));
@@ -130,7 +130,8 @@ internal sealed class NodeSpaces
     private NodeBeat OwnBeat()
     {
         var view = Root.View;
-        var beat = new NodeBeat(Root.Settings.Spaces.Zone, Root.IsAside, view.KafkaAddress, view.Machine.Applied.Index.Value, [], [])
+        var beat = new NodeBeat(
+            Root.Settings.Spaces.Zone, Root.Control.IsAside, view.KafkaAddress, view.Machine.Applied.Index.Value, [], [])
         {
             Held = [],
             IsPlanConfirmed = Replicas.FollowsConfirmedPlan,

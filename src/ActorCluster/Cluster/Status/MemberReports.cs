@@ -18,7 +18,7 @@ internal sealed class MemberReports(Replica replica)
         replica.PeerCalls.Answer(MemberReport.Question, _ => Report());
         replica.PeerCalls.Answer(Abilities.Question, _ => new Abilities(LogFormat.Known, replica.View.Machine.Applied.Index.Value)
         {
-            SagaDefinitions = replica.IsAside ? null : SagaHandover.DefinitionsOf(replica),
+            SagaDefinitions = replica.Control.IsAside ? null : SagaHandover.DefinitionsOf(replica),
             Projections = replica.Positions.Initial,
         });
     }
@@ -28,7 +28,7 @@ internal sealed class MemberReports(Replica replica)
         var breakers = replica.Breakers.Status().OrderBy(breaker => breaker.State == BreakerState.Closed).Take(MaxBreakers);
         var status = replica.Status();
         List<Concern> concerns = [.. replica.Node.Features.SelectMany(feature => feature.Concerns(replica))];
-        var linked = replica.Breakers.Warnings(replica.ShowsCauses).Concat(concerns.Select(concern => concern.Text));
+        var linked = replica.Breakers.Warnings(replica.Users.ShowsCauses).Concat(concerns.Select(concern => concern.Text));
         var failed = Requests(RequestOutcome.Failed).Sum();
         var all = Requests(Enum.GetValues<RequestOutcome>());
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)

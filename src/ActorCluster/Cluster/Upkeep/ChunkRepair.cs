@@ -104,7 +104,7 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
         }
 
         // A snapshot files the events first, even if it then fails over a missing file.
-        await (replica.View.Damage.Fatal is null ? replica.Log.SnapshotAsync() : FileSpareEventsAsync());
+        await (replica.View.Damage.Fatal is null ? replica.Maintenance.SnapshotAsync() : FileSpareEventsAsync());
         var isInMemory = await replica.InspectOwnOrSpareAsync(state => state.Get<EventStore>().TopicOf(last.Topic).Log.Chunks
             .Any(chunk => chunk is { Place: null, Kept.Count: > 0 } && chunk.First <= last.Last && chunk.Last >= last.First));
         _unfiledBytes = isInMemory ? _unfiledBytes : 0;
@@ -116,7 +116,7 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
     {
         var chunks = replica.Log.Spare.Inspect(state => state.Get<EventStore>().Archive.InMemory());
         var request = new SnapshotMessage.FileEvents(chunks);
-        var filed = await replica.Log.SnapshotActor.Ask<SnapshotMessage.EventsFiled>(request, stopping);
+        var filed = await replica.Log.Actors.Snapshots.Ask<SnapshotMessage.EventsFiled>(request, stopping);
         replica.Log.Spare.Inspect(state =>
         {
             state.Get<EventStore>().Archive.Moved(filed.Places);

@@ -78,16 +78,16 @@ internal sealed class Erasure(Replica replica)
             return "a backup or a long read still uses them";
         }
 
-        if (replica.View.Member.Base < round.Through || replica.View.DropsThrough != round.Through)
+        if (replica.View.Member.Base < round.Through || !round.IsRewritten)
         {
             round.OldSnapshotFiles = replica.Log.Snapshots.Names();
-            if (!await RewriteFilesAsync(round.Through, RetireFilesWithRemovedEventsAsync))
+            if (!await RewriteFilesAsync(round, RetireFilesWithRemovedEventsAsync))
             {
                 return "no snapshot can be written";
             }
         }
 
-        if (!await replica.Log.PurgeJournalAsync(round.Through, PurgeTimeout))
+        if (!await replica.Maintenance.PurgeJournalAsync(round.Through, PurgeTimeout))
         {
             return "the journal has not dropped them yet";
         }
@@ -97,7 +97,7 @@ internal sealed class Erasure(Replica replica)
         if (archive is { HasHadBatches: true, KeepsBatches: true } && archive != round.SearchedArchive)
         {
             round.OldSnapshotFiles = replica.Log.Snapshots.Names();
-            if (!await RewriteFilesAsync(round.Through, RetireSegmentsAsync))
+            if (!await RewriteFilesAsync(round, RetireSegmentsAsync))
             {
                 return "no snapshot can be written";
             }
@@ -120,7 +120,7 @@ internal sealed class Erasure(Replica replica)
 
         if (HasOldSnapshotFiles(round))
         {
-            replica.View.DropsThrough = default;
+            round.IsRewritten = false;
         }
 
         throw new IOException(undeleted);
@@ -196,7 +196,7 @@ internal sealed class Erasure(Replica replica)
 
         round.OldTables.AddRange(database.Compact(EventTables.Versions, EventTables.Compactions));
         round.CompactedStore = database;
-        replica.View.DropsThrough = default;
+        round.IsRewritten = false;
         return true;
     }
 
@@ -223,14 +223,14 @@ internal sealed class Erasure(Replica replica)
     /// A snapshot that was already being written can still have the events, so the files are listed after the first one here. The last
     /// snapshot replaces the older of the two that are kept.
     /// </summary>
-    private async Task<bool> RewriteFilesAsync(LogIndex through, Func<Task> retire)
+    private async Task<bool> RewriteFilesAsync(Round round, Func<Task> retire)
     {
         HashSet<IEventFile>? left = null;
         do
         {
             var before = left?.Count;
             var freeBytes = DiskSpace.Of(replica.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue;
-            if (!await replica.Log.SnapshotAsync(rewriteBytes: freeBytes / 4))
+            if (!await replica.Maintenance.SnapshotAsync(rewriteBytes: freeBytes / 4))
             {
                 return false;
             }
@@ -249,14 +249,8 @@ internal sealed class Erasure(Replica replica)
         }
         while (left.Count > 0);
 
-        replica.View.DropsThrough = through;
-        if (await replica.Log.SnapshotAsync())
-        {
-            return true;
-        }
-
-        replica.View.DropsThrough = default;
-        return false;
+        round.IsRewritten = await replica.Maintenance.SnapshotAsync(dropsThrough: round.Through);
+        return round.IsRewritten;
     }
 
     /// <param name="Index">The entry of the last erasure that the round covers.</param>
@@ -277,6 +271,9 @@ internal sealed class Erasure(Replica replica)
 
         /// <summary>The names in the snapshots' folder before the round's own snapshots.</summary>
         public IReadOnlyList<string> OldSnapshotFiles { get; set; } = [];
+
+        /// <summary>Whether the round's snapshots are written, and nothing has outdated them since.</summary>
+        public bool IsRewritten { get; set; }
 
         public bool HasAwaitedDeletions { get; set; }
     }

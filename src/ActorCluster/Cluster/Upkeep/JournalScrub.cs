@@ -23,10 +23,10 @@ internal sealed class JournalScrub(Replica replica, Func<int, Task> pace)
             {
                 replica.Scope.Log.Warning("{0} is damaged. A snapshot will replace its entries.", Path.Combine(log.Folder.Path, name));
                 var through = replica.View.Machine.Applied.Index;
-                if (await replica.Log.SnapshotAsync(dropsTail: true))
+                if (await replica.Maintenance.SnapshotAsync(dropsTail: true))
                 {
                     // If the journal has not dropped them yet, the next scrub finds the file again.
-                    await replica.Log.PurgeJournalAsync(through, PurgeTimeout);
+                    await replica.Maintenance.PurgeJournalAsync(through, PurgeTimeout);
                 }
 
                 return;

@@ -54,7 +54,7 @@ internal sealed class SelfRepair(Replica replica, CancellationToken stopping)
         var isAlone = replica.Members.Members.Count == 1;
         if (replica.View.Member.LeaderRules is not null)
         {
-            replica.Log.RequestTransfer();
+            replica.Control.RequestTransfer();
         }
 
         if (await _refetch.TryAsync() || await _rebuild.TryAsync() || !_refetch.IsHopeless)
@@ -80,13 +80,13 @@ internal sealed class SelfRepair(Replica replica, CancellationToken stopping)
         await _chunks.RepairAsync(bad);
         Show(bad);
         var found = Damage.Problem;
-        if (Damage.OfStore is not null || (bad.Count > 0 && !(await replica.Log.SnapshotAsync() && await ScrubAsync() is [])))
+        if (Damage.OfStore is not null || (bad.Count > 0 && !(await replica.Maintenance.SnapshotAsync() && await ScrubAsync() is [])))
         {
             await _refetch.TryAsync();
         }
 
         // The older of the two kept snapshots still refers to the damaged file.
-        if (found is not null && Damage.Problem is null && await replica.Log.SnapshotAsync())
+        if (found is not null && Damage.Problem is null && await replica.Maintenance.SnapshotAsync())
         {
             replica.Scope.Log.Warning("Repaired: {0}.", found);
         }

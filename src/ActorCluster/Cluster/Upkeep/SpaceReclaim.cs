@@ -50,7 +50,7 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
         if (isIdle && applied - replica.View.Member.Snapshot.Value > 2 * IdleEntries && before.Store is not null
             && replica.WhenServing.IsCompletedSuccessfully)
         {
-            replica.Log.RequestSnapshot(new(applied));
+            replica.Maintenance.RequestSnapshot(new(applied));
         }
 
         // What the last round could not free does not start another.
@@ -59,7 +59,7 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
         while (IsWorth(unused - _stuckBytes, used))
         {
             var room = FreeBytes / 4;
-            if (!await replica.Log.SnapshotAsync(room, dropsTail: false) || !await replica.Log.SnapshotAsync(room, dropsTail: isIdle))
+            if (!await replica.Maintenance.SnapshotAsync(room) || !await replica.Maintenance.SnapshotAsync(room, dropsTail: isIdle))
             {
                 return;
             }

@@ -85,9 +85,9 @@ internal sealed class StateRebuild(Replica replica, CancellationToken stopping)
 
     private async Task<bool> ReplayAsync(SnapshotInfo info)
     {
-        var taken = await replica.Log.PauseAsync(stopping);
+        var taken = await replica.Maintenance.PauseAsync(stopping);
         var request = new RoleMessage.ReadCommitted(info.Last.Index, taken);
-        if (await replica.Log.Role.Ask(request, stopping) is not RoleMessage.Committed(IReadOnlyList<Entry> entries))
+        if (await replica.Log.Actors.Role.Ask(request, stopping) is not RoleMessage.Committed(IReadOnlyList<Entry> entries))
         {
             return false;
         }
@@ -106,7 +106,7 @@ internal sealed class StateRebuild(Replica replica, CancellationToken stopping)
 
         if (isReplayed)
         {
-            await replica.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
+            await replica.Log.Actors.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
             replica.Scope.Log.Warning("The damaged state is rebuilt from {0} and the log.", info);
 
             // The snapshots may still name a file that only the state has got rid of.

@@ -35,8 +35,8 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
             }
             finally
             {
-                replica.Log.StateMachine.Tell(new StateControl.Resume());
-                replica.Log.SnapshotActor.Tell(new SnapshotMessage.FetchEnded());
+                replica.Log.Actors.StateMachine.Tell(new StateControl.Resume());
+                replica.Log.Actors.Snapshots.Tell(new SnapshotMessage.FetchEnded());
             }
         }
 
@@ -45,14 +45,14 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
 
     private async Task<bool> ReplaceAsync(NodeId member)
     {
-        var taken = await replica.Log.PauseAsync(stopping);
+        var taken = await replica.Maintenance.PauseAsync(stopping);
         var own = new SnapshotFiles(replica.Log.Snapshots).List().Select(id => id.Last.Index).Append(taken).Max();
         if (await FetchAsync(member, own, isFinal: true) is not { Info: { } info, State: { } state })
         {
             return false;
         }
 
-        await replica.Log.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
+        await replica.Log.Actors.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
         return true;
     }
 
@@ -70,7 +70,7 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
         while (progress is long offset
             && (await replica.PeerCalls.AskAsync(member, UpkeepQuestions.Bytes, new(offset))).Value is [_, ..] bytes)
         {
-            progress = await replica.Log.SnapshotActor.Ask(new SnapshotMessage.Fetched(new(info, offset, bytes), isFinal), stopping);
+            progress = await replica.Log.Actors.Snapshots.Ask(new SnapshotMessage.Fetched(new(info, offset, bytes), isFinal), stopping);
         }
 
         return progress as SnapshotMessage.Loaded;

@@ -33,7 +33,7 @@ internal sealed class UpkeepQuestions(Replica replica)
         var calls = replica.PeerCalls;
         calls.Answer(LowDisk, (level, asker) =>
         {
-            replica.Log.Disk?.Hear(new(asker.Name), (DiskLevel)level.Number);
+            replica.Log.Disk.Hear(new(asker.Name), (DiskLevel)level.Number);
             return Task.FromResult<byte[]?>([1]);
         });
         calls.Answer(Offer, (entry, asker) => Task.FromResult(OfferTo(asker.Name, entry.Number)));
@@ -62,7 +62,7 @@ internal sealed class UpkeepQuestions(Replica replica)
             // Replayed entries count only once a leader has confirmed them.
             if (replica.WhenServing.IsCompletedSuccessfully)
             {
-                replica.Log.RequestSnapshot(new(entry));
+                replica.Maintenance.RequestSnapshot(new(entry));
             }
 
             return null;

@@ -7,7 +7,10 @@ internal sealed class AuthFeature : ServedFeature
 {
     public override IEnumerable<IOperationSet> Operations => [new AuthKinds()];
 
-    public override void Start(Replica replica) => replica.Services.Add(new AccessGate(replica));
+    /// <summary>The users are in the replicated state, and the pipeline checks them, so there is nothing to start.</summary>
+    public override void Start(Replica replica)
+    {
+    }
 
     public override void Declare(RouteTable routes) => Grpc.AuthService.Declare(routes);
 

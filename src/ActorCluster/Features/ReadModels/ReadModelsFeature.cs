@@ -68,14 +68,11 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
                 TimeSpan.FromSeconds(2), "the comparison of read models", TaskRole.Replica, _ => controls.TakeBackAsync()));
         }
 
-        if (!replica.IsSimulated)
+        replica.Background.Add(new("the report of the read models' positions", TaskRole.ServingReplica, async _ =>
         {
-            replica.Background.Add(new("the report of the read models' positions", TaskRole.ServingReplica, async _ =>
-            {
-                await positions.ReportAsync(replica.Formats.HasAgreement);
-                return NextRun.After(TimeSpan.FromSeconds(1));
-            }));
-        }
+            await positions.ReportAsync(replica.Formats.HasAgreement);
+            return NextRun.After(TimeSpan.FromSeconds(1));
+        }));
     }
 
     public override void Declare(RouteTable routes) => Http.ReadModelsApi.Declare(routes);
@@ -92,7 +89,7 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
         // Asking a dead member takes time, so ask only if there may be tables. If this node joined later, its settings may lack read models
         // that the other members have.
         var hasJoined = replica.IsDefault && replica.Members.Find(replica.Name)?.Id != MemberInfo.FounderId(replica.Name);
-        var problem = (replica.DeclaredModels.Count > 0 || hasJoined) && !replica.IsSimulated
+        var problem = replica.DeclaredModels.Count > 0 || hasJoined
             ? await replica.QueryService.Controls.ObjectionToRemovalAsync(leaving, replica.Settings.Requests.Timeout / 2)
             : null;
         return problem is null ? null : new(problem);

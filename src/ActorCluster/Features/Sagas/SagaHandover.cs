@@ -36,7 +36,7 @@ internal sealed class SagaHandover(Replica replica)
             cancellation.ThrowIfCancellationRequested();
             replica.Scope.Log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
             _nextTransferMs = Environment.TickCount64 + PauseAfterTransferMs;
-            await replica.Log.TransferLeadershipAsync(successor);
+            await replica.Control.TransferLeadershipAsync(successor);
         }
 
         _applied = replica.View.Machine.Applied.Index.Value;

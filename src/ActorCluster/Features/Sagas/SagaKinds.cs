@@ -9,7 +9,7 @@ using Proto = ActorCluster.Sagas.Wire;
 
 namespace ActorCluster.Sagas;
 
-/// <summary>Sagas. The costs are those of clients' commands: a running saga's own steps use <see cref="WorkInFlight"/>.</summary>
+/// <summary>Sagas. The costs are those of clients' commands: a running saga's own steps use <see cref="IReplica.ContinueAsync"/>.</summary>
 internal sealed class SagaKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>

@@ -99,7 +99,7 @@ internal sealed class SagasFeature : ServedFeature
         from step in Failing(replica)
         where step.Failures >= MinFailuresShown
         orderby step.Failures descending
-        let cause = replica.ShowsCauses ? $": {step.Error}" : ""
+        let cause = replica.Users.ShowsCauses ? $": {step.Error}" : ""
         select new Concern(
             $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{cause}",
             $"sagas?definition={Uri.EscapeDataString(step.Definition)}")).Take(MaxSteps);
@@ -130,21 +130,19 @@ internal sealed class SagasFeature : ServedFeature
             });
         }
 
-        if (!replica.IsSimulated)
-        {
-            replica.Background.Add(new("the handover of stranded sagas", TaskRole.Leader, new SagaHandover(replica).RunAsync));
-        }
+        replica.Background.Add(new("the handover of stranded sagas", TaskRole.Leader, new SagaHandover(replica).RunAsync));
     }
 
     private static CodeCalls CallsOf(Replica replica, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
     {
         var setup = replica.System.Settings.Setup;
+        var notes = DataDirectory.SagaCallsFile(replica.Settings);
         var calls = new CodeCalls(log)
         {
             Binding = replica.Scope.Binding,
             KeyPrefix = replica.Scope.KeyPrefix,
             AskMembers = () => ActionsQuestion.AskAsync(replica.PeerCalls),
-            Fatal = replica.IsSimulated ? null : new FatalCalls(DataDirectory.SagaCallsFile(replica.Settings), warnings, time, log),
+            Fatal = new FatalCalls(() => replica.Environment.Disk.OpenNote(notes), warnings, time, log),
             Application = setup.Get<ApplicationLifetime>() is { HasValue: true } application ? application.Value : null,
         };
         replica.Scope.OnStop(() => calls.Fatal?.Close());

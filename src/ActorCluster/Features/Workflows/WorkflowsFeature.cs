@@ -14,14 +14,11 @@ internal sealed class WorkflowsFeature : ServedFeature
     {
         var workflows = replica.Services.Add(new WorkflowService(replica.Log, replica.Settings, replica.PollingTime, replica.Breakers));
         var health = replica.Services.Add(
-            new WorkflowHealth(workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.ShowsCauses));
+            new WorkflowHealth(workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses));
         replica.Scope.OnStop(workflows.Changes.Close);
         new WorkflowUpkeep(workflows, replica.Time).Start(replica.Background);
-        if (!replica.IsSimulated)
-        {
-            replica.Background.Add(
-                BackgroundTask.Every(TimeSpan.FromSeconds(2), "the search for problems of workflows", TaskRole.Replica, health.PollAsync));
-        }
+        replica.Background.Add(
+            BackgroundTask.Every(TimeSpan.FromSeconds(2), "the search for problems of workflows", TaskRole.Replica, health.PollAsync));
     }
 
     public override void Declare(RouteTable routes)

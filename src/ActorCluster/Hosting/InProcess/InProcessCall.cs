@@ -60,7 +60,7 @@ internal sealed class InProcessCall
         {
             if (!_body.Aborted.IsCancellationRequested)
             {
-                target.Replica.System.Log.Error(cause, "{0} failed", Context.Request.Path);
+                target.Served.Log.Error(cause, "{0} failed", Context.Request.Path);
             }
 
             Abort();

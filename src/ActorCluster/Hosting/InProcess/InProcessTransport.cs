@@ -11,7 +11,8 @@ namespace ActorCluster.Hosting.InProcess;
 /// </summary>
 /// <param name="pipeline">Returns the pipeline, which the first request builds.</param>
 /// <param name="replica">The default replica.</param>
-internal sealed class InProcessTransport(Func<ClientPipeline> pipeline, Replica replica) : HttpMessageHandler
+internal sealed class InProcessTransport(Func<ClientPipeline> pipeline, ServedReplica replica, NodeFault fault, Task whenStopped)
+    : HttpMessageHandler
 {
     private readonly RequestTarget _target = new(replica, CancellationToken.None);
     private readonly CancellationTokenSource _closed = new();
@@ -22,11 +23,11 @@ internal sealed class InProcessTransport(Func<ClientPipeline> pipeline, Replica 
 
         // A copy: the node may still read the body after a canceled caller has reused its buffer.
         var body = request.Content is { } content ? await content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false) : [];
-        if (replica.Scope.WhenStopped.IsCompleted)
+        if (whenStopped.IsCompleted)
         {
             // The node never comes back, so this exception is one after which the call is not repeated.
-            var cause = replica.Fault.Failure is { } failure ? $": {failure.What}" : "";
-            throw new CallFailedException(ErrorCodes.Unavailable, $"the node '{replica.Name}' in this process has stopped{cause}");
+            var cause = fault.Failure is { } failure ? $": {failure.What}" : "";
+            throw new CallFailedException(ErrorCodes.Unavailable, $"the node '{replica.View.Name}' in this process has stopped{cause}");
         }
 
         var call = new InProcessCall(new InProcessRequest(request, body, _target.Served.MaxBodyBytes));

@@ -106,7 +106,7 @@ internal static class HttpRelay
         var request = new InProcessRequest(body.Reader) { MaxRequestBodySize = replica.Served.MaxBodyBytes };
         var inner = RelayedHead.Read(await call.RequireAsync(), request);
         ReceiveBodyAsync(call, body.Writer, request).Observe("the receiving of a relayed body");
-        var answering = inner.AnswerAsync(() => pipeline, new(replica, CancellationToken.None), call.Aborted);
+        var answering = inner.AnswerAsync(() => pipeline, new(replica.Served, CancellationToken.None), call.Aborted);
         try
         {
             using var response = await inner.Response ?? throw new IOException($"{replica.Name} has aborted the request");

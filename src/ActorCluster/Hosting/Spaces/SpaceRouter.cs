@@ -139,7 +139,7 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
     {
         using (use)
         {
-            var target = arrival.At(use.Replica);
+            var target = arrival.At(use.Replica.Served);
             using var atStop = target.Served.Stopped.UnsafeRegister(static context => ((HttpContext)context!).Abort(), context);
             await answer(context, route, target);
         }

@@ -46,8 +46,8 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         _began = _clock.HighResMonotonicClock;
         var timeout = (int)(replica.Settings.Requests.Timeout / Tick);
         var options = new PaxosOptions(timeout, ResendTicks: 10, MaxPauseTicks: 8, KeepDeletedTicks: timeout, SweepTicks: 200, MaxHeld);
-        var start = (ulong)replica.Setup.Random.NextInt64(1, long.MaxValue);
-        _rules = new Proposer(replica.Settings.Name, start, options, (ulong)replica.Setup.Random.NextInt64());
+        var start = (ulong)replica.Environment.Random.NextInt64(1, long.MaxValue);
+        _rules = new Proposer(replica.Settings.Name, start, options, (ulong)replica.Environment.Random.NextInt64());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

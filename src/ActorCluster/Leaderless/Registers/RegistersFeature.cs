@@ -24,8 +24,7 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
         registers.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblemOf(HeapKind.Registers);
         var actor = replica.Scope.ActorOf(ActorProps.Of(() => new RegistersActor(replica)), RegistersActor.Name);
         registers.Connect(actor);
-        replica.View.ErasChanged = () => actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);
-        replica.View.MayAddVoter = registers.MayAddVoter;
+        replica.View.ErasChanged += () => actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);
         replica.Scope.Events.Subscribe(actor, typeof(LeadershipChanged));
         replica.Scope.OnStop(registers.Close);
     }
@@ -40,6 +39,8 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
             + "repeat it once a majority runs with this version and has had time to copy them";
         return replica.IsDefault && !await replica.RegisterService.MoveAsync() ? new(Text, ChangeRefusal.QuorumAtRisk) : null;
     }
+
+    public bool MayAddVoter(Replica replica, Configuration members) => !replica.IsDefault || replica.RegisterService.MayAddVoter(members);
 
     public async Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token)
     {

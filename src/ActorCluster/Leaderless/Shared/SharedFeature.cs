@@ -14,7 +14,7 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
 {
     public override void Start(Replica replica)
     {
-        if (replica is { IsDefault: true, IsSimulated: false })
+        if (replica.IsDefault)
         {
             var parts = replica.Services.Add(new SharedParts(replica.Settings, () => replica.Members, () => replica.View.MemberId));
             var gate = replica.Scope.ActorOf(Props.Create<SharedGate>(parts, replica.View.Heap), SharedGate.Name);
@@ -62,7 +62,7 @@ internal static class SharedServices
     {
         public SharedData Shared => replica.Node.Services.Get<SharedData>();
 
-        /// <summary>Null in a named space, and in a simulation.</summary>
+        /// <summary>Null in a named space.</summary>
         public SharedParts? SharedParts => replica.Services.Find<SharedParts>();
     }
 }

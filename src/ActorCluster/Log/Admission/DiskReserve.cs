@@ -41,9 +41,6 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
     /// <summary>The bytes of admitted commands that may not be on the disk yet.</summary>
     public Func<long> BytesInFlight { get; init; } = () => 0;
 
-    /// <summary>Returns the disk's size and free space. Tests replace it.</summary>
-    public Func<DiskSpace?> Gauge { get; set; } = measure;
-
     /// <summary>Shortens the journal on a small disk, so that the next snapshot fits in the reserve.</summary>
     public static NodeSettings Fit(NodeSettings settings)
     {
@@ -80,7 +77,7 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
     public void Measure()
     {
         using var turn = _measuring.EnterScope();
-        var (total, unused) = Gauge() ?? new(long.MaxValue, long.MaxValue);
+        var (total, unused) = measure() ?? new(long.MaxValue, long.MaxValue);
         var reserve = Math.Min(total / 4, MaxReserveBytes);
         unused -= 2 * BytesInFlight();
         var free = unused - Math.Min(StoreBytes, MaxCompactionBytes);

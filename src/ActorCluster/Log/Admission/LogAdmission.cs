@@ -3,6 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
+using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 
 namespace ActorCluster;
@@ -10,24 +11,26 @@ namespace ActorCluster;
 /// <summary>Checks commands before the log: capacity, transaction length, log format.</summary>
 internal sealed class LogAdmission
 {
-    private readonly Replica _replica;
+    private readonly int _maxBytes;
+    private readonly string? _space;
+    private readonly OperationCatalog _operations;
     private readonly InFlightRequests _requests;
 
-    public LogAdmission(Replica replica, NodeView view, InFlightRequests requests, Upkeep.DiskReserve? disk)
+    public LogAdmission(
+        NodeSettings settings, NodeView view, OperationCatalog operations, InFlightRequests requests, FormatGate gate, StorageLimits room)
     {
-        _replica = replica;
+        _maxBytes = settings.Requests.MaxBytes;
+        _space = view.SpaceName;
+        _operations = operations;
         _requests = requests;
-        Formats = new FormatGate(replica.PeerCalls, () => view.Counts?.AgreedFormat ?? 0, () => ReadAsync(null, default), RecordAsync)
+        Formats = gate;
+        var length = new TxnLimit(settings.Requests.MaxOperations, AppendAsync);
+        Capacity = new NodeCapacity(settings, view, ReadAsync, length.ExecuteAsync)
         {
-            Cluster = replica.IsDefault ? null : replica.Node.Default.Formats,
-        };
-        var operations = new TxnLimit(replica.Settings.Requests.MaxOperations, AppendAsync);
-        Capacity = new NodeCapacity(replica.Settings, view, ReadAsync, operations.ExecuteAsync)
-        {
-            Disk = disk,
-            HeapProblem = () => replica.Node.Checkup.Heap?.Problem,
-            Quota = replica.Setup.QuotaBytes is { } quota ? new(replica.Scope.Space!, quota, view, requests.BytesInFlight) : null,
-            KeyRoom = new(replica.Settings.Keys.QuotaBytes, replica.Setup.Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null),
+            Disk = room.Disk,
+            HeapProblem = room.HeapProblem,
+            Quota = room.Quota,
+            KeyRoom = room.Keys,
         };
     }
 
@@ -39,19 +42,19 @@ internal sealed class LogAdmission
     public bool TryParse(
         ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Answer? refusal)
     {
-        if (bytes.Length > _replica.Settings.Requests.MaxBytes)
+        if (bytes.Length > _maxBytes)
         {
-            (command, refusal) = (null, Failures.TooLarge(bytes.Length, _replica.Settings.Requests.MaxBytes));
+            (command, refusal) = (null, Failures.TooLarge(bytes.Length, _maxBytes));
             return false;
         }
 
-        return ParsedCommand.TryParse(_replica.Node.Operations, bytes, out command, out refusal);
+        return ParsedCommand.TryParse(_operations, bytes, out command, out refusal);
     }
 
     public Task<Answer> ExecuteAsync(ParsedCommand command, CancellationToken token) =>
-        !_replica.IsDefault && command.Has(Machine.Wire.Operation.AuthFieldNumber)
+        _space is not null && command.Has(Machine.Wire.Operation.AuthFieldNumber)
             ? Task.FromResult(Failures.Invalid(
-                $"one command cannot span spaces '{_replica.Scope.Space}' and 'default', which has the users"))
+                $"one command cannot span spaces '{_space}' and 'default', which has the users"))
             : Capacity.ExecuteAsync(command, command.FindLimits(), token);
 
     private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token) =>
@@ -65,7 +68,7 @@ internal sealed class LogAdmission
 
     private Task<ReadAnswer> ReadAsync(Query? query, CancellationToken token) =>
         _requests.ReadAsync(new ReadRequest(query, Consistency.Linearizable), token);
-
-    private Task<Answer> RecordAsync(Machine.Wire.Operation[] agreement) =>
-        _requests.ExecuteAsync(CommandBytes.Of(_replica.System.Scheduler.Now, agreement), CancellationToken.None, isStrict: true);
 }
+
+/// <summary>The limits on a replica's growth. Only a named space has a quota.</summary>
+internal sealed record StorageLimits(Upkeep.DiskReserve Disk, Func<string?> HeapProblem, SpaceQuota? Quota, KeyRoom Keys);

@@ -60,7 +60,7 @@ internal sealed class NodeCapacity(
             return Task.FromResult(Failures.Of(Code.NoSpace, problem));
         }
 
-        if (limits.HasFlag(Limits.Storage) && view.BufferBudget?.IsOverrunBy(view) == true)
+        if (limits.HasFlag(Limits.Storage) && view.Buffers.IsOverrun)
         {
             return Task.FromResult(Failures.Of(Code.TooManyRequests, BufferBudget.Refusal));
         }

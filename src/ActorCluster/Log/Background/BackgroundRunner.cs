@@ -17,6 +17,7 @@ internal sealed class BackgroundRunner
     private static readonly TimeSpan LastRunTimeout = TimeSpan.FromSeconds(2);
 
     private readonly LogScope _scope;
+    private readonly INodeDisk _disk;
     private readonly IActorRef _listener;
     private readonly Lock _gate = new();
     private readonly List<RunningTask> _tasks = [];
@@ -25,9 +26,10 @@ internal sealed class BackgroundRunner
     private volatile Action<object>? _handlers;
     private Term? _ledTerm;
 
-    public BackgroundRunner(LogScope scope)
+    public BackgroundRunner(LogScope scope, INodeDisk disk)
     {
         _scope = scope;
+        _disk = disk;
         _listener = scope.ActorOf(Props.Create<Listener>(this), "background");
         On<TaskRole>(Enter);
         On<LeadershipChanged>(Follow);
@@ -54,7 +56,7 @@ internal sealed class BackgroundRunner
     /// <summary>Declares a task for the rest of the replica's life.</summary>
     public RunningTask Add(BackgroundTask task)
     {
-        var running = new RunningTask(task, _scope);
+        var running = new RunningTask(task, _scope, _disk);
         lock (_gate)
         {
             _tasks.Add(running);
@@ -86,12 +88,12 @@ internal sealed class BackgroundRunner
     }
 
     /// <summary>After the actors have stopped, waits for the last runs of the tasks that change files.</summary>
-    public async Task WhenFilesRestAsync()
+    public async Task WhenFilesRestAsync(TimeProvider time)
     {
         var ended = Task.WhenAll(All.Where(task => task.Declaration.ChangesFiles).Select(task => task.WhenEnded));
-        if (!ended.IsCompleted && _scope.System.Scheduler is SleepingScheduler)
+        if (!ended.IsCompleted)
         {
-            await Task.WhenAny(ended, Task.Delay(LastRunTimeout));
+            await Task.WhenAny(ended, Task.Delay(LastRunTimeout, time));
         }
     }
 
@@ -114,7 +116,7 @@ internal sealed class BackgroundRunner
     /// <summary>Lists a member of a <see cref="TaskGroup{TKey}"/>, which begins and cancels it.</summary>
     public RunningTask AddMember(BackgroundTask task)
     {
-        var member = new RunningTask(task, _scope);
+        var member = new RunningTask(task, _scope, _disk);
         lock (_gate)
         {
             _members.Add(member);

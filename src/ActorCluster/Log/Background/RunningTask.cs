@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 namespace ActorCluster.Background;
 
 /// <summary>The loop of one <see cref="BackgroundTask"/>: it sleeps, runs the task, and backs off after a failure. Thread-safe.</summary>
-internal sealed class RunningTask(BackgroundTask task, LogScope scope)
+internal sealed class RunningTask(BackgroundTask task, LogScope scope, INodeDisk disk)
 {
     private static readonly TimeSpan Never = TimeSpan.MaxValue;
 
@@ -29,9 +29,9 @@ internal sealed class RunningTask(BackgroundTask task, LogScope scope)
 
     /// <summary>
     /// A replica's own tasks look after its files, so they stay off the thread pool. A leader's tasks use only the log and the network,
-    /// and there may be thousands. Under a test's or a seeded run's scheduler, no other thread may run.
+    /// and there may be thousands.
     /// </summary>
-    private bool MayUseDisk => task.Role != TaskRole.Leader && scope.System.Scheduler is SleepingScheduler;
+    private bool MayUseDisk => task.Role != TaskRole.Leader;
 
     private TimeSpan Now => _time.GetElapsedTime(0);
 
@@ -121,7 +121,7 @@ internal sealed class RunningTask(BackgroundTask task, LogScope scope)
         try
         {
             _failures.BeginRun(Now);
-            next = await (MayUseDisk ? BlockingThreads.RunAsync(() => task.RunAsync(lifetime)) : task.RunAsync(lifetime));
+            next = await (MayUseDisk ? disk.RunAsync(() => task.RunAsync(lifetime)) : task.RunAsync(lifetime));
             _failures.End();
         }
         catch (Exception cause)

@@ -9,9 +9,7 @@ internal static class CatchingUp
     /// </summary>
     public static async Task TryCatchUpAsync(this IReplica replica, TimeProvider time, CancellationToken cancellation)
     {
-        // Any cheap query will do.
-        Task read = replica.ReadAsync(new Core.Sagas.SagaQuery(""), Consistency.Linearizable, cancellation)
-            .WaitAsync(s_limit, time, cancellation);
+        Task read = replica.CatchUpAsync(Consistency.Linearizable, cancellation).WaitAsync(s_limit, time, cancellation);
         await read.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         cancellation.ThrowIfCancellationRequested();
     }

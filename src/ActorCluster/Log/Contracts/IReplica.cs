@@ -29,6 +29,24 @@ public interface IReplica
     /// <summary>Answers a query from this node's state, with the consistency that <paramref name="level"/> requires.</summary>
     /// <exception cref="ReadUnavailableException">No leader confirmed the read within <c>actorcluster.requests.timeout</c>.</exception>
     Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken);
+
+    /// <summary>Completes when this node has applied everything that a read at this level would see. Any cheap query does that.</summary>
+    internal Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
+        ReadAsync(new Core.Sagas.SagaQuery(""), level, cancellationToken);
+
+    /// <summary>Catches up with the leader. A replica that has lost its leader catches up only with its local state.</summary>
+    internal Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) =>
+        CatchUpAsync(Consistency.Linearizable, cancellationToken);
+
+    /// <summary>
+    /// Executes a command that the node has built for running work, such as a saga's step with its events and children, so that accepted
+    /// work finishes in a full node. No client reaches this: a command's content never exempts it from a limit.
+    /// </summary>
+    /// <param name="command">The command. As a whole, it costs <c>OperationCost.ContinuesWork</c>.</param>
+    /// <param name="obeysKeyQuota">Whether the quota of the keys, and etcd's alarms, still refuse its puts.</param>
+    /// <param name="cancellation">Cancels the wait.</param>
+    internal Task<Answer> ContinueAsync(ReadOnlyMemory<byte> command, bool obeysKeyQuota, CancellationToken cancellation) =>
+        ExecuteAsync(command, cancellation);
 }
 
 /// <summary>

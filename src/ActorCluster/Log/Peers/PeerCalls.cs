@@ -1,13 +1,14 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Core;
+using ActorCluster.Replication;
 using Akka.Actor;
 using Akka.Event;
 
 namespace ActorCluster.Peers;
 
 /// <summary>Sends a replica's questions to other members, and passes theirs to the handlers that its features have added.</summary>
-internal sealed class PeerCalls(Replica replica) : IPeerCalls
+internal sealed class PeerCalls(ReplicaGroup group, PeerDirectory directory, LogScope scope) : IPeerCalls
 {
     private const string Cluster = "Cluster";
     private const string From = "From";
@@ -15,9 +16,9 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
 
     private readonly List<Handler> _handlers = [];
 
-    public NodeId Self => replica.Name;
+    public NodeId Self => group.Self;
 
-    public IEnumerable<NodeId> Others => replica.Members.Members.Select(member => member.Name).Where(name => name != Self);
+    public IEnumerable<NodeId> Others => group.Members.Members.Select(member => member.Name).Where(name => name != Self);
 
     /// <summary>Lets a starting feature answer a question. The asking member gets the message of the handler's exception.</summary>
     public void Answer<TRequest, TResponse>(Question<TRequest, TResponse> question, Func<TRequest, Asker, Task<TResponse?>> handler)
@@ -45,7 +46,7 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
     {
         foreach (var address in Addresses().Where(address => !address.Contains('/')))
         {
-            replica.Scope.ActorOf(PropsOf(this, address), address);
+            scope.ActorOf(PropsOf(this, address), address);
         }
     }
 
@@ -60,11 +61,11 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
         }
 
         var message = question.Encode(request);
-        message.TryAdd(Cluster, replica.ClusterId);
+        message.TryAdd(Cluster, group.ClusterId);
         message[From] = Self.Name;
         message[Addressee] = member.Name;
-        return replica.Peers.ActorOf(member, replica.Scope.PathOf(question.Address)) is { } receiver
-            ? await question.SendAsync(replica.System, receiver, message)
+        return directory.ActorOf(member, scope.PathOf(question.Address)) is { } receiver
+            ? await question.SendAsync(scope.System, receiver, message)
             : default;
     }
 
@@ -83,7 +84,7 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
 
     /// <summary>A node of another cluster may have taken a member's address. Read models name the ID in the journal, even if 0.</summary>
     private bool IsForThisMember(JsonObject message) =>
-        (ulong?)message[Cluster] is { } cluster && (cluster == replica.ClusterId || cluster == replica.View.ClusterId)
+        (ulong?)message[Cluster] is { } cluster && (cluster == group.ClusterId || cluster == group.RecordedClusterId)
         && (string?)message[Addressee] == Self.Name;
 
     /// <summary>Stays silent about a question that is unknown or meant for another member.</summary>
@@ -101,7 +102,7 @@ internal sealed class PeerCalls(Replica replica) : IPeerCalls
         catch (Exception cause)
         {
             // Whatever has failed, the asking member decides what follows.
-            replica.Scope.Log.Info("A question of {0} to {1} has failed: {2}", sender.Path.Address, address, cause.Message);
+            scope.Log.Info("A question of {0} to {1} has failed: {2}", sender.Path.Address, address, cause.Message);
             sender.Tell(cause.Message, ActorRefs.NoSender);
         }
     }

@@ -11,6 +11,9 @@ internal interface IDataBesideLog
     /// <returns>Why the member cannot be removed yet; null if it can.</returns>
     Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving);
 
+    /// <summary>False while the data must first reach more of these members. The leader's rules ask, so this must not block.</summary>
+    bool MayAddVoter(Replica replica, Configuration members) => true;
+
     /// <summary>Reads the data for a backup. Trouble should be a gap and no exception, so that the log can still be saved.</summary>
     /// <param name="replica">The replica whose log is saved.</param>
     /// <param name="allowsStale">Whether the caller accepts data that no majority confirms.</param>

@@ -3,26 +3,28 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Peers;
 using ActorCluster.Replication;
 using ActorCluster.Runtime;
+using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
 namespace ActorCluster;
 
 /// <summary>Runs a <see cref="LogRepair"/>: asks the other members for this replica's lost entries, and answers their questions.</summary>
-internal sealed class JournalRepair
+internal sealed class JournalRepair(
+    NodeSettings settings, IPeerCalls calls, LogActors actors, NodeFault fault, LogScope scope, TimeProvider time)
 {
-    private static readonly Question<Wanted, byte[]> Entries = new("journal-repair", TimeSpan.FromSeconds(2));
+    public static readonly Question<Wanted, byte[]> Entries = new("journal-repair", TimeSpan.FromSeconds(2));
+
     private static readonly Backoff Pauses = Backoff.OfMilliseconds(20, 2000);
 
     private readonly Lock _gate = new();
-    private readonly Replica _replica;
     private LogRepair? _running;
 
-    public JournalRepair(Replica replica)
-    {
-        _replica = replica;
-        replica.PeerCalls.Answer(Entries, (wanted, _) => OfferAsync(new(new(wanted.Term), new(wanted.Index))));
-    }
+    /// <summary>Names the lost entry for which this member waits; otherwise null.</summary>
+    public string? Damage { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
+
+    /// <inheritdoc cref="AppliedMark.Loss"/>
+    public string? Loss { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>Waits as long as it takes, because this member's intact entries may be the last copies.</summary>
     public async Task RunAsync(MemberMessage.JournalDamaged damaged, IActorRef journal, CancellationToken stopping)
@@ -40,8 +42,8 @@ internal sealed class JournalRepair
             return;
         }
 
-        var what = DataErrorMessages.Damaged(_replica.Settings, $"The journal cannot be read: {damaged.Damage.Problem}");
-        _replica.Fault.Report(what, null, NodeFailureKind.Damaged);
+        var what = DataErrorMessages.Damaged(settings, $"The journal cannot be read: {damaged.Damage.Problem}");
+        fault.Report(what, null, NodeFailureKind.Damaged);
     }
 
     /// <returns>The events of the repaired journal; null if there can be none.</returns>
@@ -54,13 +56,13 @@ internal sealed class JournalRepair
         }
 
         var members = repair.Promises.Members.Members.Concat(repair.Promises.Known.Members).Select(member => member.Name);
-        NodeId[] peers = [.. members.Except([_replica.Name])];
-        if (peers.Length == 0 || !_replica.Settings.Repair.IsAutomatic)
+        NodeId[] peers = [.. members.Except([calls.Self])];
+        if (peers.Length == 0 || !settings.Repair.IsAutomatic)
         {
             return repair.Rebuild();
         }
 
-        _replica.Scope.Log.Warning("{0}. This member takes no part until it has those entries again", damage.Problem);
+        scope.Log.Warning("{0}. This member takes no part until it has those entries again", damage.Problem);
         Volatile.Write(ref _running, repair);
         try
         {
@@ -69,7 +71,7 @@ internal sealed class JournalRepair
         finally
         {
             Volatile.Write(ref _running, null);
-            _replica.View.JournalDamage = null;
+            Damage = null;
         }
     }
 
@@ -82,18 +84,18 @@ internal sealed class JournalRepair
             return null;
         }
 
-        _replica.View.JournalLoss = AppliedMark.LossOf(kept.Index.Next, repair.Promises.Last.Index);
-        _replica.Scope.Log.Error("{0}", _replica.View.JournalLoss);
+        Loss = AppliedMark.LossOf(kept.Index.Next, repair.Promises.Last.Index);
+        scope.Log.Error("{0}", Loss);
         return events;
     }
 
     private async Task<IReadOnlyList<JournalEvent>> FetchAsync(LogRepair repair, NodeId[] peers, CancellationToken stopping)
     {
         var asked = peers;
-        for (var fruitless = 0; ; await _replica.Log.DelayAsync((int)Pauses.After(fruitless + 1).TotalMilliseconds, stopping))
+        for (var fruitless = 0; ; await Task.Delay(Pauses.After(fruitless + 1), time, stopping))
         {
             var missing = repair.Missing;
-            _replica.View.JournalDamage = $"the journal has lost entry {missing[0]}, so this member takes no part until another one "
+            Damage = $"the journal has lost entry {missing[0]}, so this member takes no part until another one "
                 + "sends it. Start all members. If none has the entry, restore the fullest backup that "
                 + "'actorcluster snapshot salvage --force' makes of them";
             var offers = repair.Rebuild() is null ? await AskAsync(asked, missing) : [];
@@ -118,7 +120,7 @@ internal sealed class JournalRepair
         var questions =
             from peer in peers
             from id in missing
-            select (peer, _replica.PeerCalls.AskAsync(peer, Entries, new Wanted(id.Term.Value, id.Index.Value)));
+            select (peer, calls.AskAsync(peer, Entries, new Wanted(id.Term.Value, id.Index.Value)));
         List<(NodeId, LogOffer)> offers = [];
         foreach (var (peer, reply) in questions.ToList())
         {
@@ -131,8 +133,10 @@ internal sealed class JournalRepair
         return offers;
     }
 
-    private async Task<byte[]?> OfferAsync(EntryId wanted)
+    /// <summary>Answers <see cref="Entries"/>.</summary>
+    public async Task<byte[]?> OfferAsync(Wanted question)
     {
+        var wanted = new EntryId(new(question.Term), new(question.Index));
         if (Volatile.Read(ref _running) is { } repair)
         {
             lock (_gate)
@@ -141,9 +145,9 @@ internal sealed class JournalRepair
             }
         }
 
-        var offer = await ScheduledAsk.SendAsync(_replica.System, _replica.Log.Role, new RoleMessage.ReadOffer(wanted), Entries.Timeout);
+        var offer = await ScheduledAsk.SendAsync(scope.System, actors.Role, new RoleMessage.ReadOffer(wanted), Entries.Timeout);
         return (offer as LogOffer)?.Encode();
     }
 
-    private sealed record Wanted(long Term, long Index);
+    public sealed record Wanted(long Term, long Index);
 }

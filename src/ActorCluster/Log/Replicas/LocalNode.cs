@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
-using ActorCluster.Background;
 using ActorCluster.Client;
-using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
@@ -16,28 +14,27 @@ internal sealed record NodeDefinition(
 internal sealed class LocalNode
 {
     private readonly ConcurrentDictionary<Replica, bool> _running = [];
-    private readonly HeapBudget _heap;
-    private readonly BufferBudget _buffers;
     private readonly NodeDefinition _definition;
 
     /// <param name="settings">The node's settings, which are also those of the default space's replica.</param>
     /// <param name="system">An actor system created with <see cref="AkkaConfiguration"/>.</param>
-    /// <param name="peers">Connects this node to the others.</param>
+    /// <param name="environment">The disk, the network and the clock.</param>
     /// <param name="definition">The features, and what the application has defined for them.</param>
-    public LocalNode(NodeSettings settings, ActorSystem system, PeerAccess peers, NodeDefinition definition)
+    public LocalNode(NodeSettings settings, ActorSystem system, NodePlatform environment, NodeDefinition definition)
     {
         Settings = settings;
         System = system;
         Time = new SchedulerTime(system.Scheduler);
-        Peers = peers;
+        Environment = environment;
+        Peers = environment.Connect(system);
         _definition = definition;
         Checkup = new NodeCheckup(settings, system.Log)
         {
             OtherWarnings = () => Default.Check(),
             HasLog = () => Default.View.Member.Last.Value > 0,
         };
-        _heap = new(settings.Memory.StateBytes);
-        _buffers = new(settings.Memory.BufferBytes);
+        Heap = new(settings.Memory.StateBytes);
+        Buffers = new(settings.Memory.BufferBytes);
         Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, Time));
         Subscribers = new MemoryBudget(settings.Memory.TransferBytes, Time);
     }
@@ -48,6 +45,8 @@ internal sealed class LocalNode
 
     /// <inheritdoc cref="SchedulerTime"/>
     public TimeProvider Time { get; }
+
+    public NodePlatform Environment { get; }
 
     public PeerAccess Peers { get; }
 
@@ -63,6 +62,10 @@ internal sealed class LocalNode
 
     /// <summary>Monitors the node's folder, disk and certificates.</summary>
     public NodeCheckup Checkup { get; }
+
+    public HeapBudget Heap { get; }
+
+    public BufferBudget Buffers { get; }
 
     /// <summary>The memory budget for large requests while they arrive.</summary>
     public Uploads Uploads { get; }
@@ -85,60 +88,12 @@ internal sealed class LocalNode
             Default = replica;
         }
 
-        ShareMemoryWith(replica);
         replica.Start();
         _running[replica] = true;
         replica.Scope.OnStop(() => _running.TryRemove(replica, out _));
-        if (replica is { IsDefault: true, IsSimulated: false })
-        {
-            Checkup.Run();
-            replica.Background.Add(BackgroundTask.Every(TimeSpan.FromSeconds(2), "the node's checkup", TaskRole.Replica, Checkup.Run));
-            replica.Background.Add(BackgroundTask.Once("the JIT warm-up", TaskRole.ServingReplica, WarmUp));
-        }
-
         return replica;
     }
 
     /// <summary>Transfers the leadership of every log that this node leads.</summary>
-    public Task StepAsideAsync() => Task.WhenAll(Replicas.Select(replica => replica.StepAsideAsync()));
-
-    private void ShareMemoryWith(Replica replica)
-    {
-        replica.View.HeapBudget = _heap;
-        replica.View.Heap.MoveTo(_heap.Used);
-        replica.Scope.OnStop(() => replica.View.Heap.MoveTo(null));
-        replica.View.BufferBudget = _buffers;
-        var release = replica.Background.Add(
-            new("the release of buffers", TaskRole.ServingReplica, _ => ReleaseBuffersAsync(replica.Log)) { First = NextRun.WhenWoken });
-        _buffers.Add(replica.View, () => release.Wake());
-        replica.Scope.OnStop(() => _buffers.Remove(replica.View));
-    }
-
-    private async Task<NextRun> ReleaseBuffersAsync(ReplicatedLog log)
-    {
-        if (_buffers.IsLarge(log.View))
-        {
-            log.StateMachine.Tell(new StateMachine.StateControl.DropCaches());
-            if (BufferBudget.IsWorthSnapshot(log.View) && !await log.SnapshotAsync(dropsTail: true))
-            {
-                throw new ReadUnavailableException("no snapshot can be written now");
-            }
-
-            _buffers.Report(log.View);
-        }
-
-        return NextRun.WhenWoken;
-    }
-
-    private void WarmUp()
-    {
-        try
-        {
-            JitWarmup.Play(Settings.Raft.Options);
-        }
-        catch (InvariantViolation violation)
-        {
-            Default.Fault.Report("the rules contradict themselves, in a warm-up that touches no data", violation);
-        }
-    }
+    public Task StepAsideAsync() => Task.WhenAll(Replicas.Select(replica => replica.Control.StepAsideAsync()));
 }

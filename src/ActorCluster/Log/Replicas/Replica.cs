@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Background;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
@@ -7,34 +8,52 @@ using ActorCluster.Peers;
 using ActorCluster.Replication;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
+using ActorCluster.Telemetry;
 using Akka.Actor;
 
 namespace ActorCluster;
 
-/// <summary>One space's log, store and features on one node. The default space is a replica like any other. Thread-safe.</summary>
-internal sealed class Replica : IReplica
+/// <summary>
+/// One space's log, store and features on one node. The default space is a replica like any other. Only the declarations of features see
+/// this class: they hand its parts to the classes that use them. Thread-safe.
+/// </summary>
+internal sealed class Replica : IClientCommands
 {
-    private const int StaysAsideMs = 60_000;
-
-    private readonly ulong _clusterIdFromNames;
     private readonly ApplyStall _stall;
     private readonly List<Func<ParsedCommand, CancellationToken, Task<Answer>?>> _interceptors = [];
     private readonly List<Func<Task>> _folderUsers = [];
-    private long _asideUntilMs;
 
     /// <summary>Only <see cref="LocalNode.Start"/> calls this.</summary>
     public Replica(LocalNode node, ReplicaSetup setup)
     {
         Node = node;
         Setup = setup;
-        _clusterIdFromNames = StableId.Of([Settings.ClusterName, .. Settings.Members.Select(member => member.Name.Name)]);
+        var ofDefault = IsDefault ? null : node.Default;
+        View = new NodeView(Name)
+        {
+            SpaceName = Scope.Space,
+            KeyCacheBytes = Settings.Store.HeapBytes,
+            Auth = ofDefault is null ? new() : new((ofDefault.View.Auth, Scope.Space!)),
+            Damage = new() { IsRepairable = Settings.Repair.IsAutomatic },
+            HeapBudget = node.Heap,
+            Buffers = node.Buffers.Join(),
+        };
+        Scope.OnStop(View.Buffers.Leave);
+        View.Heap.MoveTo(node.Heap.Used);
+        Scope.OnStop(() => View.Heap.MoveTo(null));
+        Group = new ReplicaGroup(View, Settings);
         Fault = new NodeFault(Scope);
-        Background = new BackgroundRunner(Scope);
-        PeerCalls = new PeerCalls(this);
+        Background = new BackgroundRunner(Scope, Environment.Disk);
+        Peers = new(Settings, setup.Peers.Resolve) { Courier = setup.Peers.Courier };
+        PeerCalls = new PeerCalls(Group, Peers, Scope);
         Log = new ReplicatedLog(this);
-        Metrics = new NodeMetrics(this);
+        Users = ofDefault?.Users ?? new NodeUsers(Log, View, WhenServing);
+        Control = new MemberControl(Log.Actors, View, Log.Requests, Scope.WhenStopped);
+        Maintenance = new LogMaintenance(Log.Actors, View, Log.Requests, Scope, UpkeepTime, Settings.Requests.Timeout);
+        Metrics = new NodeMetrics(Name, ofDefault?.Metrics, DefineMetrics);
         Scope.OnStop(Metrics.Dispose);
-        _stall = new ApplyStall(View, () => (IsDefault ? node.StepAsideAsync() : StepAsideAsync()).Observe("stepping aside", Scope.Log));
+        Func<Task> stepAside = IsDefault ? node.StepAsideAsync : Control.StepAsideAsync;
+        _stall = new ApplyStall(View, () => stepAside().Observe("stepping aside", Scope.Log));
     }
 
     public LocalNode Node { get; }
@@ -68,14 +87,26 @@ internal sealed class Replica : IReplica
 
     public bool IsDefault => Scope.Space is null;
 
-    /// <summary>A simulated node has no folder, remoting or gossip.</summary>
-    public bool IsSimulated => Setup.Claim is null;
+    public NodePlatform Environment => Node.Environment;
+
+    /// <summary>Times scrubs, repairs and the sleep of spaces.</summary>
+    public TimeProvider UpkeepTime => Environment.UpkeepTime;
+
+    public ReplicaGroup Group { get; }
+
+    public NodeUsers Users { get; }
+
+    public MemberControl Control { get; }
+
+    public LogMaintenance Maintenance { get; }
+
+    public NodeCapacity Capacity => Log.Admission.Capacity;
 
     /// <summary>The state that the log's actors publish.</summary>
-    public NodeView View => Log.View;
+    public NodeView View { get; }
 
     /// <summary>The addresses of the other members.</summary>
-    public PeerDirectory Peers => Log.Peers;
+    public PeerDirectory Peers { get; }
 
     public PeerCalls PeerCalls { get; }
 
@@ -83,42 +114,32 @@ internal sealed class Replica : IReplica
 
     PayloadSlabs IReplica.Slabs => Log.Requests.Slabs;
 
-    /// <summary>The members in the latest configuration of the log; empty until the log is read.</summary>
-    public Configuration Members => View.Member.Configuration;
+    public Configuration Members => Group.Members;
 
-    /// <summary>The ID from the journal. Until there is one, a stable hash of the cluster's name and its members' names.</summary>
-    public ulong ClusterId => View.ClusterId is not 0 and var recorded ? recorded : _clusterIdFromNames;
+    public ulong ClusterId => Group.ClusterId;
 
-    /// <summary>Completes once a linearizable read is confirmed. Faults if the replica stops first.</summary>
-    public Task WhenServing { get; private set; } = new TaskCompletionSource().Task;
+    /// <inheritdoc cref="ReplicatedLog.WhenServing"/>
+    public Task WhenServing => Log.WhenServing;
 
     /// <summary>Completes when the actors have stopped, and another process may take the folder.</summary>
     public Task WhenTerminated { get; private set; } = new TaskCompletionSource().Task;
 
-    /// <summary>Whether this replica has just stepped aside. It is then about to stop, or cannot keep up, and should not lead.</summary>
-    public bool IsAside => Environment.TickCount64 < Volatile.Read(ref _asideUntilMs);
-
-    /// <summary>False while the log of a node that has just started may hold changes of users that it has not applied.</summary>
-    public bool KnowsUsers =>
-        Node.Default.WhenServing.IsCompletedSuccessfully || View.Auth.WhenRecovered is { IsCompletedSuccessfully: true, Result: true };
-
-    /// <summary>Whether causes of failures are shown without a login.</summary>
-    public bool ShowsCauses => !View.Auth.Current.State.IsEnabled && KnowsUsers;
-
-    /// <summary>A member's ID in etcd's API. If the configuration lacks the member, the ID of an initial member of that name.</summary>
-    public ulong MemberId(NodeId member) => Members.Find(member)?.Id ?? MemberInfo.FounderId(member);
+    public ulong MemberId(NodeId member) => Group.MemberId(member);
 
     /// <summary>Only <see cref="LocalNode.Start"/> calls this.</summary>
     public void Start()
     {
+        var release = Background.Add(
+            new("the release of buffers", TaskRole.ServingReplica, Maintenance.ReleaseBuffersAsync) { First = NextRun.WhenWoken });
+        View.Buffers.ReleaseNeeded += release.Wake;
+        Background.Add(BackgroundTask.Every(TimeSpan.FromSeconds(1), "the note of the applied entry", TaskRole.Replica, Log.Mark.Update));
         foreach (var feature in Node.Features)
         {
             feature.Start(this);
         }
 
         Log.Start();
-        WhenTerminated = Setup.Claim is { } claim ? ReleaseAsync(claim) : Scope.WhenStopped;
-        WhenServing = Log.WaitUntilServingAsync();
+        WhenTerminated = ReleaseAsync();
         PeerCalls.Open();
         Background.Start(WhenServing);
     }
@@ -128,6 +149,10 @@ internal sealed class Replica : IReplica
 
     /// <summary>Lets a starting feature keep the folder locked after the actors have stopped, until it has closed its files.</summary>
     public void HoldFolder(Func<Task> whenClosed) => _folderUsers.Add(whenClosed);
+
+    public bool TryParse(
+        ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Answer? refusal) =>
+        Log.Admission.TryParse(bytes, out command, out refusal);
 
     /// <summary>Executes a client's command. A feature sends its own commands to <see cref="Log"/>.</summary>
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
@@ -151,31 +176,18 @@ internal sealed class Replica : IReplica
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) =>
         Log.ReadAsync(query, level, cancellationToken);
 
-    /// <summary>Completes when <see cref="View"/> shows everything that a read at this level would see.</summary>
     public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
-        Log.Requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
+        Log.CatchUpAsync(level, cancellationToken);
 
-    /// <summary>Catches up with the leader. A replica that has lost its leader catches up only with its local state.</summary>
-    public Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(
-        View.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
-
-    /// <summary>Transfers leadership if this replica is the leader and there is another voter.</summary>
-    public async Task StepAsideAsync()
-    {
-        Volatile.Write(ref _asideUntilMs, Environment.TickCount64 + StaysAsideMs);
-        if (View.Member.Leader == Name && Members.Voters.Count > 1)
-        {
-            await Log.TransferLeadershipAsync(null);
-        }
-    }
+    public Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) => Log.CatchUpAsync(cancellationToken);
 
     /// <summary>The current status, without waiting for an actor or another member.</summary>
     public NodeStatus Status()
     {
         var status = View.Status(System.Scheduler.HighResMonotonicClock);
-        var withCauses = ShowsCauses;
+        var withCauses = Users.ShowsCauses;
         var ofNode = withCauses ? Node.Checkup.Last.Warnings : Node.Checkup.Last.PublicWarnings;
-        var ofLog = status.Warnings.Concat(Log.Admission.Capacity.Warnings());
+        var ofLog = status.Warnings.Concat(Log.Warnings());
         return status with { Warnings = [.. ofLog, .. ofNode, .. Warnings(withCauses), .. Background.Warnings(withCauses)] };
     }
 
@@ -190,14 +202,23 @@ internal sealed class Replica : IReplica
         .. View.Damage.Problem is { } problem ? [$"{problem}, and is not repaired yet"] : Array.Empty<string>(),
     ];
 
+    private IEnumerable<Metric> DefineMetrics() => new LogMetrics(Settings, View, Log.Requests, Node.Checkup, System.Scheduler)
+        .Define(Metrics.Grpc, Metrics.Http, () => Status().Warnings.Count)
+        .Concat(Node.Features.SelectMany(feature => feature.Metrics(this)));
+
     /// <summary>This is not a termination callback, because Akka.NET does not wait for those.</summary>
-    private async Task ReleaseAsync(IDisposable claim)
+    private async Task ReleaseAsync()
     {
-        using (claim)
+        using (Setup.Claim)
         using (Setup.Snapshots.Stores)
         {
-            await Log.Mark!.RunAsync(Scope.WhenStopped);
-            await Background.WhenFilesRestAsync();
+            await Environment.Disk.RunAsync(async () =>
+            {
+                await Scope.WhenStopped;
+                Log.Mark.Update();
+                Log.Mark.Close();
+            });
+            await Background.WhenFilesRestAsync(UpkeepTime);
             await Task.WhenAll(_folderUsers.Select(whenClosed => whenClosed()));
         }
     }

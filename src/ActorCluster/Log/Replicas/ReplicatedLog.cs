@@ -15,69 +15,39 @@ namespace ActorCluster;
 /// <summary>A node's replica of one Raft log: admission, pending requests, the member's actors and their state. Thread-safe.</summary>
 internal sealed class ReplicatedLog : IReplica
 {
-    private const int SnapshotPollMs = 100;
-
-    private readonly Replica _replica;
+    private readonly ReplicaSetup _setup;
+    private readonly NodeFault _fault;
+    private readonly JournalRepair _repair;
     private readonly MemberParts _parts;
-    private IActorRef _member = ActorRefs.Nobody;
+    private readonly TaskCompletionSource<Task> _firstRead = new();
+    private volatile string? _bootstrapObstacle;
 
     /// <summary>Accepts requests at once. They wait until <see cref="Start"/>.</summary>
     public ReplicatedLog(Replica replica)
     {
-        _replica = replica;
-        var (settings, scope, peers, random, snapshots) = replica.Setup;
-        var fault = replica.Fault;
-        var lookup = replica.Setup.Lookup;
-        View = new NodeView(settings.Name)
-        {
-            SpaceName = scope.Space,
-            KeyCacheBytes = settings.Store.HeapBytes,
-            Auth = replica.IsDefault ? new() : new((replica.Node.Default.View.Auth, scope.Space!)),
-            Damage = new() { IsRepairable = settings.Repair.IsAutomatic },
-        };
-        Requests = new InFlightRequests(settings, View, System.Scheduler, replica.Setup.Wake);
-        Disk = replica.IsSimulated
-            ? null
-            : new(View, () => DiskSpace.Of(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight };
-        Admission = new LogAdmission(replica, View, Requests, Disk);
+        _setup = replica.Setup;
+        _fault = replica.Fault;
+        var settings = replica.Settings;
+        var scope = replica.Scope;
+        var environment = replica.Environment;
+        View = replica.View;
+        WhenServing = _firstRead.Task.Unwrap();
+        Actors = new(scope);
+        Requests = new InFlightRequests(settings, View, scope.System.Scheduler, environment.Wake);
         scope.OnStop(() => Requests.Close(Failures.Stopped()));
-        var stopping = new CancellationTokenSource();
-        scope.OnStop(stopping.Cancel);
-        var bootstrap = new BootstrapParts(settings, fault, peers.Resolve, lookup, stopping.Token)
-        {
-            ShowObstacle = text => View.BootstrapObstacle = text,
-            RestoreSideData = RestoreSideData,
-        };
-        var start = ProcessStart.Draw(random);
-        var repair = new JournalRepair(replica);
-        EntryFiles? entries = SegmentLogs.Of(System) is { } logs
-            ? new(logs, settings.Replica?.PersistenceId ?? SegmentLogs.DefaultId)
-            : null;
-        snapshots.Entries = entries;
-        _parts = new MemberParts(
-            settings,
-            View,
-            fault,
-            Requests,
-            random,
-            isReread => ActorProps.Of(() => new JournalActor(Bootstrap, start, settings, fault, isReread, View.Writes) { Files = entries }),
-            files => ActorProps.Of(() => new StateMachineActor(replica.Node.Operations, View, Requests, fault, settings.Snapshot, files)),
-            snapshots,
-            peers.Resolve,
-            peers.Watcher)
-        {
-            Peers = new(settings, peers.Resolve) { Courier = peers.Courier },
-            Lookup = lookup is null ? null : asked => lookup(asked, stopping.Token),
-            RepairJournal = (damaged, journal) => repair.RunAsync(damaged, journal, stopping.Token).Observe("a repair", scope.Log),
-            Mark = replica.IsSimulated ? null : new AppliedMark(settings.DataDirectory, View, System.Log),
-        };
-
-        Props Bootstrap(Guid dataId, IActorRef member) => ActorProps.Of(() => new BootstrapActor(bootstrap, dataId, member));
+        Disk = new(View, () => environment.Disk.SpaceOf(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight };
+        Admission = AdmissionOf(replica);
+        Time = environment.UpkeepTime;
+        _repair = new JournalRepair(settings, replica.PeerCalls, Actors, _fault, scope, environment.UpkeepTime);
+        replica.PeerCalls.Answer(JournalRepair.Entries, (wanted, _) => _repair.OfferAsync(wanted));
+        _parts = PartsOf(replica);
     }
 
-    public NodeId Name => _replica.Name;
+    public NodeId Name => View.Name;
 
     public NodeView View { get; }
+
+    public LogActors Actors { get; }
 
     public InFlightRequests Requests { get; }
 
@@ -85,117 +55,66 @@ internal sealed class ReplicatedLog : IReplica
 
     PayloadSlabs IReplica.Slabs => Requests.Slabs;
 
-    public PeerDirectory Peers => _parts.Peers;
+    public AppliedMark Mark => _parts.Mark;
 
-    public AppliedMark? Mark => _parts.Mark;
+    public DiskReserve Disk { get; }
 
-    /// <summary>Null for a simulated node.</summary>
-    public DiskReserve? Disk { get; }
+    public ISnapshotFolder Snapshots => _setup.Snapshots;
 
-    public ISnapshotFolder Snapshots => _replica.Setup.Snapshots;
-
-    public ActorSelection StateMachine => System.ActorSelection(_member.Path / "machine");
-
-    public ActorSelection SnapshotActor => System.ActorSelection(_member.Path / "snapshots");
-
-    public ActorSelection Role => System.ActorSelection(_member.Path / "role");
+    /// <summary>Completes once a linearizable read is confirmed. Faults if the replica stops first.</summary>
+    public Task WhenServing { get; }
 
     public SpareState Spare { get; } = new();
 
     /// <summary>Whether the files were checked since this replica's start.</summary>
     public bool HasScrubbed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 
-    /// <summary>Times the repairs. Only a simulation replaces it: a test's clock must not start scrubs.</summary>
-    public TimeProvider Time => _replica.IsSimulated ? _replica.Time : TimeProvider.System;
+    public TimeProvider Time { get; }
 
     public long NowMs => (long)Time.GetElapsedTime(0).TotalMilliseconds;
 
-    private ActorSystem System => _replica.System;
+    public Task DelayAsync(int milliseconds, CancellationToken cancellationToken) =>
+        Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancellationToken);
 
     /// <summary>Starts the actors. Subscribe to their notifications first.</summary>
     public void Start()
     {
-        View.Replica = this;
-        _member = _replica.Scope.ActorOf(ActorProps.Of(() => new MemberActor(_parts)).WithDispatcher(BlockingThreads.Dispatcher), "raft");
+        Actors.Start(_parts);
+        _firstRead.SetResult(WaitUntilServingAsync());
     }
+
+    public IEnumerable<string> Warnings() =>
+    [
+        .. new[] { _bootstrapObstacle, _repair.Loss ?? Mark.Loss, _repair.Damage }.OfType<string>(),
+        .. _setup.StartWarnings,
+        .. Admission.Capacity.Warnings(),
+    ];
 
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>
         Admission.TryParse(command, out var parsed, out var refusal)
             ? Admission.ExecuteAsync(parsed, cancellationToken)
             : Task.FromResult(refusal);
 
+    public Task<Answer> ContinueAsync(ReadOnlyMemory<byte> command, bool obeysKeyQuota, CancellationToken cancellation)
+    {
+        if (!Admission.TryParse(command, out var parsed, out var refusal))
+        {
+            return Task.FromResult(refusal);
+        }
+
+        var ofKeys = obeysKeyQuota ? parsed.FindLimits() & Limits.Keys : Limits.None;
+        return Admission.Capacity.ExecuteAsync(parsed, OperationCost.ContinuesWork.LimitsFor(command.Length) | ofKeys, cancellation);
+    }
+
     public Task<ReadAnswer> ReadAsync(Query query, ReadDemand level, CancellationToken cancellationToken) => level.Error is { } error
         ? Task.FromException<ReadAnswer>(new ArgumentException(error, nameof(level)))
         : Requests.ReadAsync(new ReadRequest(query, level), cancellationToken);
 
-    public Task DelayAsync(int milliseconds, CancellationToken cancellationToken) =>
-        Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancellationToken);
+    public Task<ReadAnswer> CatchUpAsync(ReadDemand level, CancellationToken cancellationToken) =>
+        Requests.ReadAsync(new ReadRequest(null, level), cancellationToken);
 
-    /// <inheritdoc cref="StateControl.Pause"/>
-    public async Task<LogIndex> PauseAsync(CancellationToken cancellationToken)
-    {
-        var pause = new StateControl.Pause();
-        StateMachine.Tell(pause);
-
-        // WaitAsync would pass through the thread pool, which seeded runs cannot order.
-        using var cancelled = cancellationToken.Register(() => pause.Taken.TrySetCanceled(cancellationToken));
-        return await pause.Taken.Task;
-    }
-
-    /// <summary>Begins to transfer leadership, without waiting for the outcome.</summary>
-    public void RequestTransfer() => _member.Tell(new TransferRequest(null), ActorRefs.NoSender);
-
-    /// <inheritdoc cref="StateControl.Snapshot"/>
-    public void RequestSnapshot(LogIndex through, long? rewriteBytes = null) =>
-        StateMachine.Tell(new StateControl.Snapshot(through, rewriteBytes));
-
-    /// <summary>Writes a snapshot now, after an entry that changes nothing. False without a majority, or if the disk fails.</summary>
-    public async Task<bool> SnapshotAsync(long? rewriteBytes = null, bool dropsTail = false)
-    {
-        var nothing = CommandBytes.Of(System.Scheduler.Now, new Machine.Wire.Operation { Txn = new() });
-        if (await Requests.ExecuteAsync(nothing, CancellationToken.None, isStrict: true) is not { Failure: null, Index: var index })
-        {
-            return false;
-        }
-
-        (View.DropsTail, View.HasSnapshotFailed) = (dropsTail, false);
-        while (View.Member.Snapshot.Value < index && View is { HasSnapshotFailed: false, Damage.Fatal: null }
-            && !_replica.Scope.WhenStopped.IsCompleted)
-        {
-            RequestSnapshot(new(index), rewriteBytes);
-            await DelayAsync(SnapshotPollMs, CancellationToken.None);
-        }
-
-        // The snapshot actor deletes the replaced files before it replies.
-        await SnapshotActor.Ask(new Identify(index), _replica.IsSimulated ? null : _replica.Settings.Requests.Timeout);
-        View.DropsTail = false;
-        return View.Member.Snapshot.Value >= index;
-    }
-
-    /// <inheritdoc cref="PurgeJournal"/>
-    public Task<bool> PurgeJournalAsync(LogIndex through, TimeSpan timeout) =>
-        System.ActorSelection($"{_member.Path}/journal*").Ask<bool>(new PurgeJournal(through), timeout);
-
-    public async Task<TransferAnswer> TransferLeadershipAsync(NodeId? to)
-    {
-        var request = new TransferRequest(to);
-        _member.Tell(request, ActorRefs.NoSender);
-        var answered = AnswerAsync();
-        return await Task.WhenAny(answered, _replica.Scope.WhenStopped) == answered
-            ? await answered
-            : new TransferAnswer(TransferOutcome.NotTaken, null, View.Member.Term);
-
-        // WhenAny would follow the request's own task on the thread pool, and so leave the context of a seeded run.
-        async Task<TransferAnswer> AnswerAsync() => await request.Task;
-    }
-
-    public Task<MembershipAnswer> ChangeAsync(ConfigurationChange change, CancellationToken cancellationToken)
-    {
-        var request = new ChangeRequest(change);
-        Requests.Watch(request);
-        _member.Tell(request, ActorRefs.NoSender);
-        return cancellationToken.CanBeCanceled ? request.Task.WaitAsync(cancellationToken) : request.Task;
-    }
+    public Task<ReadAnswer> CatchUpAsync(CancellationToken cancellationToken) => CatchUpAsync(
+        View.Member.Leader is null && WhenServing.IsCompleted ? Consistency.Local : Consistency.Linearizable, cancellationToken);
 
     public async Task WaitUntilServingAsync()
     {
@@ -203,25 +122,73 @@ internal sealed class ReplicatedLog : IReplica
         {
             try
             {
-                await _replica.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
+                await CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
                 return;
             }
-            catch (ReadUnavailableException) when (!_replica.Scope.WhenStopped.IsCompleted && _replica.Fault.Failure is null)
+            catch (ReadUnavailableException) when (!_setup.Scope.WhenStopped.IsCompleted && _fault.Failure is null)
             {
                 // No majority yet: the other members may still be starting. The next read waits for one again.
             }
-            catch (ReadUnavailableException) when (_replica.Fault.Failure is { } failure)
+            catch (ReadUnavailableException) when (_fault.Failure is { } failure)
             {
                 throw new ReadUnavailableException($"{Name} stopped before it served: {failure.What}");
             }
         }
     }
 
-    private void RestoreSideData(IEnumerable<SideRecord> records, Configuration founders)
+    private LogAdmission AdmissionOf(Replica replica)
     {
-        foreach (var feature in _replica.Node.Features.OfType<IDataBesideLog>())
+        var node = replica.Node;
+        var formats = new FormatGate(
+            replica.PeerCalls,
+            () => View.Counts?.AgreedFormat ?? 0,
+            () => CatchUpAsync(Consistency.Linearizable, CancellationToken.None),
+            agreement => Requests.ExecuteAsync(CommandBytes.Of(node.Time.GetUtcNow(), agreement), CancellationToken.None, isStrict: true))
         {
-            feature.Restore(_replica, records, founders);
-        }
+            Cluster = replica.IsDefault ? null : node.Default.Formats,
+        };
+        var room = new StorageLimits(
+            Disk,
+            () => node.Checkup.Heap?.Problem,
+            _setup.QuotaBytes is { } quota ? new(View.SpaceName!, quota, View, Requests.BytesInFlight) : null,
+            new(replica.Settings.Keys.QuotaBytes, Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null));
+        return new(replica.Settings, View, node.Operations, Requests, formats, room);
+    }
+
+    private MemberParts PartsOf(Replica replica)
+    {
+        var (settings, scope, peers, snapshots, _) = _setup;
+        var environment = replica.Environment;
+        var disk = environment.Disk;
+        var besideLog = replica.Node.Features.OfType<IDataBesideLog>().ToList();
+        var stopping = new CancellationTokenSource();
+        scope.OnStop(stopping.Cancel);
+        var bootstrap = new BootstrapParts(settings, _fault, peers.Resolve, _setup.Lookup, stopping.Token)
+        {
+            ShowObstacle = text => _bootstrapObstacle = text,
+            RestoreSideData = (records, founders) => besideLog.ForEach(feature => feature.Restore(replica, records, founders)),
+        };
+        var start = ProcessStart.Draw(environment.Random);
+        EntryFiles? entries = SegmentLogs.Of(scope.System) is { } logs
+            ? new(logs, settings.Replica?.PersistenceId ?? SegmentLogs.DefaultId)
+            : null;
+        snapshots.Entries = entries;
+        return new(settings, View, _fault, Requests, environment.Random, Journal, StateMachine, snapshots, peers.Resolve, peers.Watcher)
+        {
+            Peers = replica.Peers,
+            Lookup = _setup.Lookup is { } lookup ? asked => lookup(asked, stopping.Token) : null,
+            RepairJournal = (damaged, journal) => _repair.RunAsync(damaged, journal, stopping.Token).Observe("a repair", scope.Log),
+            Mark = new AppliedMark(settings.DataDirectory, disk.OpenNote, View, scope.System.Log),
+            Limits = new(environment.MaxBacklogBytes, members => besideLog.TrueForAll(feature => feature.MayAddVoter(replica, members))),
+            PutSnapshotsAside = newest => disk.PutSnapshotsAside(settings, newest),
+        };
+
+        Props Bootstrap(Guid dataId, IActorRef member) => ActorProps.Of(() => new BootstrapActor(bootstrap, dataId, member));
+
+        Props Journal(bool isReread) =>
+            ActorProps.Of(() => new JournalActor(Bootstrap, start, settings, _fault, isReread, View.Writes) { Files = entries });
+
+        Props StateMachine(IActorRef files) => ActorProps.Of(() =>
+            new StateMachineActor(replica.Node.Operations, View, Requests, _fault, settings.Snapshot, files, this, disk.ReadersOf));
     }
 }

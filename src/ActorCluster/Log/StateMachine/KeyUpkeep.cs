@@ -9,6 +9,7 @@ namespace ActorCluster.StateMachine;
 /// <param name="self">The state machine's actor, which receives <see cref="Slice"/> while a compaction runs.</param>
 internal sealed class KeyUpkeep(NodeView view, IActorRef self)
 {
+    private readonly NodeView.KeysWriter _shown = new(view);
     private TaskCompletionSource? _compacted;
     private bool _isSliceSent;
 
@@ -41,7 +42,7 @@ internal sealed class KeyUpkeep(NodeView view, IActorRef self)
         }
 
         _compacted ??= keys.IsCompactionWaiting ? new(TaskCreationOptions.RunContinuationsAsynchronously) : null;
-        view.KeySpace = new KeySpace(keys.Bytes, keys.Alarms)
+        _shown.KeySpace = new KeySpace(keys.Bytes, keys.Alarms)
         {
             IsCompactionWaiting = keys.IsCompactionWaiting,
             WhenCompacted = _compacted?.Task ?? Task.CompletedTask,

@@ -13,9 +13,10 @@ namespace ActorCluster.StateMachine;
 /// <summary>Keeps this node's lease deadlines. While the node is leader, it proposes to end the leases that have expired.</summary>
 /// <param name="view">Has the deadlines, and says whether this node leads.</param>
 /// <param name="requests">Takes the proposals.</param>
+/// <param name="log">Takes the proposals that need an agreed log format.</param>
 /// <param name="scheduler">Provides the time.</param>
 /// <param name="self">The state machine's actor, which receives <see cref="Look"/> while there are leases.</param>
-internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, IScheduler scheduler, IActorRef self)
+internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, IReplica log, IScheduler scheduler, IActorRef self)
 {
     public const long LeaseBytes = 256;
 
@@ -90,7 +91,7 @@ internal sealed class LeaseExpiry(NodeView view, InFlightRequests requests, ISch
     {
         if (_advancing is not { IsCompleted: false } && _aging.Next(now) is { } advance)
         {
-            _advancing = view.Replica?.ExecuteAsync(CommandBytes.Of(scheduler.Now, TimeKinds.ToWire(advance)), CancellationToken.None);
+            _advancing = log.ExecuteAsync(CommandBytes.Of(scheduler.Now, TimeKinds.ToWire(advance)), CancellationToken.None);
         }
     }
 

@@ -16,10 +16,6 @@ internal sealed class ReaderThreads(IActorContext context)
     private readonly TaskFactory _brief = BlockingThreads.Limited(Math.Clamp(Environment.ProcessorCount, 4, 16));
     private MessageDispatcher? _scans;
 
-    /// <summary>Null under a test's or a seeded run's scheduler, where no other thread may run.</summary>
-    public static ReaderThreads? Of(IActorContext context) =>
-        context.System.Scheduler is SleepingScheduler && context.System.Dispatchers.HasDispatcher(Dispatcher) ? new(context) : null;
-
     public void Run(Action read, bool isBrief)
     {
         if (isBrief)

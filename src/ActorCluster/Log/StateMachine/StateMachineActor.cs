@@ -20,14 +20,23 @@ namespace ActorCluster.StateMachine;
 /// <param name="fault">Stops the node.</param>
 /// <param name="settings">When a snapshot is due.</param>
 /// <param name="files">Writes and reads snapshots.</param>
+/// <param name="log">Admits the commands that advance the leases' clock.</param>
+/// <param name="readersOf">Provides the threads for queries.</param>
 internal sealed class StateMachineActor(
-    OperationCatalog operations, NodeView view, InFlightRequests requests, NodeFault fault, SnapshotSettings settings, IActorRef files)
-    : UntypedActor
+    OperationCatalog operations,
+    NodeView view,
+    InFlightRequests requests,
+    NodeFault fault,
+    SnapshotSettings settings,
+    IActorRef files,
+    IReplica log,
+    Func<IActorContext, ReaderThreads?> readersOf) : UntypedActor
 {
+    private readonly NodeView.MachineWriter _shown = new(view);
     private readonly SnapshotPump _pump = new(settings, Context.System.Scheduler, Context.Self, files);
-    private readonly WaitingReads _reads = new(view, requests.MaxAnswerBytes, ReaderThreads.Of(Context));
+    private readonly WaitingReads _reads = new(view, requests.MaxAnswerBytes, readersOf(Context));
     private readonly KeyUpkeep _keys = new(view, Context.Self);
-    private readonly LeaseExpiry _leases = new(view, requests, Context.System.Scheduler, Context.Self);
+    private readonly LeaseExpiry _leases = new(view, requests, log, Context.System.Scheduler, Context.Self);
     private readonly BatchNotifier _news = new(LogScope.Of(Context).Events);
     private readonly Queue<object> _waiting = [];
     private readonly ITimeProvider _clock = Context.System.Scheduler;
@@ -44,9 +53,8 @@ internal sealed class StateMachineActor(
         try
         {
             Handle(message);
-            view.SnapshotInProgress = _pump.InProgress;
-            view.CacheBytes = _state.CacheBytes;
-            view.BufferBudget?.Report(view);
+            _shown.SnapshotInProgress = _pump.InProgress;
+            view.Buffers.Report(view.Member.LogBytes, _state.CacheBytes);
         }
         catch (DamagedFileException damage) when (view.Damage.IsRepairable && view.Member.Configuration.Members.Count != 1)
         {
@@ -129,7 +137,9 @@ internal sealed class StateMachineActor(
                 GoOn();
                 break;
             case StateControl.Replace(var info, var state):
-                (view.Damage.Fatal, view.Damage.Found, view.HasSnapshotFailed) = (null, null, false);
+                view.Damage.Fatal = null;
+                view.Damage.Found = null;
+                _shown.SnapshotEnded(hasFailed: false);
                 Sender.Tell(Akka.Done.Instance);
                 Receive(new SnapshotMessage.Loaded(info, state));
                 break;
@@ -164,7 +174,7 @@ internal sealed class StateMachineActor(
                 _pump.BlockWritten();
                 break;
             case SnapshotMessage.Ended ended:
-                view.HasSnapshotFailed = ended is { IsWritten: false, IsUnwanted: false };
+                _shown.SnapshotEnded(hasFailed: ended is { IsWritten: false, IsUnwanted: false });
                 _pump.Ended();
                 if (ended is { IsWritten: false, IsUnwanted: false })
                 {
@@ -222,7 +232,8 @@ internal sealed class StateMachineActor(
         _state.Context.Heap.MoveTo(null);
         state.Context.Heap.MoveTo(view.Heap);
         (_state, _term) = (state, state.Applied.Term);
-        (view.Counts, view.Damage.OfStore) = (state.Counts, null);
+        _shown.Counts = state.Counts;
+        view.Damage.OfStore = null;
         view.Auth.Show(state.Auth);
         view.QuerySignals.Replaced();
         _keys.Adopt(state.Keys);
@@ -252,7 +263,7 @@ internal sealed class StateMachineActor(
 
     private void SayWhatIsApplied()
     {
-        view.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value) { UnixMs = _state.NowUnixMs };
+        _shown.Machine = new NodeView.MachinePart(_state.Applied, _state.Revision.Value) { UnixMs = _state.NowUnixMs };
         _keys.Publish(_state.Keys);
         _leases.CatchUp();
         _news.Publish(_state);

@@ -15,54 +15,73 @@ internal sealed class BufferBudget(long maxBytes)
     /// <summary>A snapshot leaves a short tail, so freeing less is not worth one.</summary>
     private const long MinShareBytes = 384 << 10;
 
-    private readonly ConcurrentDictionary<NodeView, Action> _releases = [];
+    private readonly ConcurrentDictionary<Share, bool> _shares = [];
     private long _bytes;
     private int _count;
 
     /// <summary>The buffers of a single log are bounded by its own settings.</summary>
     private bool IsExceeded => Volatile.Read(ref _bytes) > maxBytes && Volatile.Read(ref _count) > 1;
 
+    private bool IsOverrun => Volatile.Read(ref _bytes) / 2 > maxBytes;
+
+    /// <summary>The shares that are not larger than this use at most half of the budget together.</summary>
+    private long FairShareBytes => Math.Max(MinShareBytes, maxBytes / 2 / Math.Max(1, Volatile.Read(ref _count)));
+
     /// <summary>A snapshot frees too little of a shorter log.</summary>
-    public static bool IsWorthSnapshot(NodeView view) => view.Member.LogBytes > MinShareBytes / 4;
+    public static bool IsWorthSnapshot(long logBytes) => logBytes > MinShareBytes / 4;
 
-    /// <param name="view">A replica's use.</param>
-    /// <param name="release">Asks the replica to free its buffers. It must not block.</param>
-    public void Add(NodeView view, Action release)
+    public Share Join()
     {
-        _releases[view] = release;
+        var share = new Share(this);
+        _shares[share] = true;
         Interlocked.Increment(ref _count);
+        return share;
     }
 
-    public void Remove(NodeView view)
+    /// <summary>One replica's use.</summary>
+    public sealed class Share(BufferBudget budget)
     {
-        _releases.TryRemove(view, out _);
-        Interlocked.Decrement(ref _count);
-        Report(view);
-    }
+        private readonly Lock _gate = new();
+        private long _bytes;
+        private long _cacheBytes;
+        private volatile bool _hasLeft;
 
-    /// <summary>Takes a replica's current use. Its log counts twice, because the state has a copy of the newest events.</summary>
-    public void Report(NodeView view)
-    {
-        lock (view.Heap)
-        {
-            var bytes = _releases.ContainsKey(view) ? (2 * view.Member.LogBytes) + view.CacheBytes : 0;
-            Interlocked.Add(ref _bytes, bytes - view.BufferBytes);
-            view.BufferBytes = bytes;
-        }
+        /// <summary>Asks the replica to free its buffers. A handler must not block.</summary>
+        public event Action? ReleaseNeeded;
 
-        if (IsExceeded)
+        public bool IsLarge => budget.IsExceeded && Volatile.Read(ref _bytes) > budget.FairShareBytes;
+
+        /// <summary>Whether the replica must pause its writes, because snapshots do not keep up. Those that use little go on.</summary>
+        public bool IsOverrun => budget.IsOverrun && IsLarge;
+
+        /// <summary>Takes the current use. The log counts twice, because the state has a copy of the newest events.</summary>
+        /// <param name="logBytes">The weight of the entries in memory.</param>
+        /// <param name="cacheBytes">The size of the state's caches; null if it has not changed.</param>
+        public void Report(long logBytes, long? cacheBytes = null)
         {
-            foreach (var (_, release) in _releases.Where(each => IsLarge(each.Key)))
+            lock (_gate)
             {
-                release();
+                _cacheBytes = cacheBytes ?? _cacheBytes;
+                var bytes = _hasLeft ? 0 : (2 * logBytes) + _cacheBytes;
+                Interlocked.Add(ref budget._bytes, bytes - _bytes);
+                _bytes = bytes;
+            }
+
+            if (budget.IsExceeded)
+            {
+                foreach (var (share, _) in budget._shares.Where(each => each.Key.IsLarge))
+                {
+                    share.ReleaseNeeded?.Invoke();
+                }
             }
         }
+
+        public void Leave()
+        {
+            _hasLeft = true;
+            budget._shares.TryRemove(this, out _);
+            Interlocked.Decrement(ref budget._count);
+            Report(0);
+        }
     }
-
-    /// <summary>Whether a replica must pause its writes, because snapshots do not keep up. Those that use little go on.</summary>
-    public bool IsOverrunBy(NodeView view) => Volatile.Read(ref _bytes) / 2 > maxBytes && IsLarge(view);
-
-    /// <summary>Those that are not large use at most half of the budget together.</summary>
-    public bool IsLarge(NodeView view) =>
-        IsExceeded && view.BufferBytes > Math.Max(MinShareBytes, maxBytes / 2 / Math.Max(1, Volatile.Read(ref _count)));
 }

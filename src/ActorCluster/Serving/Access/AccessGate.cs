@@ -20,24 +20,33 @@ internal sealed class AccessGate
 {
     private static readonly TimeSpan SecondLookWithin = TimeSpan.FromSeconds(1);
 
-    private readonly Replica _default;
-    private readonly Replica _replica;
+    private readonly NodeUsers _users;
     private readonly AuthView _view;
+    private readonly IReplica _replica;
+    private readonly OperationCatalog _operations;
+    private readonly string? _space;
 
-    public AccessGate(Replica replica)
+    /// <param name="users">The users of the whole node.</param>
+    /// <param name="view">Has the users as this space sees them.</param>
+    /// <param name="replica">Reads the data on which a permission depends.</param>
+    /// <param name="operations">Declares the permission of each operation.</param>
+    /// <param name="logins">Shared by all spaces of the node.</param>
+    public AccessGate(NodeUsers users, NodeView view, IReplica replica, OperationCatalog operations, Logins logins)
     {
-        _default = replica.Node.Default;
+        _users = users;
+        _view = view.Auth;
+        _space = view.SpaceName;
         _replica = replica;
-        _view = replica.View.Auth;
-        var shared = replica.IsDefault ? null : replica.Node.Default.Gate;
-        Passwords = shared?.Passwords ?? new Passwords(replica.Settings.Auth.BcryptCost);
-        Tokens = shared?.Tokens ?? new Tokens(replica.Settings.Auth.TokenTtl, replica.Time);
-        Logins = shared?.Logins ?? new Logins(Passwords, Tokens);
+        _operations = operations;
+        Logins = logins;
     }
 
-    public Passwords Passwords { get; }
+    /// <inheritdoc cref="NodeUsers.ShowsCauses"/>
+    public bool ShowsCauses => _users.ShowsCauses;
 
-    public Tokens Tokens { get; }
+    public Passwords Passwords => Logins.Passwords;
+
+    public Tokens Tokens => Logins.Tokens;
 
     public Logins Logins { get; }
 
@@ -48,9 +57,9 @@ internal sealed class AccessGate
     /// Whether requests pass unchecked. A node that has just started cannot know that authentication is off. Nor can a node without a
     /// leader, once the user root exists.
     /// </summary>
-    public bool IsOpen => _default.WhenServing.IsCompletedSuccessfully
+    public bool IsOpen => _users.AreConfirmed
         && _view.Current.State is { IsEnabled: false } state
-        && (_default.View.Member.Leader is not null || !state.Users.ContainsKey(AuthState.Root));
+        && (_users.HasLeader || !state.Users.ContainsKey(AuthState.Root));
 
     /// <summary>Whether this request passes unchecked.</summary>
     public bool IsOpenTo(HttpContext context) => (IsOpen && !BarredRequest.Is(context)) || OwnCaller.HasSent(context);
@@ -63,7 +72,7 @@ internal sealed class AccessGate
 
     /// <summary>Whether an answer must leave out causes of failures and URLs of services: they can quote data or hold keys.</summary>
     public bool HidesDetails(HttpContext context) =>
-        !_replica.ShowsCauses && !OwnCaller.HasSent(context) && !(MayReadAll(context) && _replica.KnowsUsers);
+        !ShowsCauses && !OwnCaller.HasSent(context) && !(MayReadAll(context) && _users.AreKnown);
 
     /// <summary>The same for details of this space alone, which its administrator sees too.</summary>
     public bool HidesSpaceDetails(HttpContext context) => HidesDetails(context) && GrantsOf(context) is not { AdministersSpace: true };
@@ -84,7 +93,7 @@ internal sealed class AccessGate
         await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
         {
             var login = await Logins.OfAsync(context, certificate, auth.State);
-            SpaceChoice.Confirm(context, auth, login.User, _replica.Scope.Space);
+            SpaceChoice.Confirm(context, auth, login.User, _space);
             var caller = CallerOf(login, auth, context);
             await (caller.Grants.IsRoot ? default : check(caller));
             context.Features.Set(caller);
@@ -115,10 +124,10 @@ internal sealed class AccessGate
     /// <summary>Which spaces the response to a request may name. The request needs no login, and without one it sees none.</summary>
     public async ValueTask<Func<string, bool>> SpacesShownToAsync(HttpContext context, X509Certificate2? certificate)
     {
-        var auth = _default.View.Auth.Current;
+        var auth = _users.Current;
         if (!Checks(context, auth))
         {
-            var isShown = _default.KnowsUsers || OwnCaller.HasSent(context);
+            var isShown = _users.AreKnown || OwnCaller.HasSent(context);
             return _ => isShown;
         }
 
@@ -137,19 +146,19 @@ internal sealed class AccessGate
     /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
     public async ValueTask<ReadDemand> RefreshAsync(ReadDemand level, bool isDiagnosis, CancellationToken cancellation)
     {
-        level = !_replica.IsDefault ? Consistency.Local
+        level = _space is not null ? Consistency.Local
             : level.Consistency == Consistency.Linearizable ? level with { Consistency = Consistency.Lease }
             : level;
-        if (level.Consistency != Consistency.Lease && !_default.WhenServing.IsCompletedSuccessfully)
+        if (level.Consistency != Consistency.Lease && !_users.AreConfirmed)
         {
             // A local read waits for the disk.
-            await _default.CatchUpAsync(Consistency.Local, cancellation);
+            await _users.CatchUpAsync(Consistency.Local, cancellation);
             level = isDiagnosis || await _view.WhenRecovered ? level : Consistency.Lease;
         }
 
         if (level != Consistency.Local)
         {
-            await _default.CatchUpAsync(level, cancellation);
+            await _users.CatchUpAsync(level, cancellation);
         }
 
         return level;
@@ -196,7 +205,7 @@ internal sealed class AccessGate
 
     private Caller CallerOf(Login login, AppliedAuth auth, HttpContext context) => auth.ExclusionOf(login.User) is { } reason
         ? throw AccessRefusedException.Denied(reason)
-        : new(login, auth, _replica, _replica.Node.Operations, context.RequestAborted);
+        : new(login, auth, _replica, _operations, context.RequestAborted);
 
     /// <summary>A refusal gets a second look if this node may not yet have applied what was just granted at another.</summary>
     private async ValueTask JudgeAsync(HttpContext context, bool mayBeBehind, Func<AppliedAuth, ValueTask> judge)
@@ -207,10 +216,10 @@ internal sealed class AccessGate
         {
             await (Checks(context, auth) ? judge(auth) : default);
         }
-        catch (AccessRefusedException) when (mayBeBehind && _default.View.Member.Leader is not null)
+        catch (AccessRefusedException) when (mayBeBehind && _users.HasLeader)
         {
             // Without the leader's answer the refusal stands.
-            Task caughtUp = _default.CatchUpAsync(Consistency.Lease, context.RequestAborted).WaitAsync(SecondLookWithin);
+            Task caughtUp = _users.CatchUpAsync(Consistency.Lease, context.RequestAborted).WaitAsync(SecondLookWithin);
             await caughtUp.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_view.Current == auth)
             {
@@ -219,14 +228,5 @@ internal sealed class AccessGate
 
             await JudgeAsync(context, mayBeBehind: false, judge);
         }
-    }
-}
-
-internal static class AccessServices
-{
-    extension(Replica replica)
-    {
-        /// <summary>Checks the access rights of client requests. Calls from within the process bypass this check.</summary>
-        public AccessGate Gate => replica.Services.Get<AccessGate>();
     }
 }

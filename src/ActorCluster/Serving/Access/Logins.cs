@@ -23,6 +23,10 @@ internal sealed class Logins(Passwords passwords, Tokens tokens)
     private readonly ConcurrentDictionary<string, bool> _refused = new(StringComparer.Ordinal);
     private readonly byte[] _digestKey = RandomNumberGenerator.GetBytes(32);
 
+    public Passwords Passwords => passwords;
+
+    public Tokens Tokens => tokens;
+
     /// <exception cref="AccessRefusedException">The request has no credentials, or wrong ones.</exception>
     public ValueTask<Login> OfAsync(HttpContext context, X509Certificate2? certificate, AuthState state)
     {

@@ -28,7 +28,7 @@ internal static class LongRequests
             var answer = next(context);
             if (await Task.WhenAny(answer, authChanged) != answer)
             {
-                await Task.WhenAny(answer, target.Replica.Gate.GuardStreamAsync(context, ended.Token));
+                await Task.WhenAny(answer, target.Served.Gate.GuardStreamAsync(context, ended.Token));
                 await ended.CancelAsync();
             }
 

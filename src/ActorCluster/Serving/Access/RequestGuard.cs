@@ -19,7 +19,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
     public static async Task PassHttpAsync(HttpContext context, HttpRoute route, RequestTarget target, RequestDelegate next)
     {
         var rule = route.Access;
-        var replica = target.Replica;
+        var replica = target.Served;
 
         // Taken before the check, which may wait: a change meanwhile must start the guard, too.
         var auth = replica.View.Auth.Current;
@@ -49,18 +49,18 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
 
     public Task PassGrpcAsync(HttpContext context, GrpcRoute method, RequestTarget target)
     {
-        if (LeaderLoss.RefusalOf(target.Replica, context.Request) is { } refusal)
+        if (LeaderLoss.RefusalOf(target.Served.View, context.Request) is { } refusal)
         {
-            Refuse(context, refusal, target.Replica, TimeSpan.Zero);
+            Refuse(context, refusal, target.Served, TimeSpan.Zero);
             return Task.CompletedTask;
         }
 
-        return target.Replica.Gate.IsOpenTo(context) ? answerGrpc(context, method, target) : CheckAsync(context, method, target);
+        return target.Served.Gate.IsOpenTo(context) ? answerGrpc(context, method, target) : CheckAsync(context, method, target);
     }
 
     private static ValueTask AdmitAsync(HttpContext context, Route route, RequestTarget target, ReadDemand level, IMessage? message)
     {
-        return target.Replica.Gate.AdmitAsync(context, target.CertificateOf(context), level, CheckCallerAsync, route.Access.IsDiagnosis);
+        return target.Served.Gate.AdmitAsync(context, target.CertificateOf(context), level, CheckCallerAsync, route.Access.IsDiagnosis);
 
         ValueTask CheckCallerAsync(Caller caller)
         {
@@ -92,7 +92,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
         return HttpReplies.FailAsync(context, StatusCodes.Status401Unauthorized, ErrorCodes.Unauthenticated, refusal.Detail!);
     }
 
-    private static void Refuse(HttpContext context, GrpcException refusal, Replica replica, TimeSpan after)
+    private static void Refuse(HttpContext context, GrpcException refusal, ServedReplica replica, TimeSpan after)
     {
         GrpcEndpoint.Refuse(context, refusal);
         replica.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(after);
@@ -102,14 +102,14 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
     {
         var began = Stopwatch.GetTimestamp();
         var rule = method.Access;
-        var needsLogin = rule.NeedsLoginAt(target.Replica, context);
+        var needsLogin = rule.NeedsLoginAt(target.Served, context);
         switch (needsLogin ? await RefusalAsync(context, method, target) : null)
         {
             case AccessRefusedException refusal when rule.RefusesMessages:
                 context.Features.Set(refusal);
                 break;
             case { } refusal:
-                Refuse(context, refusal, target.Replica, Stopwatch.GetElapsedTime(began));
+                Refuse(context, refusal, target.Served, Stopwatch.GetElapsedTime(began));
                 return;
             case null when !needsLogin:
                 // Tells the guard of streams that this call was seen, and has no permissions to lose.
@@ -150,7 +150,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
     private static async ValueTask<IMessage> PeekAsync(HttpContext context, MessageParser parser, RequestTarget target)
     {
         var reader = context.Request.BodyReader;
-        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context, target.Served.MaxBodyBytes, target.Replica.Node.Uploads);
+        var (bytes, end) = await GrpcFrame.ReadAsync(reader, context, target.Served.MaxBodyBytes, target.Served.Uploads);
         var message = parser.ParseFrom(bytes);
         var frame = new ArrayBufferWriter<byte>((int)bytes.Length + GrpcClient.FrameHeaderSize);
         reader.AdvanceTo(end);

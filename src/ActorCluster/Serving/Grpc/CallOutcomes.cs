@@ -36,7 +36,7 @@ internal sealed class CallOutcomes : Interceptor
             // A wait takes as long as another client holds a lock or writes nothing, or as a workflow runs.
             if (http.Features.Get<AskedWait>() is null)
             {
-                RequestTarget.Of(http).Replica.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));
+                RequestTarget.Of(http).Served.Metrics.Grpc[outcome].Record(Stopwatch.GetElapsedTime(began));
             }
         }
     }
@@ -80,7 +80,7 @@ internal sealed class CallOutcomes : Interceptor
             : new GrpcException(GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {cause.Message}"));
         if (refusal.Code == GrpcStatusCode.Internal)
         {
-            RequestTarget.Of(context.GetHttpContext()).Replica.System.Log.Error(cause, "{0} failed", context.Method);
+            RequestTarget.Of(context.GetHttpContext()).Served.Log.Error(cause, "{0} failed", context.Method);
         }
 
         Metadata trailers = refusal.Detail is { } detail ? [new(GrpcException.DetailHeader, GrpcEndpoint.Escaped(detail))] : [];

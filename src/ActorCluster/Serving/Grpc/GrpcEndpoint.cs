@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Text;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http.Routing;
+using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using Akka.Event;
 using Google.Protobuf;
@@ -18,12 +19,11 @@ namespace ActorCluster.Grpc;
 internal delegate ValueTask<IMessage?> GrpcMethod(ReadOnlySequence<byte> request, HttpContext context);
 
 /// <summary>Serves the direct gRPC methods on HTTP/2 (grpc/grpc, PROTOCOL-HTTP2.md), and answers unknown ones UNIMPLEMENTED.</summary>
-internal sealed class GrpcEndpoint(LocalNode node)
+internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durations, Uploads uploads, ILoggingAdapter log)
 {
     private const string MediaType = "application/grpc";
 
-    private readonly AnswerLimit _answers = new(node.Settings.Memory.JsonBytes);
-    private readonly RequestDurations _durations = node.Default.Metrics.Grpc;
+    private readonly AnswerLimit _answers = new(settings.Memory.JsonBytes);
 
     public static bool IsGrpc(HttpRequest request) =>
         request.ContentType?.StartsWith(MediaType, StringComparison.OrdinalIgnoreCase) == true;
@@ -59,7 +59,7 @@ internal sealed class GrpcEndpoint(LocalNode node)
             span = RequestSpans.BeginGrpc(context, route.Path);
             var maxBytes = RaiseLimit(context, route) ?? target.Served.MaxBodyBytes;
             var reader = context.Request.BodyReader;
-            var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxBytes, node.Uploads);
+            var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxBytes, uploads);
             var call = method(request, context);
             reader.AdvanceTo(end);
             if (await call is { } response)
@@ -82,7 +82,7 @@ internal sealed class GrpcEndpoint(LocalNode node)
         }
 
         var outcome = GrpcErrors.OutcomeOf(status);
-        _durations[outcome].Record(Stopwatch.GetElapsedTime(began));
+        durations[outcome].Record(Stopwatch.GetElapsedTime(began));
         RequestSpans.EndGrpc(span, outcome, (int)status);
         span?.Dispose();
     }
@@ -117,7 +117,7 @@ internal sealed class GrpcEndpoint(LocalNode node)
     /// <returns>The method's own limit for a request; null if it has none.</returns>
     private int? RaiseLimit(HttpContext context, GrpcRoute route)
     {
-        var maxBytes = route.MaxBytes?.Invoke(node.Settings);
+        var maxBytes = route.MaxBytes?.Invoke(settings);
         if (maxBytes is not null && context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } body)
         {
             body.MaxRequestBodySize = maxBytes + GrpcClient.FrameHeaderSize;
@@ -138,7 +138,7 @@ internal sealed class GrpcEndpoint(LocalNode node)
 
         if (refusal is null)
         {
-            node.System.Log.Error(cause, "{0} failed", context.Request.Path);
+            log.Error(cause, "{0} failed", context.Request.Path);
             var what = $"{cause.GetType().Name}: {cause.Message}";
             refusal = new(GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {what}");
         }

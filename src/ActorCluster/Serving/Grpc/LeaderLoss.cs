@@ -12,19 +12,19 @@ internal static class LeaderLoss
     public static bool EndsCall(HttpRequest request) => request.Headers["hasleader"] == "true";
 
     /// <summary>Why a new call that needs a leader is refused at once, so that its client tries another node; null if it is not.</summary>
-    public static GrpcException? RefusalOf(Replica replica, HttpRequest request) =>
-        replica.View.WithoutLeader is { TotalSeconds: >= SecondsWithoutLeader } time && EndsCall(request)
+    public static GrpcException? RefusalOf(NodeView view, HttpRequest request) =>
+        view.WithoutLeader is { TotalSeconds: >= SecondsWithoutLeader } time && EndsCall(request)
             ? new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText)
             {
-                Detail = $"{replica.Name} has known no leader for {time.TotalSeconds:0} s; "
-                    + (replica.View.SpaceAdvice ?? "try again once a majority of the members runs"),
+                Detail = $"{view.Name} has known no leader for {time.TotalSeconds:0} s; "
+                    + (view.SpaceAdvice ?? "try again once a majority of the members runs"),
             }
             : null;
 
-    public static async Task WaitAsync(Replica replica, CancellationToken cancellationToken)
+    public static async Task WaitAsync(NodeView view, CancellationToken cancellationToken)
     {
         using var seconds = new PeriodicTimer(TimeSpan.FromSeconds(1));
-        for (var without = 0; without < SecondsWithoutLeader; without = replica.View.Member.Leader is null ? without + 1 : 0)
+        for (var without = 0; without < SecondsWithoutLeader; without = view.Member.Leader is null ? without + 1 : 0)
         {
             await seconds.WaitForNextTickAsync(cancellationToken);
         }

@@ -23,8 +23,8 @@ internal static class LongCalls
         AskedWait.Note(http);
         using var ended = target.LinkToStop(context.CancellationToken);
         var guard = Task.WhenAll(
-            RunPartAsync(cancellationToken => target.Replica.Gate.GuardStreamAsync(http, cancellationToken)),
-            NeedsLeader(context) ? RunPartAsync(token => RequireLeaderAsync(target.Replica, token)) : Task.CompletedTask);
+            RunPartAsync(cancellationToken => target.Served.Gate.GuardStreamAsync(http, cancellationToken)),
+            NeedsLeader(context) ? RunPartAsync(token => RequireLeaderAsync(target.Served.View, token)) : Task.CompletedTask);
         var work = Task.WhenAll(parts.Select(RunPartAsync));
         await Task.WhenAny(work);
         await ended.CancelAsync();
@@ -50,9 +50,9 @@ internal static class LongCalls
         }
     }
 
-    private static async Task RequireLeaderAsync(Replica replica, CancellationToken cancellationToken)
+    private static async Task RequireLeaderAsync(NodeView view, CancellationToken cancellationToken)
     {
-        await LeaderLoss.WaitAsync(replica, cancellationToken);
+        await LeaderLoss.WaitAsync(view, cancellationToken);
         throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText);
     }
 }

@@ -19,9 +19,9 @@ internal static class HttpEndpoint
     public static async Task AnswerAsync(HttpContext context, HttpRoute route, RequestTarget target)
     {
         var began = Stopwatch.GetTimestamp();
-        var replica = target.Replica;
+        var replica = target.Served;
         context.Features.Set(target);
-        context.Features.Set(replica.Node.Uploads);
+        context.Features.Set(replica.Uploads);
         if (HttpMethods.IsGet(context.Request.Method))
         {
             context.Response.Headers.CacheControl = "no-store";
@@ -40,7 +40,7 @@ internal static class HttpEndpoint
         }
         catch (Exception e)
         {
-            await FailAsync(context, e, replica.Settings.Requests.MaxBytes, replica.System.Log);
+            await FailAsync(context, e, replica.MaxCommandBytes, replica.Log);
         }
         finally
         {

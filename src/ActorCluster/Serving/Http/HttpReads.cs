@@ -10,7 +10,7 @@ internal static class HttpReads
 {
     /// <summary>Asks for what the request's headers ask for; linearizable where they do not say. What is not there is for the caller to say.</summary>
     /// <exception cref="BadRequestException">The headers or the query are wrong.</exception>
-    public static async Task<ReadAnswer> ReadAsync(this Replica replica, HttpContext context, Query query)
+    public static async Task<ReadAnswer> ReadAsync(this IReplica replica, HttpContext context, Query query)
     {
         var answer = await replica.ReadAsync(query, LevelOf(context), context.RequestAborted);
         if (answer.Rejection is { Reason: not RejectionReason.NotFound } rejection)

@@ -45,7 +45,7 @@ internal sealed record AccessRule(Func<Caller, HttpContext, IMessage?, ValueTask
     private bool IsAnonymous { get; init; }
 
     /// <summary>A named space shows nothing without a login, not even its health and its metrics.</summary>
-    public bool NeedsLoginAt(Replica replica, HttpContext context) =>
+    public bool NeedsLoginAt(ServedReplica replica, HttpContext context) =>
         !IsAnonymous || (!replica.IsDefault && replica.View.Auth.Current.State.IsEnabled) || BarredRequest.Is(context);
 
     public static AccessRule Local(AccessRule rule) => rule with { IsLocal = true };

@@ -7,11 +7,9 @@ namespace ActorCluster.Http.Routing;
 /// <summary>The replica that answers a request, and the server at which the request has arrived.</summary>
 /// <param name="replica">The default replica, until the router has chosen another.</param>
 /// <param name="serverStopping">Canceled when the server begins to stop.</param>
-internal sealed class RequestTarget(Replica replica, CancellationToken serverStopping)
+internal sealed class RequestTarget(ServedReplica replica, CancellationToken serverStopping)
 {
-    public Replica Replica => replica;
-
-    public ServedReplica Served { get; } = replica.Served;
+    public ServedReplica Served => replica;
 
     /// <summary>Whether the server is an application's, which has mapped the node's routes under a path of its own.</summary>
     public bool IsInApplication { get; init; }
@@ -22,7 +20,7 @@ internal sealed class RequestTarget(Replica replica, CancellationToken serverSto
     /// <summary>The target of a request that is being answered. A direct gRPC method has none.</summary>
     public static RequestTarget Of(HttpContext context) => context.Features.GetRequiredFeature<RequestTarget>();
 
-    public RequestTarget At(Replica other) => new(other, serverStopping) { IsInApplication = IsInApplication };
+    public RequestTarget At(ServedReplica other) => new(other, serverStopping) { IsInApplication = IsInApplication };
 
     /// <summary>Returns a source that is canceled with <paramref name="other"/>, and once <see cref="IsStopping"/> is true.</summary>
     public CancellationTokenSource LinkToStop(CancellationToken other) =>

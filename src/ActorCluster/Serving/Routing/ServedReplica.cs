@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using Akka.Event;
 
 namespace ActorCluster.Http.Routing;
 
-/// <summary>A replica's handlers of requests, and the end of those requests when it stops. Thread-safe.</summary>
+/// <summary>A replica as the pipeline sees it: its handlers, its limits, and the end of its requests when it stops. Thread-safe.</summary>
 internal sealed class ServedReplica
 {
     private const int OverheadBytes = 64 * 1024;
@@ -14,14 +15,29 @@ internal sealed class ServedReplica
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _stopped = new();
 
-    public ServedReplica(Replica replica)
+    public ServedReplica(Replica replica, AccessGate gate)
     {
+        Gate = gate;
         _replica = replica;
         EndRequestsAsync().Observe("the ending of requests", replica.Scope.Log);
     }
 
+    public AccessGate Gate { get; }
+
+    public NodeView View => _replica.View;
+
+    public bool IsDefault => _replica.IsDefault;
+
+    public NodeMetrics Metrics => _replica.Metrics;
+
+    public ILoggingAdapter Log => _replica.System.Log;
+
+    public Uploads Uploads => _replica.Node.Uploads;
+
+    public int MaxCommandBytes => _replica.Settings.Requests.MaxBytes;
+
     /// <summary>The limit for a request: the largest command, and room for what surrounds it.</summary>
-    public int MaxBodyBytes => _replica.Settings.Requests.MaxBytes + OverheadBytes;
+    public int MaxBodyBytes => MaxCommandBytes + OverheadBytes;
 
     /// <summary>Tells long requests that a space's replica has stopped. They end with a status after which clients come back.</summary>
     public CancellationToken Stopping => _stopping.Token;

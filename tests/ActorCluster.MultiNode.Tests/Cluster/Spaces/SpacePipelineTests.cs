@@ -57,7 +57,7 @@ public sealed class SpacePipelineTests(SpaceCluster cluster) : IClassFixture<Spa
         var call = new InProcessCall(new InProcessRequest(watch, """{"create_request": {"key": "aw=="}}"""u8.ToArray(), 1000));
 
         // Not through the router, which would abort the request a second after the stop.
-        var answering = node.Pipeline.AnswerAsync(call.Context, new RequestTarget(Running()!, CancellationToken.None));
+        var answering = node.Pipeline.AnswerAsync(call.Context, new RequestTarget(Running()!.Served, CancellationToken.None));
         using var response = await call.Response;
         await cluster.Client.Spaces.DeleteAsync("brief");
         await answering;

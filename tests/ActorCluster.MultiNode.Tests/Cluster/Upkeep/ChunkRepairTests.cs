@@ -32,7 +32,7 @@ public sealed class ChunkRepairTests
         obstacle.Delete();
         await Eventually.HoldsAsync("all files are replaced", async () => (await repair.RepairAsync(bad)).Count == bad.Count);
         await AssertFewInMemoryAsync();
-        await Eventually.HoldsAsync("a snapshot is written", () => replica.Log.SnapshotAsync());
+        await Eventually.HoldsAsync("a snapshot is written", () => replica.Maintenance.SnapshotAsync());
         await cluster.AssertHealsAsync();
 
         async Task AssertFewInMemoryAsync() => Assert.InRange(

@@ -29,7 +29,7 @@ public sealed class DiskSpaceTests
     {
         await using var cluster = await FilledCluster.StartAsync(3);
         await using var client = new ActorClusterClient(cluster.Nodes[0].Client);
-        var disk = cluster.Nodes[0].Node.Replica.Log.Disk!;
+        var disk = cluster.Nodes[0].Node.Replica.Log.Disk;
         await ReportFullAsync(1);
         await client.Keys.PutAsync("k", "v");
 
@@ -53,7 +53,7 @@ public sealed class DiskSpaceTests
     public async Task One_low_disk_refuses_growth_while_another_member_is_down()
     {
         await using var cluster = await FilledCluster.StartAsync(3);
-        var disk = cluster.Nodes[0].Node.Replica.Log.Disk!;
+        var disk = cluster.Nodes[0].Node.Replica.Log.Disk;
         await cluster.Nodes[2].StopAsync();
 
         await Eventually.HoldsAsync("growth is refused", () =>
@@ -112,14 +112,14 @@ public sealed class DiskSpaceTests
         await node.Replica.CatchUpAsync(default(CancellationToken));
         var last = node.Replica.View.Machine.Applied;
         var obstacle = Directory.CreateDirectory(Path.Combine(log.Snapshots.Path, $"{last.Index}-{last.Term}.snapshot.part"));
-        log.RequestSnapshot(last.Index);
+        node.Replica.Maintenance.RequestSnapshot(last.Index);
         await Eventually.HoldsAsync("it fails", () => node.Replica.View.HasSnapshotFailed);
 
         obstacle.Delete();
 
         await Eventually.HoldsAsync("it is written", () =>
         {
-            log.RequestSnapshot(last.Index);
+            node.Replica.Maintenance.RequestSnapshot(last.Index);
             return node.Replica.View.Member.Snapshot >= last.Index;
         });
     }

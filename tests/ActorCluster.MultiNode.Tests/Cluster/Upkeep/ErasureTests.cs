@@ -22,7 +22,7 @@ public sealed class ErasureTests
         NewEvent[] filed = [NewEvent.Of("small", "", secrets[0]), new("large", "", FilledCluster.Value(100))];
         await client.Streams.AppendAsync("people", "ann", 0, [.. filed, .. Enumerable.Repeat(filed[1], 5)]);
         await client.Streams.AppendAsync("people", "bob", 0, [NewEvent.Of("kept", "", 1)]);
-        await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Log.SnapshotAsync()));
+        await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Maintenance.SnapshotAsync()));
         await client.Streams.AppendAsync("people", "ann", null, [NewEvent.Of("recent", "", secrets[1])]);
         Assert.Contains(FilesWith(secrets[0]), file => file.EndsWith(".events", StringComparison.Ordinal));
         Assert.NotEmpty(FilesWith(secrets[1]));
@@ -74,7 +74,7 @@ public sealed class ErasureTests
                 await client.Topics.PublishAsync("bulk", new NewEvent("", "", FilledCluster.Value(i)));
             }
 
-            Assert.True(await node.Node.Replica.Log.SnapshotAsync());
+            Assert.True(await node.Node.Replica.Maintenance.SnapshotAsync());
         }
     }
 

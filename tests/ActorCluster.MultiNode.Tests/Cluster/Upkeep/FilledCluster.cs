@@ -31,7 +31,8 @@ internal sealed class FilledCluster(ServedNode[] nodes) : IAsyncDisposable
                 await client.Topics.PublishAsync("t", new NewEvent("e", "", Value(number)));
             }
 
-            Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Log.SnapshotAsync(dropsTail: true))), Assert.True);
+            var snapshots = cluster.Nodes.Select(node => node.Node.Replica.Maintenance.SnapshotAsync(dropsTail: true));
+            Assert.All(await Task.WhenAll(snapshots), Assert.True);
         }
 
         return cluster;

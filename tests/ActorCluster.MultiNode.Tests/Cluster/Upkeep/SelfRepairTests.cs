@@ -35,7 +35,8 @@ public sealed class SelfRepairTests
             await client.Topics.PublishAsync("bulk", new NewEvent("", "", value));
         }
 
-        Assert.All(await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Log.SnapshotAsync(dropsTail: true))), Assert.True);
+        var snapshots = cluster.Nodes.Select(node => node.Node.Replica.Maintenance.SnapshotAsync(dropsTail: true));
+        Assert.All(await Task.WhenAll(snapshots), Assert.True);
         foreach (var (index, node) in cluster.Nodes.Select(served => served.Node).Index())
         {
             var chunks = await node.InspectAsync(state => state.Get<Core.Events.EventStore>().TopicOf("bulk").Log.Chunks);

@@ -24,7 +24,7 @@ public sealed class StoredBatchTests
         {
             var subscription = client.Topics.SubscribeAsync("t", expected.Count - left + 1);
             Assert.Equal(expected[^left..], await subscription.Take(left).Select(TextOf).ToListAsync());
-            Assert.True(await node.Node.Replica.Log.SnapshotAsync());
+            Assert.True(await node.Node.Replica.Maintenance.SnapshotAsync());
         }
     }
 

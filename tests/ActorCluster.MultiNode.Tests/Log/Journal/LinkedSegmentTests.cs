@@ -24,7 +24,7 @@ public sealed class LinkedSegmentTests
         foreach (var node in cluster.Nodes)
         {
             await node.Node.Replica.CatchUpAsync(default(CancellationToken));
-            Assert.True(await node.Node.Replica.Log.SnapshotAsync(dropsTail: false));
+            Assert.True(await node.Node.Replica.Maintenance.SnapshotAsync(dropsTail: false));
         }
 
         var folders = Array.ConvertAll(cluster.Nodes, node => node.Node.Settings.DataDirectory);

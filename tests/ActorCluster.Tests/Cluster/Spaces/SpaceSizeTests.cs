@@ -195,7 +195,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
     {
         using var use = await Space.UseAsync();
         await use.Replica.View.KeySpace.WhenCompacted;
-        Assert.True(await use.Replica.Log.SnapshotAsync());
+        Assert.True(await use.Replica.Maintenance.SnapshotAsync());
     }
 
     private Task<Answer> StartWorkflowAsync(string id) => ExecuteAsync(new StartWorkflow(id, "name", Input));

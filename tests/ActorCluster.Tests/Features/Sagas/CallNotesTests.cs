@@ -48,11 +48,13 @@ public sealed class CallNotesTests : IDisposable
     public void A_file_that_cannot_be_written_is_reported_and_stops_no_call()
     {
         List<Exception> failures = [];
-        new CallNotes(Path.Combine(_file, "below"), _time, failures.Add).Add(1);
+        new CallNotes(At(Path.Combine(_file, "below")), _time, failures.Add).Add(1);
         Assert.Contains(failures, failure => failure is IOException);
     }
 
-    internal static CallNotes Open(string file, TimeProvider time) => new(file, time, cause => Assert.Fail(cause.Message));
+    internal static Func<Stream> At(string file) => () => new LocalDisk().OpenNote(file);
+
+    internal static CallNotes Open(string file, TimeProvider time) => new(At(file), time, cause => Assert.Fail(cause.Message));
 
     private CallNotes Open() => Open(_file, _time);
 }

@@ -52,7 +52,8 @@ public sealed class FatalCallsTests : IDisposable
         await cluster.KillAsync(node);
         for (var ends = 0; ends < 2; ends++)
         {
-            new FatalCalls(Path.Combine(node.Settings.DataDirectory, "saga-calls"), _warnings, TimeProvider.System, NoLogger.Instance)
+            var file = Path.Combine(node.Settings.DataDirectory, "saga-calls");
+            new FatalCalls(CallNotesTests.At(file), _warnings, TimeProvider.System, NoLogger.Instance)
                 .BeginDecision(saga!, _stop.Token);
         }
 
@@ -104,7 +105,8 @@ public sealed class FatalCallsTests : IDisposable
             Saga = new(saga, "order", default, default, ["pay"], default, 0, 1, 0, [], [], 0, 0),
         };
 
-    private CodeCalls StartProcess() => new(NoLogger.Instance) { Fatal = new(Notes, _warnings, _time, NoLogger.Instance) };
+    private CodeCalls StartProcess() =>
+        new(NoLogger.Instance) { Fatal = new(CallNotesTests.At(Notes), _warnings, _time, NoLogger.Instance) };
 
     private Task<string> CallAsync(CodeCalls calls, string saga) =>
         calls.RunAsync((_, _) => Task.FromResult("done"), Repeated(saga), _stop.Token);

@@ -31,13 +31,13 @@ public sealed class GrowingClusterTests
         };
         var cluster = new SeededCluster(profile, random, new SeededTrace(null));
         var first = cluster.Nodes[0];
-        Assert.True(cluster.Loop.Run(() => first.Running?.Replica.WhenServing.IsCompleted == true, Patience));
-        Assert.Null(Await(cluster, () => first.Running!.Replica.RegisterService.SetAsync("k", new byte[] { 7 })).Failure);
         if (!waitsForRegisters)
         {
-            first.Running!.Replica.View.MayAddVoter = _ => true;
+            first.Features = [.. first.Features.Select(feature => feature is RegistersFeature ? new WithoutDuties(feature) : feature)];
         }
 
+        Assert.True(cluster.Loop.Run(() => first.Running?.Replica.WhenServing.IsCompleted == true, Patience));
+        Assert.Null(Await(cluster, () => first.Running!.Replica.RegisterService.SetAsync("k", new byte[] { 7 })).Failure);
         cluster.Network.Loses = parcel => parcel.Recipient.Name == RegistersActor.Name;
         Add(cluster, cluster.Nodes[1], id: 1001);
         Add(cluster, cluster.Nodes[2], id: 1002);
@@ -72,5 +72,13 @@ public sealed class GrowingClusterTests
         cluster.Loop.Begin(async () => result = await call());
         Assert.True(cluster.Loop.Run(() => result is not null, Patience));
         return result!;
+    }
+
+    /// <summary>Hides that a feature has data beside the log.</summary>
+    private sealed class WithoutDuties(Feature feature) : Feature
+    {
+        public override void Start(Replica replica) => feature.Start(replica);
+
+        public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
     }
 }

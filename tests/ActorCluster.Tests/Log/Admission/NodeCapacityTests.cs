@@ -87,7 +87,8 @@ public sealed class NodeCapacityTests
     public async Task A_node_catches_up_before_it_refuses_a_put_for_the_quota()
     {
         var settings = Replication.Given.Settings(Replication.Given.N1);
-        var view = new NodeView(settings.Name) { KeySpace = new(2, []) };
+        var view = new NodeView(settings.Name);
+        new NodeView.KeysWriter(view).KeySpace = new(2, []);
         var capacity = new NodeCapacity(
             settings with { Keys = settings.Keys with { QuotaBytes = 1 } }, view, CatchUpAsync, (_, _) => Task.FromResult(new Answer()));
         var put = Admitted.Of(Replication.Given.Command("k", "v"));
@@ -96,7 +97,7 @@ public sealed class NodeCapacityTests
 
         Task<ReadAnswer> CatchUpAsync(Core.Query? query, CancellationToken cancellation)
         {
-            view.KeySpace = new(0, []);
+            new NodeView.KeysWriter(view).KeySpace = new(0, []);
             return Task.FromResult<ReadAnswer>(null!);
         }
     }
@@ -108,7 +109,8 @@ public sealed class NodeCapacityTests
     [InlineData(100, 201, true)]
     public void Large_results_may_take_the_quota_once_more_and_at_least_64_MiB(long quotaMiB, long sizeMiB, bool isRefused)
     {
-        var view = new NodeView(Replication.Given.N1) { KeySpace = new(sizeMiB << 20, []) };
+        var view = new NodeView(Replication.Given.N1);
+        new NodeView.KeysWriter(view).KeySpace = new(sizeMiB << 20, []);
         var quota = new SpaceQuota("a", () => quotaMiB << 20, view, () => 0);
 
         Assert.Equal(isRefused, quota.ProblemOf(OperationCost.ContinuesWork.LimitsFor(5000)) is not null);

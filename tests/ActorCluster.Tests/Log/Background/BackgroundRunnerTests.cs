@@ -209,7 +209,7 @@ public sealed class BackgroundRunnerTests
             Runner = process.Start(() =>
             {
                 System.EventStream.Subscribe(System.ActorOf(Props.Create<Witness>(Logged)), typeof(Warning));
-                var runner = new BackgroundRunner(LogScope.Of(System));
+                var runner = new BackgroundRunner(LogScope.Of(System), new InstantDisk());
                 runner.Start(Serving.Task);
                 return runner;
             });

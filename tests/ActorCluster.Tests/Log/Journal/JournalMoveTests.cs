@@ -163,7 +163,7 @@ public sealed class JournalMoveTests(PostgresServer server) : IDisposable
             Assert.Null((await node.Registers.SetAsync("starts", new byte[_starts])).Failure);
             await node.Keys.PutAsync("k", $"start {_starts}");
             await (more?.Invoke(node) ?? Task.CompletedTask);
-            return node.Replica.View.JournalMoveProblem;
+            return node.Replica.Setup.StartWarnings.SingleOrDefault();
         }
         finally
         {

@@ -125,18 +125,19 @@ public sealed class AppliedMarkSpec
     }
 
     [Fact]
-    public async Task A_member_that_was_added_again_does_not_take_the_only_founder_of_its_name_for_itself()
+    public void A_member_that_was_added_again_does_not_take_the_only_founder_of_its_name_for_itself()
     {
         var (view, applied) = (new NodeView(Names[0]), new EntryId(new Term(5), new LogIndex(9)));
         var state = PersistedState.Of([new JournalEvent.Joined(77, new(Names)), .. Core.Raft.Bootstrap.Events(new(Names[..1]))]);
-        view.Machine = view.Machine with { Applied = applied };
+        new NodeView.MachineWriter(view).Machine = view.Machine with { Applied = applied };
 
         foreach (var earlier in new[] { EntryId.Zero, applied })
         {
-            var mark = new AppliedMark(_folder, view, Akka.Event.NoLogger.Instance);
+            var mark = new AppliedMark(_folder, new LocalDisk().OpenNote, view, Akka.Event.NoLogger.Instance);
             mark.Open(state);
-            await mark.RunAsync(Task.CompletedTask);
-            Assert.Equal((earlier, null), (mark.Earlier, view.JournalLoss));
+            mark.Update();
+            mark.Close();
+            Assert.Equal((earlier, null), (mark.Earlier, mark.Loss));
         }
 
         Directory.Delete(_folder, recursive: true);

@@ -12,7 +12,7 @@ public sealed class ApplyBacklogTests
     [Fact]
     public async Task A_follower_that_cannot_apply_stops_taking_entries_and_catches_up_later()
     {
-        await using var cluster = await LocalCluster.StartAsync("");
+        await using var cluster = await LocalCluster.StartAsync(SmallHeap, "");
         var leader = await cluster.LeaderAsync();
         var slow = cluster.Nodes.First(node => node != leader);
         await PauseAsync(slow);
@@ -25,14 +25,14 @@ public sealed class ApplyBacklogTests
         await Eventually.HoldsAsync(
             "it holds some entries", () => slow.Replica.View.Member.Last.Value > slow.Replica.View.Machine.Applied.Index.Value);
         Assert.InRange(slow.Replica.View.Member.Last.Value, 0, leader.Replica.View.Member.Last.Value - (Puts / 2));
-        slow.Replica.Log.StateMachine.Tell(new StateControl.Resume());
+        slow.Replica.Log.Actors.StateMachine.Tell(new StateControl.Resume());
         await Eventually.HoldsAsync("it has caught up", () => slow.Replica.View.Machine.Revision == leader.Replica.View.Machine.Revision);
     }
 
     [Fact]
     public async Task A_leader_that_cannot_apply_delays_writes_until_it_can()
     {
-        await using var cluster = await LocalCluster.StartAsync("requests.timeout = 60s");
+        await using var cluster = await LocalCluster.StartAsync(SmallHeap, "requests.timeout = 60s");
         var leader = await cluster.LeaderAsync();
         var follower = cluster.Nodes.First(node => node != leader);
         await PauseAsync(leader);
@@ -49,15 +49,16 @@ public sealed class ApplyBacklogTests
         }
 
         Assert.Equal(last, leader.Replica.View.Member.Last);
-        leader.Replica.Log.StateMachine.Tell(new StateControl.Resume());
+        leader.Replica.Log.Actors.StateMachine.Tell(new StateControl.Resume());
         await delayed;
     }
+
+    private static NodePlatform SmallHeap => NodePlatform.OfProcess with { MaxBacklogBytes = 5 * Value.Length };
 
     private static Task PauseAsync(ClusterNode node)
     {
         var pause = new StateControl.Pause();
-        node.Replica.View.MaxBacklogBytes = 5 * Value.Length;
-        node.Replica.Log.StateMachine.Tell(pause);
+        node.Replica.Log.Actors.StateMachine.Tell(pause);
         return pause.Taken.Task;
     }
 }

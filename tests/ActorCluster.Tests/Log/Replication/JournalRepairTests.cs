@@ -64,7 +64,7 @@ public sealed class JournalRepairTests
         await using var cluster = await StoppedAsync(Names[..1]);
         await cluster.StartNodesAsync(Names[..1]);
         Assert.Null((await cluster.Nodes[0].Registers.SetAsync("k", "in a register"u8.ToArray())).Failure);
-        Assert.True(await cluster.Nodes[0].Replica.Log.SnapshotAsync());
+        Assert.True(await cluster.Nodes[0].Replica.Maintenance.SnapshotAsync());
         await cluster.KillAsync(cluster.Nodes[0]);
         DamagedSegment.FlipABit(JournalOf(Names[0]), Values[0]);
         DamagedSegment.FlipABit(Path.Combine(_folder, "n1", "register-journal"), "in a register");
@@ -80,7 +80,7 @@ public sealed class JournalRepairTests
     {
         await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..1], "");
         await cluster.Nodes[0].Keys.PutAsync("k", Values[0]);
-        Assert.True(await cluster.Nodes[0].Replica.Log.SnapshotAsync());
+        Assert.True(await cluster.Nodes[0].Replica.Maintenance.SnapshotAsync());
         await cluster.Nodes[0].Keys.PutAsync("k", Values[1]);
         await cluster.KillAsync(cluster.Nodes[0]);
         DamagedSegment.FlipABit(JournalOf(Names[0]), Values[0]);

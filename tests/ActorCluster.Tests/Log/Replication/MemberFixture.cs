@@ -70,7 +70,12 @@ internal sealed class MemberFixture
             _ => Forwarding(StateMachine.Ref),
             Snapshots,
             (address, _) => address.Port == 3001 ? N2.Ref : N3.Ref,
-            null);
+            null)
+        {
+            Mark = new("", new InstantDisk().OpenNote, View, Akka.Event.NoLogger.Instance),
+            Limits = new(long.MaxValue, _ => true),
+            PutSnapshotsAside = _ => { },
+        };
         Member = _kit.Sys.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
         Member.Tell(new MemberMessage.Recovered(recovered, IsNew));
 

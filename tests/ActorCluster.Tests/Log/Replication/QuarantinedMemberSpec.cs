@@ -128,6 +128,9 @@ public sealed class QuarantinedMemberSpec : PatientTestKit
             settings, view, _fault, new InFlightRequests(settings, view, Sys.Scheduler), Random.Shared, _ => silent, _ => silent, new NoSnapshots(), (_, _) => ActorRefs.Nobody, null)
         {
             Lookup = canAsk ? Ask : null,
+            Mark = new("", new InstantDisk().OpenNote, view, Akka.Event.NoLogger.Instance),
+            Limits = new(long.MaxValue, _ => true),
+            PutSnapshotsAside = _ => { },
         };
         var member = Sys.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
         member.Tell(new MemberMessage.Recovered(state));

@@ -22,7 +22,7 @@ public sealed class ReadLevelsSpec
 
     public ReadLevelsSpec()
     {
-        _view.Staleness = _ages = new StalenessTracker(_clock, Tick, Time);
+        new NodeView.RoleWriter(_view).Staleness = _ages = new StalenessTracker(_clock, Tick, Time);
         _reads = new WaitingReads(_view);
     }
 

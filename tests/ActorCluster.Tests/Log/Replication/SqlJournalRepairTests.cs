@@ -42,7 +42,8 @@ public sealed class SqlJournalRepairTests
         Run(Names[2], "DELETE FROM journal");
 
         var waiting = Array.ConvertAll(Names[1..], cluster.Start);
-        await Eventually.HoldsAsync("both say why they wait", () => waiting.All(node => node.Replica.View.JournalDamage is not null));
+        await Eventually.HoldsAsync("both say why they wait", () =>
+            waiting.All(node => node.Replica.Log.Warnings().Any(warning => warning.Contains("the journal has lost entry"))));
         await cluster.StartNodesAsync(Names[..1]);
 
         await Task.WhenAll(waiting.Select(node => node.WhenServing)).WaitAsync(LocalCluster.Patience);
@@ -83,7 +84,7 @@ public sealed class SqlJournalRepairTests
 
         Assert.Equal(2, lines.Count(line => line.Contains("has lost its end")));
         Assert.Equal(3, await RevisionAsync(cluster.Nodes[0]));
-        Assert.Contains("those writes are lost", cluster.Nodes[0].Replica.View.JournalLoss);
+        Assert.Contains("those writes are lost", Assert.Single(cluster.Nodes[0].Replica.Log.Warnings()));
     }
 
     [Theory]

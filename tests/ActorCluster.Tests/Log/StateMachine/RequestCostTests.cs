@@ -33,7 +33,8 @@ public sealed class RequestCostTests : PatientTestKit
         _catalog = new([_kinds]);
         _requests = new(Given.Settings(Given.N1), view, Sys.Scheduler);
         _machine = ActorOfAsTestActorRef<StateMachineActor>(
-            Props.Create(() => new StateMachineActor(_catalog, view, _requests, fault, never, TestActor)));
+            ActorProps.Of(() =>
+                new StateMachineActor(_catalog, view, _requests, fault, never, TestActor, new FakeReplica(Sys), _ => null)));
         _machine.Tell(new MachineMessage.Begin(null, new ReplicatedState()));
         _requests.Connect(ActorRefs.Nobody, _machine);
     }

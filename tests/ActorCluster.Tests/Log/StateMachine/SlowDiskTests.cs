@@ -86,7 +86,7 @@ public sealed class SlowDiskTests(SagaHost host) : IClassFixture<SagaHost>, IDis
             await Task.WhenAll(folders.Select(folder => folder.WhenBlocked));
 
             await AppendAsync();
-            Assert.True(await Replica.Log.SnapshotAsync());
+            Assert.True(await Replica.Maintenance.SnapshotAsync());
         }
         finally
         {

@@ -31,7 +31,8 @@ public sealed class StateMachineActorSpec : PatientTestKit
         var (view, fault, files) = (_view, new NodeFault(LogScope.Of(Sys)), _files = CreateTestProbe());
         var requests = _requests = new InFlightRequests(Given.Settings(N1), _view, Sys.Scheduler);
         _machine = ActorOfAsTestActorRef<StateMachineActor>(
-            Props.Create(() => new StateMachineActor(Admitted.Operations, view, requests, fault, new SnapshotSettings(5, 1 << 20), files)),
+            ActorProps.Of(() => new StateMachineActor(
+                Admitted.Operations, view, requests, fault, new SnapshotSettings(5, 1 << 20), files, new FakeReplica(Sys), _ => null)),
             TestActor,
             "machine");
         _machine.Tell(new MachineMessage.Begin(null, new ReplicatedState()));

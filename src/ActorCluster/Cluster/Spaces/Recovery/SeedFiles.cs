@@ -86,8 +86,8 @@ internal sealed class SeedFiles
         await using var file = OwnerOnly.OpenFile(path, FileMode.Create);
         await produce(bytes =>
         {
-            Root.Log.Disk?.Count(bytes.Length);
-            return Root.Log.Disk?.ProblemOf(Limits.Storage) is { } problem
+            Root.Log.Disk.Count(bytes.Length);
+            return Root.Log.Disk.ProblemOf(Limits.Storage) is { } problem
                 ? throw new NoRoomException(problem)
                 : file.WriteAsync(bytes).AsTask();
         });

@@ -63,7 +63,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, HostedSpace hosted, Replica
         await hosted.Sleep.LookAsync(replica);
         WarnOfMissingWorker();
         var found = replica.Node.Checkup.Last;
-        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. replica.Breakers.Warnings(replica.ShowsCauses)];
+        string[] ofNode = [.. found.Warnings, .. found.PublicWarnings, .. replica.Breakers.Warnings(replica.Users.ShowsCauses)];
         string[] leaderless = replica.View.WithoutLeader > LeaderlessWarningAfter ? [ReplicaReport.Leaderless] : [];
         _warnings = [.. leaderless, .. replica.Status().Warnings.Concat(replica.Check()).Except(ofNode)];
         _following ??= replica.Background.Add(new("the moving of the space", TaskRole.Leader, async _ =>
@@ -108,7 +108,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, HostedSpace hosted, Replica
         {
             // A leader that removed itself would leave its clients' commands with unknown outcomes.
             await (change is ConfigurationChange.Remove removal && removal.Name == replica.Name
-                ? replica.Log.TransferLeadershipAsync(spaces.Beats.IsUp(space.Layout.Leader) ? space.Layout.Leader : null)
+                ? replica.Control.TransferLeadershipAsync(spaces.Beats.IsUp(space.Layout.Leader) ? space.Layout.Leader : null)
                 : (Task)replica.ChangeMembersAsync(change, CancellationToken.None));
         }
         else if (space.Layout.Stage != SpaceStage.Settled && ReplicaChanges.IsSettled(members, space.Layout) && await IsFoundedAsync(space))
@@ -129,7 +129,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, HostedSpace hosted, Replica
             && spaces.Beats.Of(layout.Leader, layout.Group) is { IsServing: true, Warnings: [] })
         {
             _transferAtMs = replica.Log.NowMs + TransferPauseMs;
-            await replica.Log.TransferLeadershipAsync(layout.Leader);
+            await replica.Control.TransferLeadershipAsync(layout.Leader);
         }
     }
 }

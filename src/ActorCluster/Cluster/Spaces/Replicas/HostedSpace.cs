@@ -174,7 +174,7 @@ internal sealed class HostedSpace(NodeSpaces spaces, Space space, ReplicaFolder 
             if (_running is null && !_isRetired && spaces.Root.Log.NowMs >= _restartAtMs)
             {
                 await predecessor;
-                await (spaces.Root.IsSimulated ? StartAsync() : BlockingThreads.RunAsync(StartAsync));
+                await spaces.Root.Environment.Disk.RunAsync(StartAsync);
             }
         });
         return Replica;

@@ -163,9 +163,9 @@ internal sealed class LocalReplicas
         await hosted.RetireAsync();
         try
         {
-            if (!Root.IsSimulated && _spaces.Plan.IsConfirmed && !_spaces.Plan.HasGroupOf(hosted.Space))
+            if (_spaces.Plan.IsConfirmed && !_spaces.Plan.HasGroupOf(hosted.Space))
             {
-                await BlockingThreads.RunAsync(() =>
+                await Root.Environment.Disk.RunAsync(() =>
                 {
                     hosted.Folder.MarkRetired();
                     return Task.CompletedTask;

@@ -108,7 +108,7 @@ internal sealed class ReplicaDisposal(Replica root)
         await ReplicaJournal.EraseAsync(root.System, folder);
 
         // No byte of the space may stay in a database's free pages or write-ahead log.
-        if (!root.Settings.Journal.IsSegments && !await root.Log.PurgeJournalAsync(LogIndex.Zero, PurgeTimeout))
+        if (!root.Settings.Journal.IsSegments && !await root.Maintenance.PurgeJournalAsync(LogIndex.Zero, PurgeTimeout))
         {
             throw new IOException($"the journal cannot drop the events of {folder.PersistenceId} now");
         }

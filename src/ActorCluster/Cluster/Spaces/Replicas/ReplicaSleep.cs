@@ -81,7 +81,7 @@ internal sealed class ReplicaSleep(Replica root, ReplicaFolder folder)
             return true;
         }
 
-        replica.Log.RequestSnapshot(applied);
+        replica.Maintenance.RequestSnapshot(applied);
         return false;
     }
 

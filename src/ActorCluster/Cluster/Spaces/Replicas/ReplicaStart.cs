@@ -21,16 +21,14 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
         try
         {
             OwnerOnly.CreateFolder(folder.Path);
-            claim = Root.IsSimulated ? null : DataDirectory.Claim(settings);
+            claim = Root.Environment.Disk.Claim(settings);
             await spaces.Backups.PrepareAsync(space, settings);
             var stores = Storage.StoreFolder.Of(settings, scope.Log, Root.Log.Snapshots.Stores);
             var snapshots = Root.Log.Snapshots.Beside(DataDirectory.SnapshotsFolder(settings), stores);
             var peers = Root.Node.Peers.Within(scope, envelope => spaces.Courier.Send(group, envelope));
-            return Root.Node.Start(new(settings, scope, peers, Root.Setup.Random, snapshots)
+            return Root.Node.Start(new(settings, scope, peers, snapshots, claim)
             {
                 Lookup = (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
-                Claim = claim,
-                Wake = Root.Setup.Wake,
                 QuotaBytes = quotaBytes,
             });
         }

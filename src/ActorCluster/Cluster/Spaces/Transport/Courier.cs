@@ -65,7 +65,7 @@ internal sealed class Courier
         private readonly Lock _gate = new();
         private List<ParcelItem> _items = [];
         private long _bytes;
-        private long _number = courier._root.Setup.Random.NextInt64(1 << 22) << NumberBits;
+        private long _number = courier._root.Environment.Random.NextInt64(1 << 22) << NumberBits;
         private (Address? Address, IActorRef? Actor) _target;
 
         public void Add(ParcelItem item, bool isUrgent)

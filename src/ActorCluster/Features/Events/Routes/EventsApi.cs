@@ -176,7 +176,7 @@ internal sealed class EventsApi(Replica replica)
         var writing = EventStream.WriteAsync(context, pages, memory, lastId, view);
         if (LeaderLoss.EndsCall(context.Request))
         {
-            await Task.WhenAny(writing, LeaderLoss.WaitAsync(replica, ended.Token));
+            await Task.WhenAny(writing, LeaderLoss.WaitAsync(replica.View, ended.Token));
             await ended.CancelAsync();
         }
 

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 
 namespace ActorCluster.Sagas;
 
@@ -11,22 +10,24 @@ internal sealed class CallNotes
 {
     private const uint ForgetAfterSeconds = 24 * 60 * 60;
 
-    private readonly string _file;
+    private readonly Func<Stream> _open;
     private readonly TimeProvider _time;
     private readonly Action<Exception> _failed;
     private readonly Lock _gate = new();
     private readonly Dictionary<ulong, uint> _ends = [];
     private readonly Dictionary<ulong, int> _inheritedSlots = [];
     private readonly Stack<int> _freeSlots = [];
-    private SafeFileHandle? _handle;
+    private Stream? _file;
     private int _slots;
 
-    /// <param name="file">It is read or created now.</param>
+    /// <param name="open">Opens or creates the file, which is read now.</param>
     /// <param name="time">A note stays behind if another leader finishes its call, so notes expire.</param>
     /// <param name="failed">Is told of a file that cannot be read or written. Calls go on without it.</param>
-    public CallNotes(string file, TimeProvider time, Action<Exception> failed)
+    public CallNotes(Func<Stream> open, TimeProvider time, Action<Exception> failed)
     {
-        (_file, _time, _failed) = (file, time, failed);
+        _open = open;
+        _time = time;
+        _failed = failed;
         Use(Read);
     }
 
@@ -63,15 +64,15 @@ internal sealed class CallNotes
     {
         lock (_gate)
         {
-            _handle?.Dispose();
-            _handle = null;
+            _file?.Dispose();
+            _file = null;
         }
     }
 
-    private void Read(SafeFileHandle file)
+    private void Read(Stream file)
     {
-        var bytes = new byte[RandomAccess.GetLength(file)].AsSpan();
-        foreach (var note in MemoryMarshal.Cast<byte, Note>(bytes[..RandomAccess.Read(file, bytes, 0)]))
+        var bytes = new byte[file.Length].AsSpan();
+        foreach (var note in MemoryMarshal.Cast<byte, Note>(bytes[..file.Read(bytes)]))
         {
             var isRecent = Math.Abs((long)NowUnixSeconds - note.AtUnixSeconds) <= ForgetAfterSeconds;
             if (note.Processes > 0 && isRecent && _ends.TryAdd(note.Call, note.Processes))
@@ -88,14 +89,15 @@ internal sealed class CallNotes
     private void Write(int slot, Note note) => Use(file =>
     {
         var bytes = MemoryMarshal.AsBytes<Note>([note]);
-        RandomAccess.Write(file, bytes, (long)slot * bytes.Length);
+        file.Position = (long)slot * bytes.Length;
+        file.Write(bytes);
     });
 
-    private void Use(Action<SafeFileHandle> access)
+    private void Use(Action<Stream> access)
     {
         try
         {
-            access(_handle ??= File.OpenHandle(_file, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete));
+            access(_file ??= _open());
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {

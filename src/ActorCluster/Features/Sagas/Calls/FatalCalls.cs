@@ -16,7 +16,7 @@ namespace ActorCluster.Sagas;
 /// The calls beside a fatal one cannot be told from it. So none of them fails: each gets a pause of another length, and the harmless ones
 /// end in between.
 /// </remarks>
-internal sealed class FatalCalls(string file, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
+internal sealed class FatalCalls(Func<Stream> openNotes, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
 {
     private const int EndsToPause = 2;
 
@@ -42,7 +42,7 @@ internal sealed class FatalCalls(string file, SagaWarnings warnings, TimeProvide
     private Cleanup Begin(SagaState saga, string key, CancellationToken cancellation)
     {
         var id = StableId.Of(Encoding.UTF8.GetBytes($"{key}@{saga.StartedUnixMs}"));
-        var notes = LazyInitializer.EnsureInitialized(ref _notes, ref _opening, () => new CallNotes(file, time, WarnOnce));
+        var notes = LazyInitializer.EnsureInitialized(ref _notes, ref _opening, () => new CallNotes(openNotes, time, WarnOnce));
         var ends = notes.EndsDuring(id);
         if (ends >= EndsToPause && _pausedUntil.GetOrAdd(id, _ => Pause(saga, ends)) is var until && until > time.GetUtcNow())
         {

@@ -134,8 +134,8 @@ internal sealed partial class MemberActor
         _memberId = state.IdOf(_self);
         _identity = state.KnownPeers.IdentityOf(_memberId);
         _firstConfiguration = ClusterBootstrap.FirstOf(state.Log);
-        _parts.View.ClusterId = state.KnownPeers.ClusterId;
-        _parts.View.MemberId = _memberId;
+        _shown.ClusterId = state.KnownPeers.ClusterId;
+        _shown.MemberId = _memberId;
         Follow(state.Known);
         Follow(state.Log.Configuration);
         if (state.MemberId is { } id && state.Log.LastConfigurationWith(_self, id) is null)

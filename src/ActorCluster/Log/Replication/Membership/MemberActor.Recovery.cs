@@ -109,9 +109,9 @@ internal sealed partial class MemberActor
         if (loaded.Info is { } newer && !recovered.Log.Holds(newer.Last))
         {
             _log.Warning("{0} is not used: the journal's {1} does not hold its last entry", newer, recovered.Log);
-            if (_parts.Mark is not null && !_hasKeptSnapshots && newer.Last.CompareTo(recovered.Log.Last) > 0)
+            if (!_hasKeptSnapshots && newer.Last.CompareTo(recovered.Log.Last) > 0)
             {
-                PutAsideData.KeepSnapshots(_parts.Settings, newer.Id);
+                _parts.PutSnapshotsAside(newer.Id);
                 _hasKeptSnapshots = true;
             }
 
@@ -150,7 +150,7 @@ internal sealed partial class MemberActor
         }
 
         var promises = damaged.Repair.Promises;
-        _parts.View.ClusterId = promises.ClusterId;
+        _shown.ClusterId = promises.ClusterId;
         Follow(promises.Known);
         Follow(promises.Members);
         _parts.RepairJournal!(damaged, _journal);
@@ -160,7 +160,7 @@ internal sealed partial class MemberActor
     private void BeginWithoutState(PersistedState recovered)
     {
         var last = recovered.Log.Base;
-        _parts.Mark?.Open(recovered);
+        _parts.Mark.Open(recovered);
         _stateMachine.Tell(new MachineMessage.Lost(last.Index, $"{_parts.Snapshots.Path} has no intact snapshot through entry {last}"));
         Play(recovered, new SnapshotInfo(new(last), recovered.Log.ConfigurationAt(last.Index), 1, 0), isNew: false, replayed: null);
     }
@@ -168,7 +168,7 @@ internal sealed partial class MemberActor
     private void Begin(PersistedState recovered, SnapshotMessage.Loaded loaded, bool isNew)
     {
         var state = loaded.State ?? new ReplicatedState(_parts.Snapshots.OpenStore());
-        var (marked, later) = (_parts.Mark?.Open(recovered), EntriesAfter(state.Applied.Index, recovered));
+        var (marked, later) = (_parts.Mark.Open(recovered), EntriesAfter(state.Applied.Index, recovered));
         Entry[] committed = [.. later?.TakeWhile(entry => entry.Id.Index <= marked?.Index) ?? []];
         _stateMachine.Tell(new MachineMessage.Begin(loaded.Info, state)
         {
@@ -176,7 +176,7 @@ internal sealed partial class MemberActor
             Unapplied = later?.Skip(committed.Length).ToList(),
         });
         _log.Info("Recovered {0}, {1}", recovered, loaded.Info?.ToString() ?? "no snapshot");
-        Play(recovered, loaded.Info, isNew, committed is [.., var last] ? (last.Id, _parts.Mark!) : null);
+        Play(recovered, loaded.Info, isNew, committed is [.., var last] ? (last.Id, _parts.Mark) : null);
     }
 
     /// <summary>
@@ -218,7 +218,7 @@ internal sealed partial class MemberActor
     private void Play(PersistedState state, SnapshotInfo? newest, bool isNew, (EntryId, AppliedMark)? replayed)
     {
         Follow(state);
-        state.Applied = _parts.Mark?.Earlier ?? EntryId.Zero;
+        state.Applied = _parts.Mark.Earlier;
         _role.Tell(new RoleMessage.Begin(_journal, state, newest, isNew, (ulong)_parts.Random.NextInt64()) { Replayed = replayed }, Self);
     }
 

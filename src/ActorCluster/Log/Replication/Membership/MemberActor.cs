@@ -12,6 +12,7 @@ namespace ActorCluster.Replication;
 internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStash
 {
     private readonly MemberParts _parts;
+    private readonly NodeView.IdentityWriter _shown;
     private readonly NodeId _self;
     private readonly PeerDirectory _peers;
     private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
@@ -25,6 +26,7 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
     public MemberActor(MemberParts parts)
     {
         _parts = parts;
+        _shown = new(parts.View);
         _self = parts.Settings.Name;
         _peers = parts.Peers;
         _changes = new PendingMembershipChanges(
@@ -42,7 +44,8 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
             Self,
             _stateMachine,
             _snapshots,
-            parts.Snapshots);
+            parts.Snapshots,
+            parts.Limits);
         _role = Context.ActorOf(ActorChain.Join(RoleActor.PropsOf(roles), Context.System), "role");
         _journal = Context.ActorOf(ActorChain.Join(parts.Journal(false), Context.System), "journal");
         _watcher = parts.PeerWatcher is { } watcher ? Context.ActorOf(watcher(_peers, Self), "peers") : null;

@@ -36,8 +36,13 @@ internal sealed record MemberParts(
     /// <summary>Rebuilds a damaged journal, and tells its actor the result. It stops the node if that is impossible.</summary>
     public Action<MemberMessage.JournalDamaged, IActorRef>? RepairJournal { get; init; }
 
-    /// <summary>How far the node had applied its log; null for a node without a folder of its own.</summary>
-    public AppliedMark? Mark { get; init; }
+    /// <summary>How far the node had applied its log.</summary>
+    public required AppliedMark Mark { get; init; }
+
+    public required RoleLimits Limits { get; init; }
+
+    /// <summary>Keeps a copy of the snapshots, if the newest is ahead of the journal.</summary>
+    public required Action<Core.Raft.SnapshotId> PutSnapshotsAside { get; init; }
 
     /// <summary>The other members' addresses, which the member's actor maintains for the whole node.</summary>
     public PeerDirectory Peers { get; init; } = new(Settings, Resolve);

@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Core.Raft;
 using Akka.Event;
-using Microsoft.Win32.SafeHandles;
 
 namespace ActorCluster.Replication;
 
@@ -13,20 +12,22 @@ namespace ActorCluster.Replication;
 /// file := data-id(16 octets) term(8) index(8) crc32c-of-those(4)      in the machine's byte order
 /// </code>
 /// </summary>
-internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter log)
+internal sealed class AppliedMark(string folder, Func<string, Stream> openNote, NodeView view, ILoggingAdapter log)
 {
     private const string Name = "applied";
     private const int Bytes = 36;
-    private static readonly TimeSpan Every = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private SafeFileHandle? _file;
+    private Stream? _file;
     private Guid _dataId;
     private EntryId? _written;
     private bool _hasWarned;
 
     /// <summary>The last entry that the node had applied before this start, for <see cref="PersistedState.Applied"/>.</summary>
     public EntryId Earlier { get; private set; }
+
+    /// <summary>Describes the writes that this node, as the only voter, found missing at this start; otherwise null.</summary>
+    public string? Loss { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     /// <summary>The mark in the folder of a stopped node; null if there is none with this data ID.</summary>
     public static EntryId? In(string folder, Guid dataId) =>
@@ -51,9 +52,8 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         Use(() =>
         {
             _dataId = state.KnownPeers.DataId;
-            _file = File.OpenHandle(
-                Path.Combine(folder, Name), FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
-            if (Decode(bytes[..RandomAccess.Read(_file, bytes, 0)], _dataId) is not { } id)
+            _file = openNote(Path.Combine(folder, Name));
+            if (Decode(bytes[.._file.Read(bytes)], _dataId) is not { } id)
             {
                 return;
             }
@@ -77,25 +77,19 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         }
     }
 
-    /// <summary>Writes the mark regularly, and once more when the node's actors have stopped.</summary>
-    public Task RunAsync(Task ended) => BlockingThreads.RunAsync(() => WriteUntilAsync(ended));
-
-    private async Task WriteUntilAsync(Task ended)
+    /// <summary>Writes the mark if it has advanced. Call it regularly, and once more when the node's actors have stopped.</summary>
+    public void Update()
     {
-        for (var isLast = false; !isLast;)
+        lock (_gate)
         {
-            isLast = await Task.WhenAny(ended, Task.Delay(Every)) == ended;
-            lock (_gate)
+            if (view.Machine.Applied is var applied && (_written is null || applied.CompareTo(_written.Value) > 0))
             {
-                if (view.Machine.Applied is var applied && (_written is null || applied.CompareTo(_written.Value) > 0))
-                {
-                    Write(applied);
-                }
+                Write(applied);
             }
         }
-
-        Close();
     }
+
+    public void Close() => Use(() => _file?.Dispose());
 
     private void Judge(EntryId marked, RaftLog journal, ulong memberId)
     {
@@ -103,8 +97,8 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
         if (isShort && journal.Configuration.Electorate is [var only] && journal.Configuration.Find(only)?.Id == memberId)
         {
             // This node is the only voter, so no leader can send it the missing entries.
-            view.JournalLoss ??= LossOf(journal.Last.Index.Next, marked.Index);
-            log.Error("{0}", view.JournalLoss);
+            Loss ??= LossOf(journal.Last.Index.Next, marked.Index);
+            log.Error("{0}", Loss);
             return;
         }
 
@@ -117,14 +111,13 @@ internal sealed class AppliedMark(string folder, NodeView view, ILoggingAdapter 
 
     private void Write(EntryId id) => Use(() =>
     {
-        if (_file is { IsClosed: false })
+        if (_file is { CanWrite: true })
         {
-            RandomAccess.Write(_file, Encode(id, _dataId), 0);
+            _file.Position = 0;
+            _file.Write(Encode(id, _dataId));
             _written = id;
         }
     });
-
-    private void Close() => Use(() => _file?.Dispose());
 
     private static EntryId? Decode(byte[] bytes, Guid dataId) => bytes.Length == Bytes
         && new EntryId(new Term(BitConverter.ToInt64(bytes, 16)), new LogIndex(BitConverter.ToInt64(bytes, 24))) is var id

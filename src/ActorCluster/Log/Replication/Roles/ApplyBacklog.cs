@@ -7,7 +7,7 @@ namespace ActorCluster.Replication;
 /// memory, so it takes no more entries while too many wait for the state machine, or for the snapshot in progress. Neither needs further
 /// entries to finish. A repair may, so a damaged member is not limited.
 /// </summary>
-internal sealed class ApplyBacklog(NodeView view)
+internal sealed class ApplyBacklog(NodeView view, long maxBytes)
 {
     private static readonly TimeSpan ContactEvery = TimeSpan.FromMilliseconds(100);
 
@@ -15,7 +15,7 @@ internal sealed class ApplyBacklog(NodeView view)
     private long _bytes;
     private TimeSpan _nextContact;
 
-    public bool IsFull => _bytes > view.MaxBacklogBytes && Remaining() > view.MaxBacklogBytes && view.Damage.Problem is null;
+    public bool IsFull => _bytes > maxBytes && Remaining() > maxBytes && view.Damage.Problem is null;
 
     public void HandedOn(IReadOnlyList<Entry> entries)
     {

@@ -107,6 +107,9 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
             case RoleMessage.ReadOffer(var wanted):
                 Sender.Tell(Rules.Role is null ? Akka.Done.Instance : LogOffer.Of(Rules.Role.Log, wanted));
                 break;
+            case RoleMessage.ShortenTail request:
+                Rules.Tail.Add(request);
+                break;
             case RoleMessage.Suspend:
                 Rules.Suspend();
                 break;

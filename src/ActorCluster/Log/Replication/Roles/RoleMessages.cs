@@ -29,6 +29,11 @@ internal abstract record RoleMessage : INoSerializationVerificationNeeded
     /// <summary>Asks for an entry that a peer has lost. The reply is a <see cref="LogOffer"/>, if this member has read its log.</summary>
     public sealed record ReadOffer(EntryId Wanted) : RoleMessage;
 
+    /// <summary>Lets snapshots drop entries that the log would keep for lagging members.</summary>
+    /// <param name="Until">If set, snapshots keep only a short tail, up to the first one that is beyond this entry.</param>
+    /// <param name="DropsThrough">No tail keeps an entry up to this one, because those entries hold erased data.</param>
+    public sealed record ShortenTail(LogIndex? Until, LogIndex DropsThrough) : RoleMessage;
+
     /// <summary>Send the messages that are queued for the other members.</summary>
     public sealed record Flush : RoleMessage
     {

@@ -15,6 +15,7 @@ namespace ActorCluster.Replication;
 /// <param name="StateMachine">Applies committed entries.</param>
 /// <param name="SnapshotFiles">Writes and reads snapshots.</param>
 /// <param name="Folder">The folder of the snapshots that a leader sends.</param>
+/// <param name="Limits">When the role must hold back.</param>
 internal sealed record RoleParts(
     NodeSettings Settings,
     NodeView View,
@@ -25,4 +26,9 @@ internal sealed record RoleParts(
     IActorRef Supervisor,
     IActorRef StateMachine,
     IActorRef SnapshotFiles,
-    ISnapshotFolder Folder);
+    ISnapshotFolder Folder,
+    RoleLimits Limits);
+
+/// <param name="MaxBacklogBytes">The member takes no more entries while committed ones of this weight wait in memory.</param>
+/// <param name="MayAddVoter">Whether the data beside the log allows these members another voter.</param>
+internal sealed record RoleLimits(long MaxBacklogBytes, Func<Core.Raft.Configuration, bool> MayAddVoter);

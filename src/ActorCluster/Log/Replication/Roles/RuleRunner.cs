@@ -18,6 +18,7 @@ internal sealed class RuleRunner(RoleParts parts)
 
     private readonly Queue<Input> _inputs = new();
     private readonly SnapshotLedger _ledger = new();
+    private readonly NodeView.RoleWriter _shown = new(parts.View);
     private PersistGate _gate = new(new DiskProgress(EntryId.Zero));
     private IActorRef _journal = ActorRefs.Nobody;
     private LogIndex _handedOn;
@@ -38,7 +39,9 @@ internal sealed class RuleRunner(RoleParts parts)
 
     public OtherCluster OtherCluster { get; } = new(parts);
 
-    public ApplyBacklog Backlog { get; } = new(parts.View);
+    public TailRequests Tail { get; } = new();
+
+    public ApplyBacklog Backlog { get; } = new(parts.View, parts.Limits.MaxBacklogBytes);
 
     public ReadRouter Reads { get; } = new(
         parts.Requests, parts.StateMachine, new RequestIds(parts.Scheduler.Now.ToUnixTimeMilliseconds()));
@@ -67,11 +70,11 @@ internal sealed class RuleRunner(RoleParts parts)
         _handedOn = _handedOn > begins ? _handedOn : begins;
         _ledger.Begin(newest);
         _journal = begin.Journal;
-        parts.View.Staleness = new StalenessTracker(parts.Scheduler, settings.Raft.Tick, settings.Raft.Time);
+        _shown.Staleness = new StalenessTracker(parts.Scheduler, settings.Raft.Tick, settings.Raft.Time);
         var options = settings.Raft.Options with
         {
             Priorities = settings.Priorities,
-            MayAddVoter = members => parts.View.MayAddVoter(members),
+            MayAddVoter = parts.Limits.MayAddVoter,
         };
         Role = Core.Raft.Raft.Start(settings.Name, begin.State, newest, options, begin.Seed, begin.IsNew);
         _earlierWrites += _gate.Disk.IssuedWrites;
@@ -86,7 +89,7 @@ internal sealed class RuleRunner(RoleParts parts)
         _inputs.Clear();
         Reads.Undecided();
         _reported = null;
-        parts.View.Member = parts.View.Member with { Role = "recovering", Leader = null, LeaderRules = null };
+        _shown.Member = parts.View.Member with { Role = "recovering", Leader = null, LeaderRules = null };
     }
 
     /// <summary>Gives the rules an input, and those that follow from it.</summary>
@@ -257,7 +260,7 @@ internal sealed class RuleRunner(RoleParts parts)
     {
         if (_ledger.Persisted(_gate.Disk.Last) is { } id)
         {
-            parts.View.Member = parts.View.Member with { Snapshot = _ledger.Newest };
+            _shown.Member = parts.View.Member with { Snapshot = _ledger.Newest };
             parts.SnapshotFiles.Tell(new SnapshotMessage.Prune(id), Outbox.Role);
         }
     }
@@ -266,14 +269,14 @@ internal sealed class RuleRunner(RoleParts parts)
     {
         while (Role is not null && _ledger.TryTell(Role.Committed, out var info))
         {
-            _inputs.Enqueue(new Input.SnapshotTaken(info) { DropsTail = parts.View.DropsTail, DropsThrough = parts.View.DropsThrough });
+            _inputs.Enqueue(Tail.Fulfil(info));
         }
     }
 
     private void Show(Output output)
     {
         var (before, log) = (parts.View.Member, output.Next.Log);
-        parts.View.UpdateCommittedMembers(log, output.Committed);
+        _shown.UpdateCommittedMembers(log, output.Committed);
         if (output.Committed != before.Commit || log.Last.Index != before.Last || output.Leader != before.Leader
             || output.Next.Term != before.Term
             || output.Configuration != before.Configuration || log.Base.Index != before.Base || NameOf(output.Next) != before.Role)
@@ -281,7 +284,7 @@ internal sealed class RuleRunner(RoleParts parts)
             ShowMember(output.Next, output.Leader, output.Committed, output.Configuration);
             if (output.Committed > before.Commit)
             {
-                parts.View.CommittedAt = parts.Scheduler.HighResMonotonicClock;
+                _shown.CommittedAt = parts.Scheduler.HighResMonotonicClock;
             }
         }
 
@@ -289,7 +292,7 @@ internal sealed class RuleRunner(RoleParts parts)
     }
 
     private void ShowMember(Role role, NodeId? leader, LogIndex committed, Configuration configuration) =>
-        parts.View.Member = new(
+        _shown.Member = new(
             NameOf(role), role.Term, leader, role.Log.Last.Index, committed, configuration, role.Log.Base.Index, _ledger.Newest)
         {
             LeaderRules = role as Leader,
@@ -306,7 +309,7 @@ internal sealed class RuleRunner(RoleParts parts)
         {
             if (output.Leader is not null)
             {
-                parts.View.RecordLeader(output.Next.Term);
+                _shown.RecordLeader(output.Next.Term);
             }
 
             _reported = new RoleReport(

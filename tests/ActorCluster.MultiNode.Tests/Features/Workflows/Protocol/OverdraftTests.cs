@@ -27,11 +27,6 @@ public sealed class OverdraftTests
         await held;
         Assert.Equal(result, (await worker.TurnAsync(End())).NewEvents[^1].TaskCompleted.Result);
 
-        void ShowDisk(long freeMiB)
-        {
-            var disk = node.Node.Replica.Log.Disk!;
-            disk.Gauge = () => new DiskSpace(4L << 30, freeMiB << 20);
-            disk.Measure();
-        }
+        void ShowDisk(long freeMiB) => FillableDisk.Show(node.Node.Replica, freeMiB);
     }
 }

@@ -32,7 +32,8 @@ public abstract class Deployments : IAsyncLifetime
 
     private WorkflowService Service => Node.Replica.WorkflowService;
 
-    public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(services => services.AddWorkflowClient());
+    public async Task InitializeAsync() => _node = await ActorClusterTestHost.StartAsync(
+        services => services.AddSingleton(FillableDisk.NewPlatform()).AddWorkflowClient());
 
     public async Task DisposeAsync()
     {

@@ -33,10 +33,5 @@ public sealed class FullDiskTests : Deployments
         Assert.Equal(2, Done.Count);
     }
 
-    private void ShowDisk(long freeMiB)
-    {
-        var disk = Node.Replica.Log.Disk!;
-        disk.Gauge = () => new DiskSpace(4L << 30, freeMiB << 20);
-        disk.Measure();
-    }
+    private void ShowDisk(long freeMiB) => FillableDisk.Show(Node.Replica, freeMiB);
 }

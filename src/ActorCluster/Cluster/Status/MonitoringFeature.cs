@@ -1,0 +1,37 @@
+using ActorCluster.Background;
+using ActorCluster.Replication;
+using Akka.Event;
+
+namespace ActorCluster;
+
+/// <summary>Watches the process and its machine, publishes the metrics to meter listeners, and logs lasting warnings.</summary>
+internal sealed class MonitoringFeature : Feature
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
+
+    public override void Start(Replica replica)
+    {
+        if (!replica.IsDefault)
+        {
+            return;
+        }
+
+        var runner = replica.Background;
+        var checkup = replica.Node.Checkup;
+        checkup.Run();
+        runner.Add(BackgroundTask.Every(Interval, "the node's checkup", TaskRole.Replica, checkup.Run));
+        runner.Add(BackgroundTask.Once("the JIT warm-up", TaskRole.ServingReplica, () => JitWarmup.Play(replica.Settings.Raft.Options)));
+
+        // The metrics appear once the node serves, or once its start has taken so long that an operator should know.
+        var publishing = BackgroundTask.Once("the publishing of metrics", TaskRole.ServingReplica, replica.Metrics.Publish);
+        runner.Add(publishing);
+        runner.Add(publishing with { Role = TaskRole.Replica, First = NextRun.After(TimeSpan.FromSeconds(5)) });
+
+        // The default space's warnings include those of the others.
+        var lasting = new LastingWarnings();
+        runner.Add(BackgroundTask.Every(Interval, "the logging of warnings", TaskRole.Replica, () =>
+            lasting.Check(replica.Warnings(withCauses: true)).ForEach(text => replica.Scope.Log.Warning("Unresolved: {0}", text))));
+    }
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+}
