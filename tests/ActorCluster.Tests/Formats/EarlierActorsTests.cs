@@ -25,8 +25,8 @@ public sealed class EarlierActorsTests
         await using var listener = await ClientListener.StartAsync(node);
         foreach (var (name, lease) in new[] { ("snapshot", 1), ("log", 2) })
         {
-            await CheckEventsAsync(new ActorCalls(node.Replica), name);
-            await CheckSnapshotsAsync(new ActorCalls(node.Replica), name);
+            await CheckEventsAsync(node.Replica.ActorCalls, name);
+            await CheckSnapshotsAsync(node.Replica.ActorCalls, name);
             await CheckLeaseAndUserAsync(node, name, lease);
         }
     }

@@ -8,17 +8,13 @@ namespace ActorCluster.ActorStores;
 /// <summary>The calls of actors.proto, for gRPC and for plugins in the node's own process.</summary>
 /// <exception cref="CommandFailedException">From every task: the command was refused, or its outcome is unknown.</exception>
 /// <exception cref="ReadUnavailableException">From every task: no leader has confirmed a read.</exception>
-internal sealed class ActorCalls(Replica replica)
+internal sealed class ActorCalls(IReplica replica, QuerySignals signals, ActorLimits limits, TimeProvider time)
 {
     /// <summary>How long a live query waits for news before it is answered with an empty page.</summary>
     public static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(5);
 
-    private readonly SchedulerTime _time = new(replica.System.Scheduler);
-
-    public ActorLeases Leases { get; } = new(replica);
-
     /// <summary>The node's limits go into the log with the changes, so that every member applies the same ones.</summary>
-    public static void Limit(Changes changes, ActorLimits limits)
+    public void Limit(Changes changes)
     {
         changes.QuotaBytes = limits.QuotaBytes;
         changes.MaxBytesPerId = limits.MaxBytesPerId;
@@ -35,7 +31,7 @@ internal sealed class ActorCalls(Replica replica)
             throw new CommandFailedException(Failures.Invalid(ActorTranslation.NoKind).Failure);
         }
 
-        Limit(changes, replica.Settings.Actors);
+        Limit(changes);
         var answer = await ExecuteAsync(changes, cancellation);
         if (answer.Failure is not { Code: Failure.Types.Code.NoSpace } full)
         {
@@ -58,11 +54,11 @@ internal sealed class ActorCalls(Replica replica)
     {
         var query = ActorTranslation.ToCore(request);
         var name = request.HasId ? request.Id : request.HasTag ? request.Tag : null;
-        using var news = request.Waits ? replica.View.QuerySignals.Next(request.Store, name) : null;
+        using var news = request.Waits ? signals.Next(request.Store, name) : null;
         var page = (ActorPage)(await replica.ReadAsync(query, Consistency.Linearizable, cancellation)).Result!;
         if (news is not null && page is { Events.Count: 0, Ids.Count: 0 } && page.Next >= page.End && page.Next < request.Through)
         {
-            await news.WaitAsync(LongestWait, _time, cancellation);
+            await news.WaitAsync(LongestWait, time, cancellation);
             page = (ActorPage)(await replica.ReadAsync(query, Consistency.Local, cancellation)).Result!;
         }
 
@@ -76,5 +72,5 @@ internal sealed class ActorCalls(Replica replica)
     }
 
     private Task<Answer> ExecuteAsync(Changes changes, CancellationToken cancellation) =>
-        replica.ExecuteAsync(CommandBytes.Of(_time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
+        replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), new Operation { Actors = changes }), cancellation);
 }

@@ -14,7 +14,7 @@ namespace ActorCluster.ActorStores;
 /// A lease of Akka.Coordination is a key on an etcd lease. Its value is "OWNER INSTANCE ROUND", and its revision is the fencing token.
 /// The quota of keys does not hold here: a full store must not keep a cluster from resolving a split.
 /// </summary>
-internal sealed class ActorLeases(Replica replica)
+internal sealed class ActorLeases(IReplica replica, KeyLeases leases, NodeCapacity capacity, TimeProvider time)
 {
     private const int MaxNameLength = 1024;
 
@@ -65,7 +65,7 @@ internal sealed class ActorLeases(Replica replica)
         switch (request.Action, ClaimOf(held, request))
         {
             case (LeaseAction.Acquire or LeaseAction.Renew, Claim.Own) when held!.Lease != 0:
-                var isRenewed = await replica.Leases.RenewAsync(held.Lease).WaitAsync(cancellation) > 0;
+                var isRenewed = await leases.RenewAsync(held.Lease).WaitAsync(cancellation) > 0;
                 return isRenewed ? new LeaseReply { Token = held.ModRevision.Value } : null;
             case (LeaseAction.Acquire, not Claim.Other):
                 return await TakeAsync(request, held, cancellation);
@@ -80,7 +80,7 @@ internal sealed class ActorLeases(Replica replica)
     private async Task<LeaseReply?> TakeAsync(LeaseRequest request, KeyValue? held, CancellationToken cancellation)
     {
         // Each lease is small enough to pass as running work, but a client can take any number of them.
-        if (replica.Log.Admission.Capacity.ProblemOf(Limits.Overdraft) is { } problem)
+        if (capacity.ProblemOf(Limits.Overdraft) is { } problem)
         {
             throw new CommandFailedException(Failures.Of(Failure.Types.Code.NoSpace, problem).Failure);
         }
@@ -99,7 +99,7 @@ internal sealed class ActorLeases(Replica replica)
 
             txn.Compare.Add(Unchanged(RecordOf(request), last));
             txn.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = RecordOf(request), Value = put.Value } });
-            var now = ByteString.CopyFromUtf8($"{replica.System.Scheduler.Now.ToUnixTimeMilliseconds()}");
+            var now = ByteString.CopyFromUtf8($"{time.GetUtcNow().ToUnixTimeMilliseconds()}");
             txn.Success.Add(new RequestOp { RequestPut = new PutRequest { Key = TimeKeyOf(request), Value = now } });
         }
 
@@ -124,8 +124,8 @@ internal sealed class ActorLeases(Replica replica)
             return last.ModRevision.Value > request.UnlessTakenAfter;
         }
 
-        var (time, _) = await GetAsync(TimeKeyOf(request), cancellation);
-        return time is null || !long.TryParse(time.Value.Span, out var takenAt) || takenAt > request.UnlessTakenAfterUnixMs;
+        var (taken, _) = await GetAsync(TimeKeyOf(request), cancellation);
+        return taken is null || !long.TryParse(taken.Value.Span, out var takenAt) || takenAt > request.UnlessTakenAfterUnixMs;
     }
 
     private Task RevokeAsync(long lease, CancellationToken cancellation) =>
@@ -134,8 +134,8 @@ internal sealed class ActorLeases(Replica replica)
     /// <returns>Null if the etcd lease has run out meanwhile.</returns>
     private async Task<Answer?> ExecuteAsync(Operation operation, CancellationToken cancellation)
     {
-        var command = CommandBytes.Of(replica.System.Scheduler.Now, operation);
-        var answer = await replica.Log.ContinueAsync(command, obeysKeyQuota: false, cancellation);
+        var command = CommandBytes.Of(time.GetUtcNow(), operation);
+        var answer = await replica.ContinueAsync(command, obeysKeyQuota: false, cancellation);
         return answer.Failure?.Code == Failure.Types.Code.NotFound ? null : answer.EnsureSuccess();
     }
 

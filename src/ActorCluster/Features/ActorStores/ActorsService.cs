@@ -7,14 +7,10 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>Serves the plugins for Akka.NET that run in other processes.</summary>
-internal sealed class ActorsService(Replica replica) : Actors.ActorsBase
+internal sealed class ActorsService(ActorCalls calls, ActorLeases leases) : Actors.ActorsBase
 {
-    private readonly ActorCalls _calls = new(replica);
-
-    public static void Declare(RouteTable routes)
+    public static void Declare(GrpcRoutes<ActorsService> actors)
     {
-        var actors = routes.Grpc(
-            RouteScope.Space, "actorcluster.actors.Actors", replica => new ActorsService(replica), () => Actors.Descriptor);
         actors.Method(nameof(Change), OfStore<Changes>(KeyAccess.Write, call => call.Store));
         actors.Method(nameof(Read), OfStore<PageRequest>(KeyAccess.Read, call => call.Store));
         actors.Method(nameof(ReadSnapshot), OfStore<SnapshotRequest>(KeyAccess.Read, call => call.Store));
@@ -22,7 +18,7 @@ internal sealed class ActorsService(Replica replica) : Actors.ActorsBase
     }
 
     public override Task<Outcomes> Change(Changes request, ServerCallContext context) =>
-        _calls.ChangeAsync(request, context.CancellationToken);
+        calls.ChangeAsync(request, context.CancellationToken);
 
     public override async Task<PageReply> Read(PageRequest request, ServerCallContext context)
     {
@@ -30,14 +26,14 @@ internal sealed class ActorsService(Replica replica) : Actors.ActorsBase
         await (request.Waits ? LongCalls.RunAsync(context, ReadAsync) : ReadAsync(context.CancellationToken));
         return page!;
 
-        async Task ReadAsync(CancellationToken cancellation) => page = await _calls.ReadAsync(request, cancellation);
+        async Task ReadAsync(CancellationToken cancellation) => page = await calls.ReadAsync(request, cancellation);
     }
 
     public override Task<SnapshotReply> ReadSnapshot(SnapshotRequest request, ServerCallContext context) =>
-        _calls.ReadSnapshotAsync(request, context.CancellationToken);
+        calls.ReadSnapshotAsync(request, context.CancellationToken);
 
     public override Task<LeaseReply> Lease(LeaseRequest request, ServerCallContext context) =>
-        _calls.Leases.CallAsync(request, context.CancellationToken);
+        leases.CallAsync(request, context.CancellationToken);
 
     /// <summary>One permission covers the events, snapshots and leases of a store.</summary>
     private static AccessRule OfStore<T>(KeyAccess access, Func<T, string> store) where T : Google.Protobuf.IMessage<T>, new() =>

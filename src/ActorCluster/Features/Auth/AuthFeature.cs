@@ -1,3 +1,4 @@
+using ActorCluster.Grpc;
 using ActorCluster.Http.Routing;
 
 namespace ActorCluster.Auth;
@@ -12,7 +13,11 @@ internal sealed class AuthFeature : ServedFeature
     {
     }
 
-    public override void Declare(RouteTable routes) => Grpc.AuthService.Declare(routes);
+    public override void Declare(RouteTable routes) =>
+        AuthService.Declare(routes.Grpc(RouteScope.Cluster, "etcdserverpb.Auth", ServiceOf, () => Wire.Auth.Descriptor));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    private static AuthService ServiceOf(Replica replica) =>
+        new(replica, replica.View.Auth, replica.Gate, replica.Headers, replica.Settings.Tls);
 }

@@ -9,6 +9,7 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Settings;
 using Google.Protobuf;
 using Grpc.Core;
 using static ActorCluster.Auth.Wire.ChangeAuth.Types;
@@ -17,16 +18,15 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Auth service. Its callers have been admitted before, like those of every other service.</summary>
-internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
+internal sealed class AuthService(IReplica replica, AuthView view, AccessGate gate, ResponseHeaders headers, TlsSettings tls)
+    : Auth.Wire.Auth.AuthBase
 {
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, KeyRange.From(default));
 
     private readonly SemaphoreSlim _turn = new(1);
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(GrpcRoutes<AuthService> auth)
     {
-        var auth = routes.Grpc(
-            RouteScope.Cluster, "etcdserverpb.Auth", replica => new AuthService(replica), () => Auth.Wire.Auth.Descriptor);
         var ownUser = Call<AuthUserGetRequest>((caller, user) => caller.RequireRoot(unless: user.Name == caller.Login.User));
         var ownRole = Call<AuthRoleGetRequest>((caller, role) => caller.RequireRoot(unless: caller.HasRole(role.Role)));
         auth.Method(nameof(AuthEnable), Root, "auth/enable");
@@ -60,7 +60,7 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
     }
 
     public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
-        replica.View.Auth.Current.HasDefaultSpaces
+        view.Current.HasDefaultSpaces
             ? throw WithoutLogins("take the users' default spaces away first")
             : new() { Header = await ChangeAsync(new() { Kind = Kind.Disable }, context) };
 
@@ -78,8 +78,8 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
             throw new GrpcException(GrpcStatusCode.FailedPrecondition, "etcdserver: authentication is not enabled");
         }
 
-        var login = await replica.Gate.Logins.ByPasswordAsync(request.Name, request.Password, state, context.CancellationToken);
-        return new() { Header = header, Token = replica.Gate.Tokens.Issue(login) };
+        var login = await gate.Logins.ByPasswordAsync(request.Name, request.Password, state, context.CancellationToken);
+        return new() { Header = header, Token = gate.Tokens.Issue(login) };
     }
 
     public override async Task<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, ServerCallContext context)
@@ -169,7 +169,7 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
         var hasReplaced = before.Except(Held()).Any();
         return new() { Header = hasReplaced ? await RevokeAsync(Task.FromResult(header), context) : header };
 
-        IEnumerable<KeyPermission> Held() => replica.View.Auth.Current.State.Roles.TryGetValue(request.Name, out var held) ? held : [];
+        IEnumerable<KeyPermission> Held() => view.Current.State.Roles.TryGetValue(request.Name, out var held) ? held : [];
     }
 
     public override async Task<AuthRoleRevokePermissionResponse> RoleRevokePermission(
@@ -185,17 +185,17 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
         $"while authentication is off, etcd's clients name no user, and would not reach their default space: {remedy}");
 
     private async Task<ByteString> HashAsync(string password, string hashed, ServerCallContext context) =>
-        ByteString.CopyFrom(await replica.Gate.Passwords.HashAsync(password, hashed, context.CancellationToken));
+        ByteString.CopyFrom(await gate.Passwords.HashAsync(password, hashed, context.CancellationToken));
 
     private async Task<ResponseHeader> ChangeAsync(ChangeAuth change, ServerCallContext context) =>
-        replica.Header(
+        headers.Of(
             (await replica.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), context.CancellationToken)).EnsureSuccess());
 
     /// <summary>Completes a change that takes access away.</summary>
     private async Task<ResponseHeader> RevokeAsync(Task<ResponseHeader> changing, ServerCallContext context)
     {
         var header = await changing;
-        return replica.View.Auth.Current.State.IsEnabled && await replica.Gate.SpreadRevocation(context.CancellationToken) is { } gap
+        return view.Current.State.IsEnabled && await gate.SpreadRevocation(context.CancellationToken) is { } gap
             ? throw new GrpcException(GrpcStatusCode.FailedPrecondition, gap)
             : header;
     }
@@ -203,7 +203,7 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
     private async Task<(AuthState State, ResponseHeader Header)> ReadAsync(ServerCallContext context)
     {
         var answer = await replica.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
-        return (replica.View.Auth.Current.State, replica.Header(answer));
+        return (view.Current.State, headers.Of(answer));
     }
 
     /// <summary>The rules keep only the user root, who may have no password. Each check must see the change before it.</summary>
@@ -222,7 +222,7 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
 
             // A caller who gives up must not free the turn.
             var answer = await replica.ExecuteAsync(CommandBytes.Of(new Operation { Auth = change }), CancellationToken.None);
-            return replica.Header(answer.EnsureSuccess());
+            return headers.Of(answer.EnsureSuccess());
         }
         finally
         {
@@ -234,7 +234,7 @@ internal sealed class AuthService(Replica replica) : Auth.Wire.Auth.AuthBase
     {
         var roots = users.Where(user => user.Roles.Contains(AuthState.Root)).ToList();
         if (roots.Count > 0 && roots.All(root => root.PasswordHash.IsEmpty)
-            && replica.Settings.Tls.Clients is null or { Certificates: ClientCertificates.None })
+            && tls.Clients is null or { Certificates: ClientCertificates.None })
         {
             throw new GrpcException(
                 GrpcStatusCode.FailedPrecondition,

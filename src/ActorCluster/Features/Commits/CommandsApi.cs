@@ -5,13 +5,14 @@ using ActorCluster.Events;
 using ActorCluster.Grpc;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
+using ActorCluster.Settings;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
 /// <summary><c>POST /v1/commands</c>: several operations, on any features, as one entry of the log: all of them happen, or none.</summary>
-internal sealed class CommandsApi(Replica replica)
+internal sealed class CommandsApi(SagaService sagas, GroupCalls groups, ActorCalls actors, EventSettings events, MemorySettings memory)
 {
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default);
     private static readonly JsonFormatter Formatter = new(JsonFormatter.Settings.Default);
@@ -26,28 +27,28 @@ internal sealed class CommandsApi(Replica replica)
             throw new BadRequestException($"operations[{empty}] is empty: give it a field such as \"put\" or \"publish\"");
         }
 
-        CommandCost.Check(command, replica.Settings.Memory.AnswerBytes);
+        CommandCost.Check(command, memory.AnswerBytes);
         foreach (var operation in command.Operations)
         {
             // Before the log: applying an entry must not depend on a node's settings.
-            var most = replica.Settings.Events.MaxFetchEvents;
+            var most = events.MaxFetchEvents;
             operation.Fetch?.MaxEvents = Math.Min(operation.Fetch.MaxEvents, most);
             operation.TopicChange?.Receive?.MaxEvents = Math.Min(operation.TopicChange.Receive.MaxEvents, most);
             if (operation.Actors is { } changes)
             {
-                ActorCalls.Limit(changes, replica.Settings.Actors);
+                actors.Limit(changes);
             }
 
             if (operation.TopicChange is { ConfigureGroup.Webhook: not null } change
-                && replica.TopicService.Calls.Check(Events.TopicChangeTranslation.ToCore(change)) is { } rejection)
+                && groups.Check(Events.TopicChangeTranslation.ToCore(change)) is { } rejection)
             {
                 throw new BadRequestException(rejection.Message);
             }
         }
 
         var answer = command.Operations is [{ Actors: { } ofActors }]
-            ? await new ActorCalls(replica).SubmitAsync(ofActors, context.RequestAborted)
-            : await replica.SagaService.ExecuteAsync(command.Operations, context.RequestAborted);
+            ? await actors.SubmitAsync(ofActors, context.RequestAborted)
+            : await sagas.ExecuteAsync(command.Operations, context.RequestAborted);
         if (answer.Failure is { } failure)
         {
             await HttpReplies.FailAsync(context, failure);
@@ -56,7 +57,7 @@ internal sealed class CommandsApi(Replica replica)
 
         var bytes = answer.Results.Sum(result =>
             AnswerLimit.SizeOf(result.Put) + AnswerLimit.SizeOf(result.DeleteRange) + AnswerLimit.SizeOf(result.Txn));
-        if (AnswerLimit.Problem(bytes, replica.Settings.Memory.JsonBytes) is { } problem)
+        if (AnswerLimit.Problem(bytes, memory.JsonBytes) is { } problem)
         {
             var text = $"the command was applied, but {problem}";
             await HttpReplies.FailAsync(context, StatusCodes.Status500InternalServerError, "internal", text);

@@ -4,19 +4,20 @@ using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
+using ActorCluster.Settings;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http.Commits;
 
 /// <summary><c>POST /v1/commit</c>: conditions, key writes, events and starts as one entry of the log.</summary>
-internal sealed class CommitApi(Replica replica)
+internal sealed class CommitApi(SagaService sagas, WorkflowService workflowService, RequestSettings limits)
 {
     public async Task CommitAsync(HttpContext context)
     {
         var request = await CommitRequest.ReadAsync(context);
         var ((conditions, writes, batches, starts), workflows) = (request, request.WorkflowStarts);
-        var most = replica.Settings.Requests.MaxOperations;
+        var most = limits.MaxOperations;
         if (conditions.Count + request.StreamConditions.Count > most || writes.Count > most
             || starts.Count + workflows.Count > most)
         {
@@ -24,7 +25,7 @@ internal sealed class CommitApi(Replica replica)
                 $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
         }
 
-        var oversized = workflows.Select(start => replica.WorkflowService.CheckPayload("input", start.Input));
+        var oversized = workflows.Select(start => workflowService.CheckPayload("input", start.Input));
         if (oversized.FirstOrDefault(each => each is not null) is { } large)
         {
             throw new BadRequestException(large.Message);
@@ -39,9 +40,9 @@ internal sealed class CommitApi(Replica replica)
             .. request.StreamConditions.Select(each => WireOperations.Of(LogKind.RequireStreamVersion, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),
             .. workflows.Select(WorkflowCommands.ToWire),
-            .. new EventsApi(replica).WithIds(context.Request, batches).Select(TopicService.OperationOf),
+            .. IdempotencyKeys.WithIds(context.Request, batches, limits).Select(TopicService.OperationOf),
         ];
-        var answer = (await replica.SagaService.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();
+        var answer = (await sagas.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();
         var published = answer.Results.TakeLast(batches.Count).Select(each => PublishedReply.Of(EventsTranslation.ToCore(each.Published)));
         var isRepeat = !answer.Results[0].Txn.Succeeded;
         var (sagaIds, workflowIds) = (starts.Select(start => start.Id), workflows.Select(start => start.Id));

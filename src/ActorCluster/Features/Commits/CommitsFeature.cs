@@ -1,12 +1,9 @@
-using ActorCluster.Auth;
-using ActorCluster.Client.Messages;
+using ActorCluster.ActorStores;
+using ActorCluster.Events;
 using ActorCluster.Grpc.DurableTask;
 using ActorCluster.Http.Routing;
-using ActorCluster.Kv;
-using Microsoft.AspNetCore.Http;
-using static ActorCluster.Core.Auth.KeyAccess;
-using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.NamedPermissions;
+using ActorCluster.Sagas;
+using ActorCluster.Workflows;
 
 namespace ActorCluster.Http.Commits;
 
@@ -15,56 +12,13 @@ internal sealed class CommitsFeature : ServedFeature
 {
     public override void Start(Replica replica) => replica.Services.Add<CommitReader>(WorkflowCommits.Read);
 
-    public override void Declare(RouteTable routes)
-    {
-        routes.Http(RouteScope.Space, replica => new CommitApi(replica)).Strict(
-            "POST", "/v1/commit", api => api.CommitAsync, Request(CheckCommitAsync),
-            new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
-            {
-                Headers = [EventRoutes.IdempotencyKey],
-            });
-        routes.Http(RouteScope.Space, replica => new CommandsApi(replica)).Route(
-            "POST", "/v1/commands", api => api.ExecuteAsync, Request(CheckCommandAsync),
-            new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)));
-    }
+    public override void Declare(RouteTable routes) =>
+        CommitRoutes.Declare(routes.Http(RouteScope.Space, CommitsOf), routes.Http(RouteScope.Space, CommandsOf));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
-    private static async ValueTask CheckCommandAsync(Caller caller, HttpContext context)
-    {
-        foreach (var operation in CommandsApi.Parse(await PeekAsync(context, JsonBodies.TextAsync)).Operations)
-        {
-            await caller.AuthorizeAsync(operation);
-        }
-    }
+    private static CommitApi CommitsOf(Replica replica) => new(replica.SagaService, replica.WorkflowService, replica.Settings.Requests);
 
-    private static async ValueTask CheckCommitAsync(Caller caller, HttpContext context)
-    {
-        var commit = await PeekAsync(context, CommitRequest.ReadAsync);
-        await KeyPermissions.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
-        if (commit.Delivery is { } delivery)
-        {
-            await CheckGroupAsync(caller, delivery.Topic, delivery.Group);
-        }
-
-        foreach (var batch in commit.Batches)
-        {
-            caller.Require(Write, Named($"+topics/{batch.Topic}"));
-        }
-
-        foreach (var condition in commit.StreamConditions)
-        {
-            caller.Require(Read, Named($"+topics/{condition.Topic}"));
-        }
-
-        foreach (var start in commit.Starts)
-        {
-            caller.Require(Write, SagasOf(start.Definition));
-        }
-
-        foreach (var start in commit.WorkflowStarts)
-        {
-            caller.Require(Write, ActorCluster.Workflows.WorkflowPermissions.Of(start.Name));
-        }
-    }
+    private static CommandsApi CommandsOf(Replica replica) =>
+        new(replica.SagaService, replica.TopicService.Calls, replica.ActorCalls, replica.Settings.Events, replica.Settings.Memory);
 }

@@ -1,11 +1,11 @@
 using ActorCluster.Breakers;
-using ActorCluster.Core.Events;
-using ActorCluster.Core.Machine;
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Topics;
+using ActorCluster.Grpc;
+using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Telemetry;
-using Akka.Event;
-using static ActorCluster.Telemetry.Metric;
 
 namespace ActorCluster.Events;
 
@@ -19,48 +19,50 @@ internal sealed class EventsFeature : ServedFeature
         var scope = replica.Scope;
         var settings = replica.Settings;
         var signals = new Signals();
-        var topics = replica.Services.Add(
-            new TopicService(replica, signals, settings.Events, replica.PollingTime, settings.Memory.TransferBytes));
-        topics.Calls.KeyPrefix = scope.KeyPrefix;
-        topics.Calls.Warn = warning => replica.System.Log.Warning("{0}", warning);
+        var time = replica.PollingTime;
+        var topics = replica.Services.Add(new TopicService(replica, signals, settings.Events, time, replica.System.Log));
         scope.OnStop(signals.Close);
         replica.Background.On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
-        var senders = new WebhookSenders(replica.Background, topics.Calls, replica.Node.Services.Get<HttpClient>(), replica.Breakers);
-        replica.Services.Add(new KafkaUpkeep(replica)).Start(replica.Background);
+
+        var kafka = replica.Services.Add(new KafkaUpkeep(replica, topics.Calls, replica.View, settings.Kafka, replica.Time));
+        kafka.Start(replica.Background);
+
+        var http = replica.Node.Services.Get<HttpClient>();
+        var memory = new MemoryBudget(settings.Memory.TransferBytes, time);
+        var webhooks = replica.Services.Add(new WebhookResources(http, memory, new WebhookTroubles(time), scope.KeyPrefix));
+        var senders = new WebhookSenders(replica.Background, topics.Calls, webhooks, replica.Breakers);
         new TopicUpkeep(topics.Calls, senders).Start(replica.Background);
     }
 
-    public override void Declare(RouteTable routes) => Http.EventRoutes.Declare(routes);
+    public override void Declare(RouteTable routes)
+    {
+        EventRoutes.Declare(routes.Http(RouteScope.Space, TopicsOf), routes.Http(RouteScope.Space, ReadsOf));
+        EventRoutes.Declare(routes.Http(RouteScope.Space, GroupsOf));
+        EventRoutes.Declare(routes.Grpc(RouteScope.Space, TopicMethods.Service, ServiceOf, () => TopicsReflection.Descriptor.Services[0]));
+        StreamsApi.Declare(routes.Http(RouteScope.Space, StreamsOf));
+    }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica.View.Member.LeaderRules is null ? [] : replica.TopicService.Calls.WebhookTroubles.Warnings();
+        replica.View.Member.LeaderRules is null ? [] : replica.Webhooks.Troubles.Warnings();
 
     public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
-        DeadLetterConcerns(replica.View.Counts?.GroupPositions() ?? []);
+        EventMonitoring.DeadLetterConcerns(replica.View.Counts?.GroupPositions() ?? []);
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
-    [
-        Gauges("consumer_group.lag", "{event}", "Events after a group's position, including those settled out of order.",
-            () => replica.View.Counts is { } counts ? Lags(counts, replica.Services.Get<KafkaUpkeep>()) : [], "topic", "group"),
-        Gauges("consumer_group.dead_letters", "{event}", "Dead letters of a consumer group that can be redriven.",
-            () => replica.View.Counts?.GroupPositions().Select(each => Of(each.Topic, each.Group, each.DeadLetters)) ?? [],
-            "topic", "group"),
-    ];
+        EventMonitoring.Metrics(replica.View, replica.Services.Get<KafkaUpkeep>());
 
-    public static IEnumerable<Concern> DeadLetterConcerns(IEnumerable<GroupPosition> groups) => Concern.FirstFew(
-        from each in groups
-        where each.DeadLetters > 0
-        orderby each.DeadLetters descending, each.Topic, each.Group
-        select new Concern(
-            $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}",
-            $"topic?name={each.Topic}"),
-        more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "topics"));
+    private static EventsApi TopicsOf(Replica replica) => new(replica, replica.TopicService, replica.Settings.Requests);
 
-    private static IEnumerable<Sample> Lags(StateCounts counts, KafkaUpkeep kafka) => counts.GroupPositions()
-        .Select(each => Of(each.Topic, each.Group, Lag(counts.LastOffsetOf(each.Topic).Value, each.Position.Value)))
-        .Concat(kafka.Lags.Select(each => Of(each.Topic, each.Group, each.Records)));
+    private static EventReadsApi ReadsOf(Replica replica) =>
+        new(replica, replica.TopicService, replica.View, replica.Node.Subscribers, replica.Settings.Events);
 
-    private static Sample Of(string topic, string group, double value) => new(value, new("topic", topic), new("group", group));
+    private static GroupsApi GroupsOf(Replica replica) =>
+        new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time);
+
+    private static TopicsService ServiceOf(Replica replica) =>
+        new(replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers);
+
+    private static StreamsApi StreamsOf(Replica replica) => new(replica, replica.TopicService, replica.Settings.Events);
 }
 
 internal static class EventServices
@@ -68,5 +70,7 @@ internal static class EventServices
     extension(Replica replica)
     {
         public TopicService TopicService => replica.Services.Get<TopicService>();
+
+        public WebhookResources Webhooks => replica.Services.Get<WebhookResources>();
     }
 }

@@ -3,13 +3,13 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
+using Akka.Event;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
 namespace ActorCluster.Events;
 
 /// <summary>Changes of topics and groups, and waiting for events. Failures are a <see cref="CommandFailedException"/>.</summary>
-internal sealed class GroupCalls(
-    IReplica replica, Signals signals, EventSettings settings, TimeProvider time, long webhookBytes = long.MaxValue)
+internal sealed class GroupCalls(IReplica replica, Signals signals, EventSettings settings, TimeProvider time, ILoggingAdapter? log = null)
 {
     public static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(200);
 
@@ -19,20 +19,9 @@ internal sealed class GroupCalls(
 
     public TimeProvider Time => time;
 
-    public IReplica Replica => replica;
-
-    /// <summary>Writes a warning to the node's log.</summary>
-    public Action<string>? Warn { get; set; }
-
-    /// <inheritdoc cref="LogScope.KeyPrefix"/>
-    public string KeyPrefix { get; set; } = "";
+    public ILoggingAdapter Log { get; } = log ?? NoLogger.Instance;
 
     public WebhookSecrets Secrets { get; } = new(settings.Secrets);
-
-    /// <summary>For the requests of all web hooks.</summary>
-    public MemoryBudget WebhookMemory { get; } = new(webhookBytes, time);
-
-    public WebhookTroubles WebhookTroubles { get; } = new(time);
 
     public WaitingMembers Waiting { get; } = new(replica, time);
 

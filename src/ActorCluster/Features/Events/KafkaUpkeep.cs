@@ -3,11 +3,12 @@ using ActorCluster.Background;
 using ActorCluster.Contracts;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Machine;
+using ActorCluster.Settings;
 
 namespace ActorCluster.Events;
 
 /// <summary>The background tasks for Kafka's state. They sleep while there is none, and run also on nodes without a listener.</summary>
-internal sealed class KafkaUpkeep(Replica replica)
+internal sealed class KafkaUpkeep(IReplica replica, GroupCalls calls, NodeView view, KafkaSettings settings, TimeProvider time)
 {
     /// <summary>Measuring reads every offset, so the pause after it is this many times as long as it took.</summary>
     private const int PauseFactor = 100;
@@ -19,11 +20,11 @@ internal sealed class KafkaUpkeep(Replica replica)
     /// <summary>The last measurement. Metrics cannot wait for the store.</summary>
     public GroupLag[] Lags { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); } = [];
 
-    private bool HasGroups => replica.View.Counts?.KafkaGroups.All.IsEmpty == false;
+    private bool HasGroups => view.Counts?.KafkaGroups.All.IsEmpty == false;
 
-    private long NowUnixMs => replica.Time.GetUtcNow().ToUnixTimeMilliseconds();
+    private long NowUnixMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
-    private long RetentionMs => (long)replica.Settings.Kafka.OffsetsRetention.TotalMilliseconds;
+    private long RetentionMs => (long)settings.OffsetsRetention.TotalMilliseconds;
 
     private TimeSpan ExpiryPause =>
         TimeSpan.FromMilliseconds(RetentionMs > 0 ? Math.Clamp(RetentionMs / 10, 100, ExpireGroup.KeepUnusedMs) : ExpireGroup.KeepUnusedMs);
@@ -89,16 +90,16 @@ internal sealed class KafkaUpkeep(Replica replica)
     {
         var (due, nextUnixMs) = await ReadAsync(new DueTransactionsQuery(NowUnixMs), cancellation);
         await ExecuteAsync(due, cancellation);
-        return nextUnixMs is { } next ? NextRun.At(next, replica.Time, longestPause: TimeSpan.FromMinutes(1)) : NextRun.WhenWoken;
+        return nextUnixMs is { } next ? NextRun.At(next, time, longestPause: TimeSpan.FromMinutes(1)) : NextRun.WhenWoken;
     }
 
     private Task ExecuteAsync(IEnumerable<KafkaOperation> operations, CancellationToken cancellation) =>
         Task.WhenAll(operations.Select(async operation =>
         {
-            var command = CommandBytes.Of(replica.Time.GetUtcNow(), KafkaKinds.ToWire(operation));
+            var command = CommandBytes.Of(time.GetUtcNow(), KafkaKinds.ToWire(operation));
             (await replica.ExecuteAsync(command, cancellation)).EnsureSuccess();
         }));
 
     private async Task<T> ReadAsync<T>(KafkaQuery<T> query, CancellationToken cancellation) =>
-        (await replica.TopicService.Calls.AskAsync<Found<T>>(query, Consistency.Local, cancellation)).Value;
+        (await calls.AskAsync<Found<T>>(query, Consistency.Local, cancellation)).Value;
 }

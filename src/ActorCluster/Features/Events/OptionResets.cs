@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using Akka.Event;
 
 namespace ActorCluster.Events;
 
@@ -29,7 +30,7 @@ internal static class OptionResets
             _ => [],
         };
         var subject = change is GroupChange { Group: var name } ? $"Group '{name}' of topic '{change.Topic}'" : $"Topic '{change.Topic}'";
-        warnings.ForEach(warning => calls.Warn?.Invoke($"{subject}: {warning}"));
+        warnings.ForEach(warning => calls.Log.Warning("{0}: {1}", subject, warning));
         return (isNew, warnings);
     }
 

@@ -7,6 +7,7 @@ using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
+using Akka.Event;
 
 namespace ActorCluster.Events;
 
@@ -24,13 +25,13 @@ internal sealed class TopicService
     private readonly EventSettings settings;
     private readonly TimeProvider time;
 
-    public TopicService(IReplica replica, Signals signals, EventSettings settings, TimeProvider time, long webhookBytes = long.MaxValue)
+    public TopicService(IReplica replica, Signals signals, EventSettings settings, TimeProvider time, ILoggingAdapter? log = null)
     {
         this.replica = replica;
         this.signals = signals;
         this.settings = settings;
         this.time = time;
-        Calls = new GroupCalls(replica, signals, settings, time, webhookBytes);
+        Calls = new GroupCalls(replica, signals, settings, time, log);
     }
 
     public GroupCalls Calls { get; }

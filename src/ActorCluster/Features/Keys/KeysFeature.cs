@@ -1,4 +1,6 @@
 using ActorCluster.Background;
+using ActorCluster.Grpc;
+using ActorCluster.Grpc.Wire;
 using ActorCluster.Http.Routing;
 using ActorCluster.Telemetry;
 
@@ -20,7 +22,14 @@ internal sealed class KeysFeature : ServedFeature
         }
     }
 
-    public override void Declare(RouteTable routes) => Grpc.KeyMethods.Declare(routes);
+    public override void Declare(RouteTable routes)
+    {
+        KeyMethods.Declare(routes.Grpc(RouteScope.Space, "etcdserverpb.KV", KvOf, describe: null));
+        KeyMethods.Declare(routes.Grpc(RouteScope.Space, "etcdserverpb.Watch", WatchesOf, () => Watch.Descriptor));
+        KeyMethods.Declare(routes.Grpc(RouteScope.Space, "etcdserverpb.Lease", LeasesOf, () => Lease.Descriptor));
+        KeyMethods.Declare(routes.Grpc(RouteScope.Space, "v3lockpb.Lock", LocksOf, () => Grpc.Wire.Lock.Descriptor));
+        KeyMethods.Declare(routes.Grpc(RouteScope.Space, "v3electionpb.Election", ElectionsOf, () => Election.Descriptor));
+    }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
@@ -32,6 +41,31 @@ internal sealed class KeysFeature : ServedFeature
         Metric.Gauge("watches", "{watch}", "Watches of keys at this node.", () => replica.View.KeyFeed.Count),
         Metric.Gauge("leases", "{lease}", "Leases of keys in the cluster.", () => replica.View.LeaseDeadlines.Count),
     ];
+
+    private static KvService KvOf(Replica replica)
+    {
+        var answerLimit = new AnswerLimit(replica.Settings.Memory.JsonBytes);
+        return new(replica, replica.Headers, replica.View, replica.Capacity.KeyRoom, replica.Settings.Requests, answerLimit);
+    }
+
+    private static WatchService WatchesOf(Replica replica)
+    {
+        var view = replica.View;
+        var settings = new WatchSettings(replica.Settings.Keys.WatchProgressInterval, replica.Settings.Requests.MaxBytes);
+        return new(replica, replica.WhenServing, replica.Gate, OpenStream);
+
+        WatchStream OpenStream(BatchedWriter writer) =>
+            new(replica, view.KeyFeed, view.Heap, view.HeapBudget, replica.Headers, settings, writer);
+    }
+
+    private static LeaseService LeasesOf(Replica replica) => new(replica, replica.Leases, replica.Headers, replica.Gate);
+
+    private static LockService LocksOf(Replica replica) => new(replica, ContendersOf(replica), replica.Headers);
+
+    private static ElectionService ElectionsOf(Replica replica) => new(replica, ContendersOf(replica), replica.Headers);
+
+    private static Contenders ContendersOf(Replica replica) =>
+        new(replica, replica.View.KeyFeed, replica.Leases, replica.Headers, replica.System.Log);
 }
 
 internal static class KeyServices

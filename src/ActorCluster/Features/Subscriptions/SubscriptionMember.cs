@@ -13,10 +13,11 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Subscriptions;
 
 /// <summary>The member of a subscription's group: it receives events, and hands each batch to the workflows in one entry.</summary>
+/// <param name="replica">The replicated state.</param>
 /// <param name="calls">Reaches the groups.</param>
 /// <param name="checkPayload">Rejects a payload that is too large for a workflow.</param>
 /// <param name="auth">The current users and roles.</param>
-internal sealed class SubscriptionMember(GroupCalls calls, Func<string, string?, Rejection?> checkPayload, Func<AuthState> auth)
+internal sealed class SubscriptionMember(IReplica replica, GroupCalls calls, Func<string, string?, Rejection?> checkPayload, AuthView auth)
 {
     private const int MaxEvents = 256;
 
@@ -88,7 +89,7 @@ internal sealed class SubscriptionMember(GroupCalls calls, Func<string, string?,
 
     private Task HandOverAsync(Subscription subscription, Received received, CancellationToken cancellation)
     {
-        var (users, (topic, group, _, workflow)) = (auth(), subscription);
+        var (users, (topic, group, _, workflow)) = (auth.Current.State, subscription);
         var denied = OwnerRights.Problem(users, subscription.Owner, KeyAccess.Read, $"+topics/{topic}")
             ?? OwnerRights.Problem(users, subscription.Owner, KeyAccess.Write, $"+workflows/{workflow}");
         var events = received.Events.Select(each => HandoverOf(subscription, each.Event, denied));
@@ -152,6 +153,6 @@ internal sealed class SubscriptionMember(GroupCalls calls, Func<string, string?,
     private async Task<Machine.Wire.Answer> ExecuteAsync(SubscriptionOperation operation, CancellationToken cancellation)
     {
         var command = CommandBytes.Of(calls.Time.GetUtcNow(), SubscriptionKinds.ToWire(operation));
-        return (await calls.Replica.ExecuteAsync(command, cancellation)).EnsureSuccess();
+        return (await replica.ExecuteAsync(command, cancellation)).EnsureSuccess();
     }
 }

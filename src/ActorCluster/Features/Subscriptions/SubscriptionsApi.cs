@@ -11,13 +11,12 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Http.Workflows;
 
 /// <summary>The routes that subscribe workflows to topics.</summary>
-internal sealed class SubscriptionsApi(Replica replica)
+internal sealed class SubscriptionsApi(IReplica replica, TimeProvider time)
 {
     private const string One = "/v1/topics/{topic}/groups/{group}/workflow";
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<SubscriptionsApi> web)
     {
-        var web = routes.Http(RouteScope.Space, replica => new SubscriptionsApi(replica));
         web.Strict("PUT", One, api => api.PutAsync, AccessRule.Request(CheckPutAsync),
             new("subscribeWorkflow", "Starts or signals a workflow for each event", typeof(SubscriptionReply), typeof(SubscriptionBody)));
         web.Strict("DELETE", One, api => api.DeleteAsync, EventRoutes.OfGroup,
@@ -69,7 +68,7 @@ internal sealed class SubscriptionsApi(Replica replica)
 
     private async Task ChangeAsync(HttpContext context, SubscriptionOperation change, object reply)
     {
-        var command = CommandBytes.Of(replica.System.Scheduler.Now, SubscriptionKinds.ToWire(change));
+        var command = CommandBytes.Of(time.GetUtcNow(), SubscriptionKinds.ToWire(change));
         (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
         await HttpReplies.WriteAsync(context, reply);
     }

@@ -1,5 +1,6 @@
 using ActorCluster.Events;
 using ActorCluster.Http.Routing;
+using ActorCluster.Http.Workflows;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Subscriptions;
@@ -11,12 +12,12 @@ internal sealed class SubscriptionsFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        var member = new SubscriptionMember(
-            replica.TopicService.Calls, replica.WorkflowService.CheckPayload, () => replica.View.Auth.Current.State);
+        var member = new SubscriptionMember(replica, replica.TopicService.Calls, replica.WorkflowService.CheckPayload, replica.View.Auth);
         replica.Services.Add(member).Start(replica.Background);
     }
 
-    public override void Declare(RouteTable routes) => Http.Workflows.SubscriptionsApi.Declare(routes);
+    public override void Declare(RouteTable routes) =>
+        SubscriptionsApi.Declare(routes.Http(RouteScope.Space, replica => new SubscriptionsApi(replica, replica.Time)));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         replica.Services.Get<SubscriptionMember>().Warnings(withCauses);

@@ -76,5 +76,5 @@ public sealed class OverviewTests
         new Configuration("abc".Select(name => new NodeId($"{name}"))),
         reports,
         new Dictionary<string, int>(),
-        ActorCluster.Events.EventsFeature.DeadLetterConcerns(groups));
+        ActorCluster.Events.EventMonitoring.DeadLetterConcerns(groups));
 }

@@ -110,7 +110,7 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
         using var stop = new CancellationTokenSource();
         _replica.FailNext(Code.OutcomeUnknown, isApplied: true);
 
-        var sending = new WebhookSender(_topics.Calls, http, NoGuard.Instance, group).RunAsync(stop.Token);
+        var sending = new WebhookSender(_topics.Calls, ResourcesOf(http), NoGuard.Instance, group).RunAsync(stop.Token);
 
         await Eventually.HoldsAsync("the event is done", async () => await _topics.ListGroupsAsync("t") is [{ Lag: 0 }]);
         await stop.CancelAsync();
@@ -130,13 +130,16 @@ public sealed class LostAnswersSpec : PatientTestKit, IAsyncLifetime
         using var stop = new CancellationTokenSource();
         var calls = new GroupCalls(replica, new Signals(), Settings, TimeProvider.System);
 
-        var sending = new WebhookSender(calls, http, NoGuard.Instance, group).RunAsync(stop.Token);
+        var sending = new WebhookSender(calls, ResourcesOf(http), NoGuard.Instance, group).RunAsync(stop.Token);
 
         await replica.Repeated.Task.WaitAsync(LocalCluster.Patience);
         await stop.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => sending);
         Assert.Equal(0, Assert.Single(await _topics.ListGroupsAsync("t")).DeadLetters);
     }
+
+    private static WebhookResources ResourcesOf(HttpClient http) =>
+        new(http, new MemoryBudget(long.MaxValue, TimeProvider.System), new WebhookTroubles(TimeProvider.System), KeyPrefix: "");
 
     /// <summary>Its first refusal is committed, the member receives the event again, and then the refusal's answer is lost.</summary>
     private sealed class RefusalLostOnce(FakeReplica replica) : IReplica

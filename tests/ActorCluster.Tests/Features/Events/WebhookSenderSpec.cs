@@ -264,7 +264,8 @@ public sealed class WebhookSenderSpec : IAsyncLifetime
         await Task.WhenAll(Enumerable.Range(0, Hooks).Select(group => ConfigureAsync(hook, $"g{group}")));
 
         await PublishLargeAsync(1);
-        await Eventually.HoldsAsync("hooks wait for memory", () => Topics.Calls.WebhookMemory.IsAwaited && hook.Calls.Count == 3);
+        var memory = _cluster.Nodes[0].Replica.Webhooks.Memory;
+        await Eventually.HoldsAsync("hooks wait for memory", () => memory.IsAwaited && hook.Calls.Count == 3);
         _mayAnswer.SetResult();
 
         await Eventually.HoldsAsync("all are done", async () => (await Topics.ListGroupsAsync("t")).All(group => group.Lag == 0));

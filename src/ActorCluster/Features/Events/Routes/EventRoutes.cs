@@ -67,20 +67,8 @@ internal static class EventRoutes
         caller.RequireRoot(unless: options.Webhook is null);
     });
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(GrpcRoutes<TopicsService> topics)
     {
-        DeclareTopics(routes.Http(RouteScope.Space, replica => new EventsApi(replica)));
-        DeclareGroups(routes.Http(RouteScope.Space, replica => new GroupsApi(replica)));
-        DeclareMethods(routes);
-        StreamsApi.Declare(routes);
-    }
-
-    private static void DeclareMethods(RouteTable routes)
-    {
-        var topics = routes.Grpc(
-            RouteScope.Space, Client.Wire.TopicMethods.Service, replica => new TopicsService(replica),
-            () => P.TopicsReflection.Descriptor.Services[0]);
-
         // This parser keeps unknown fields, so that they are refused.
         var writes = Call<P.PublishRequest>((caller, call) => caller.Require(KeyAccess.Write, Named($"+topics/{call.Topic}")));
         topics.Direct("Publish", service => service.PublishAsync, writes with { Parser = P.PublishRequest.Parser });
@@ -90,7 +78,7 @@ internal static class EventRoutes
         topics.Method("Acknowledge", Call<P.AcknowledgeRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)));
     }
 
-    private static void DeclareTopics(HttpRoutes<EventsApi> web)
+    public static void Declare(HttpRoutes<EventsApi> web, HttpRoutes<EventReadsApi> reads)
     {
         web.Route("GET", "/v1/topics", api => api.TopicsAsync, OfPrefix,
             new("listTopics", "Lists the topics", typeof(TopicsReply)) { Query = NamePage.Parameters, IsRead = true });
@@ -116,7 +104,7 @@ internal static class EventRoutes
                 ],
                 Statuses = [201],
             });
-        web.Route("GET", Topic + "/events", api => api.ReadAsync,
+        reads.Route("GET", Topic + "/events", api => api.ReadAsync,
             Needs(KeyAccess.Read, "+topics/{topic}") with { IsStream = EventSelection.IsStream },
             new("readEvents", "Reads a page or a stream of events", typeof(RouteShapes.Either<PageReply, RouteShapes.CloudEventPage>))
             {
@@ -137,7 +125,7 @@ internal static class EventRoutes
             });
     }
 
-    private static void DeclareGroups(HttpRoutes<GroupsApi> web)
+    public static void Declare(HttpRoutes<GroupsApi> web)
     {
         web.Strict("GET", Topic + "/groups", api => api.ListAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("listGroups", "Lists a topic's consumer groups", typeof(GroupsReply)) { Query = NamePage.Parameters, IsRead = true });

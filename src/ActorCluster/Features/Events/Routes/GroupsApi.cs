@@ -4,12 +4,14 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Events;
 using ActorCluster.Machine;
+using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
 /// <summary>Consumer groups over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
-internal sealed class GroupsApi(Replica replica)
+internal sealed class GroupsApi(
+    IReplica replica, TopicService topics, ReplicaGroup replicas, AccessGate gate, EventSettings settings, TimeProvider time)
 {
     public async Task ListAsync(HttpContext context)
     {
@@ -47,7 +49,7 @@ internal sealed class GroupsApi(Replica replica)
                 [$"the secret is used as plain text: if it is base64, leave out what stands before {Webhook.SecretPrefix}"],
             _ => [],
         };
-        await OptionRequests.ApplyAsync(context, replica, configure, body, warnings);
+        await OptionRequests.ApplyAsync(context, topics.Calls, configure, body, warnings);
     }
 
     public async Task DeleteAsync(HttpContext context)
@@ -66,10 +68,10 @@ internal sealed class GroupsApi(Replica replica)
             Rejoin = body.Rejoin,
             CreateAt = !body.Create ? null : body.From is { } from ? EventRequests.StartOf("from", from) : StartAt.First,
         };
-        var received = await replica.TopicService.Calls.ReceiveAsync(
+        var received = await topics.Calls.ReceiveAsync(
             receive, context.WaitOf(body.WaitMs), context.RequestAborted, guardsUpTo: body.OnePerKey is null);
         var events = received.Events.Select(each => new EventReply(each.Event, each.Delivery));
-        var noLeader = received.Events.Count == 0 && replica.View.Member.Leader is null;
+        var noLeader = received.Events.Count == 0 && replicas.Leader is null;
         await HttpReplies.WriteAsync(context, new ReceivedReply(received.Generation, received.RedeliverAfterMs, events, noLeader));
     }
 
@@ -83,7 +85,7 @@ internal sealed class GroupsApi(Replica replica)
             Reason = body.Reason ?? "",
         };
         var settled = body.Deliveries is { } deliveries
-            ? await replica.TopicService.Calls.RefuseAsync(settle, deliveries, context.RequestAborted)
+            ? await topics.Calls.RefuseAsync(settle, deliveries, context.RequestAborted)
             : await ChangeAsync(context, settle);
         await HttpReplies.WriteAsync(context, new SettledReply(settled.Position.Value, settled.Count, settled.NotHeld));
     }
@@ -122,7 +124,7 @@ internal sealed class GroupsApi(Replica replica)
     public async Task RedriveAsync(HttpContext context)
     {
         var body = await context.BodyAsync<RedriveBody>();
-        var redriven = await replica.TopicService.Calls.RedriveAsync(
+        var redriven = await topics.Calls.RedriveAsync(
             context.Topic(), context.Group(), body.Offsets, body.Discard, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new RedrivenReply(redriven.Count, redriven.Gone));
     }
@@ -136,7 +138,7 @@ internal sealed class GroupsApi(Replica replica)
             : TimeSpan.FromMilliseconds(JsonBodies.Number(body, "redeliverAfterMs", 1, EventRules.MaxRedeliverAfterMs));
         var member = JsonBodies.Text(body, "member");
         var max = (int)Math.Clamp(JsonBodies.Number(body, "max", EventRequests.DefaultPage), 1, int.MaxValue);
-        var answer = await replica.TopicService.FetchAsync(
+        var answer = await topics.FetchAsync(
             context.Topic(), context.Group(), member, max, wait, redeliverAfter, context.RequestAborted);
         var fetched = answer.EnsureSuccess().Results[0].Fetched;
         var isBusy = fetched.BusyWith.Length > 0;
@@ -145,7 +147,7 @@ internal sealed class GroupsApi(Replica replica)
             fetched.Position,
             isBusy ? fetched.BusyWith : null,
             isBusy ? DateTimeOffset.FromUnixTimeMilliseconds(fetched.BusyUntilUnixMs) : null,
-            NoLeader: fetched.Events.Count == 0 && replica.View.Member.Leader is null,
+            NoLeader: fetched.Events.Count == 0 && replicas.Leader is null,
             IgnoredNames.InQuery(context).Concat(IgnoredNames.InBody(body, "member", "max", "waitMs", "redeliverAfterMs")).ForReply()));
     }
 
@@ -153,7 +155,7 @@ internal sealed class GroupsApi(Replica replica)
     {
         var body = await JsonBodies.ReadAsync(context);
         var (member, offset) = (JsonBodies.Text(body, "member"), new Offset(JsonBodies.Number(body, "offset", null)));
-        var answer = await replica.TopicService.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
+        var answer = await topics.AcknowledgeAsync(context.Topic(), context.Group(), member, offset, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new PositionReply(answer.EnsureSuccess().Results[0].Acknowledged.Position));
     }
 
@@ -163,9 +165,8 @@ internal sealed class GroupsApi(Replica replica)
         if (group.KafkaGroup is { } name)
         {
             var query = new KafkaGroupQuery(name);
-            var view =
-                (await replica.TopicService.Calls.AskAsync<Found<GroupView>>(query, Consistency.Local, context.RequestAborted)).Value;
-            var kafka = view.Group.Advance(Math.Max(view.NowUnixMs, replica.System.Scheduler.Now.ToUnixTimeMilliseconds()));
+            var view = (await topics.Calls.AskAsync<Found<GroupView>>(query, Consistency.Local, context.RequestAborted)).Value;
+            var kafka = view.Group.Advance(Math.Max(view.NowUnixMs, time.GetUtcNow().ToUnixTimeMilliseconds()));
             group = group with { Members = [.. kafka.Members.Keys.Select(id => new GroupMemberStatus(id, kafka.Generation, 0))] };
         }
 
@@ -181,7 +182,7 @@ internal sealed class GroupsApi(Replica replica)
         }
 
         var query = new FilterProblemQuery(context.Topic(), filter);
-        return (await replica.TopicService.Calls.AskAsync<FilterProblem>(query, level, context.RequestAborted)).Message;
+        return (await topics.Calls.AskAsync<FilterProblem>(query, level, context.RequestAborted)).Message;
     }
 
     /// <summary>
@@ -197,7 +198,7 @@ internal sealed class GroupsApi(Replica replica)
         }
 
         return JsonBodies.Optional(body, "redeliverAfterMs") is null && options.Webhook is null && options != new GroupOptions()
-            ? options with { RedeliverAfterMs = (long)replica.Settings.Events.RedeliverAfter.TotalMilliseconds }
+            ? options with { RedeliverAfterMs = (long)settings.RedeliverAfter.TotalMilliseconds }
             : options;
     }
 
@@ -215,8 +216,8 @@ internal sealed class GroupsApi(Replica replica)
     };
 
     private GroupReply ReplyOf(HttpContext context, GroupStatus group, Offset last) =>
-        GroupReply.Of(replica.Gate.HidesSpaceDetails(context) ? WithoutDetails(group) : group, last);
+        GroupReply.Of(gate.HidesSpaceDetails(context) ? WithoutDetails(group) : group, last);
 
     private Task<TopicChanged> ChangeAsync(HttpContext context, GroupChange change) =>
-        replica.TopicService.Calls.ChangeAsync(change, context.RequestAborted);
+        topics.Calls.ChangeAsync(change, context.RequestAborted);
 }

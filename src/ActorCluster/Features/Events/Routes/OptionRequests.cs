@@ -8,9 +8,10 @@ namespace ActorCluster.Http;
 /// <summary>PUT replaces all options of a topic or group, and PATCH changes those that its body names.</summary>
 internal static class OptionRequests
 {
-    public static async Task ApplyAsync(HttpContext context, Replica replica, TopicChange change, JsonElement body, params string[] doubts)
+    public static async Task ApplyAsync(
+        HttpContext context, GroupCalls calls, TopicChange change, JsonElement body, params string[] doubts)
     {
-        var (calls, given) = (replica.TopicService.Calls, OptionResets.NamedIn(body));
+        var given = OptionResets.NamedIn(body);
         var (isNew, warnings) = HttpMethods.IsPatch(context.Request.Method)
             ? ((await calls.ChangeAsync(Only(change, given), context.RequestAborted)).IsNew, new List<string>())
             : await calls.ReplaceOptionsAsync(change, given, context.RequestAborted);

@@ -4,13 +4,14 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Http.Routing;
+using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Http.Routing.AccessRule;
 
 namespace ActorCluster.Http;
 
 /// <summary>The streams of a topic's keys over HTTP. The key is a query parameter, because it can be any text.</summary>
-internal sealed class StreamsApi(Replica replica)
+internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSettings limits)
 {
     private const string Path = "/v1/topics/{topic}/stream";
 
@@ -26,9 +27,8 @@ internal sealed class StreamsApi(Replica replica)
         "tag",
     ];
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<StreamsApi> web)
     {
-        var web = routes.Http(RouteScope.Space, replica => new StreamsApi(replica));
         web.Strict("GET", Path, api => api.ReadAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
             new("readStream", "Reads one key's events and version", typeof(StreamReply)) { Query = Reading, IsRead = true });
         web.Strict("DELETE", Path, api => api.EraseAsync, Needs(KeyAccess.Write, "+erasures/{topic}"),
@@ -43,7 +43,7 @@ internal sealed class StreamsApi(Replica replica)
 
     private async Task ReadAsync(HttpContext context)
     {
-        var (limits, name) = (replica.Settings.Events, context.Request.Query["snapshot"].ToString());
+        var name = context.Request.Query["snapshot"].ToString();
         var max = (int)Math.Min(context.QueryNumber("max") ?? limits.MaxFetchEvents, limits.MaxFetchEvents);
         var query = new StreamQuery(context.Topic(), KeyOf(context), max, limits.MaxFetchBytes)
         {
@@ -66,7 +66,7 @@ internal sealed class StreamsApi(Replica replica)
 
     private async Task EraseAsync(HttpContext context)
     {
-        var erased = await replica.TopicService.ChangeAsync(new EraseStream(context.Topic(), KeyOf(context)), context.RequestAborted);
+        var erased = await topics.ChangeAsync(new EraseStream(context.Topic(), KeyOf(context)), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ErasedReply(erased));
     }
 
@@ -75,7 +75,7 @@ internal sealed class StreamsApi(Replica replica)
         var body = await context.BodyAsync<SnapshotBody>();
         var snapshot = new StreamSnapshot(body.Name, body.Version, body.Tag, body.Data);
         var save = new SaveStreamSnapshot(context.Topic(), KeyOf(context), body.Offset, snapshot);
-        await replica.TopicService.ChangeAsync(save, context.RequestAborted);
+        await topics.ChangeAsync(save, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new SavedReply(body.Version));
     }
 }

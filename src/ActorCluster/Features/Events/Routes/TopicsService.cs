@@ -16,7 +16,7 @@ namespace ActorCluster.Grpc;
 /// virtual methods.
 /// </summary>
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
-internal class TopicsService(Replica replica)
+internal class TopicsService(TopicService topics, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers)
 {
     /// <summary>Publish is missing here: <see cref="GrpcEndpoint"/> serves it without parsing it into a message.</summary>
     public static void Bind(ServiceBinderBase binder, TopicsService? service)
@@ -37,7 +37,7 @@ internal class TopicsService(Replica replica)
         Task<Machine.Wire.Answer> publishing;
         try
         {
-            publishing = replica.TopicService.PublishAsync(block, context.RequestAborted);
+            publishing = topics.PublishAsync(block, context.RequestAborted);
         }
         catch (FormatException cause)
         {
@@ -51,7 +51,7 @@ internal class TopicsService(Replica replica)
 
     public virtual async Task Subscribe(P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context)
     {
-        if (replica.View.ClusterId is not 0 and var cluster)
+        if (view.ClusterId is not 0 and var cluster)
         {
             await context.WriteResponseHeadersAsync([new(FollowedCluster.Header, $"{cluster:x16}")]);
         }
@@ -77,21 +77,21 @@ internal class TopicsService(Replica replica)
 
         // Such calls are many and mostly short, so the caller's permissions are watched only once any have changed.
         var http = context.GetHttpContext();
-        var authChanged = http.Features.Get<Auth.Caller>()?.WhenOutdated ?? replica.View.Auth.Current.WhenReplaced;
+        var authChanged = http.Features.Get<Auth.Caller>()?.WhenOutdated ?? auth.Current.WhenReplaced;
         var target = RequestTarget.Of(http);
         using var ended = target.LinkToStop(context.CancellationToken);
         var wait = http.WaitOf(request.WaitMs);
-        var receiving = replica.TopicService.Calls.ReceiveAsync(receive, wait, ended.Token);
+        var receiving = topics.Calls.ReceiveAsync(receive, wait, ended.Token);
         if (await Task.WhenAny(receiving, authChanged) != receiving)
         {
-            await Task.WhenAny(replica.Gate.GuardStreamAsync(http, ended.Token), receiving);
+            await Task.WhenAny(gate.GuardStreamAsync(http, ended.Token), receiving);
             await ended.CancelAsync();
         }
 
         try
         {
             var response = ClientMessages.Of(await receiving);
-            response.NoLeader = response.Events.Count == 0 && replica.View.Member.Leader is null;
+            response.NoLeader = response.Events.Count == 0 && view.Member.Leader is null;
             return response;
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
@@ -105,7 +105,7 @@ internal class TopicsService(Replica replica)
     {
         var settle = new SettleEvents(
             request.Topic, request.Group, request.Member, request.Generation, Settlement.Acknowledge, request.Offsets);
-        return new() { NotHeld = { (await replica.TopicService.Calls.ChangeAsync(settle, context.CancellationToken)).NotHeld } };
+        return new() { NotHeld = { (await topics.Calls.ChangeAsync(settle, context.CancellationToken)).NotHeld } };
     }
 
     private static Method<TRequest, TResponse> MethodOf<TRequest, TResponse>(string name, MethodType type)
@@ -131,7 +131,7 @@ internal class TopicsService(Replica replica)
         P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context, CancellationToken cancellation)
     {
         var from = new Offset(request.FromOffset == 0 ? 1 : request.FromOffset);
-        var (calls, first) = (replica.TopicService.Calls, new EventsQuery(request.Topic, from, 1, 0) { SkipsRemoved = true });
+        var (calls, first) = (topics.Calls, new EventsQuery(request.Topic, from, 1, 0) { SkipsRemoved = true });
         var kept = await calls.AskAsync<EventsResult>(first, Consistency.Local, cancellation);
         if (request.FromOffset > 0 && from < kept.First)
         {
@@ -139,8 +139,8 @@ internal class TopicsService(Replica replica)
         }
 
         await pages.WriteAsync(new(), cancellation);
-        using var memory = new SubscriberMemory(replica.Node.Subscribers, context.GetHttpContext().Abort);
-        var read = replica.TopicService.PagesAsync(
+        using var memory = new SubscriberMemory(subscribers, context.GetHttpContext().Abort);
+        var read = topics.PagesAsync(
             request.Topic, from, request.FromOffset == 0, cancellation, memory,
             request.TakesBatches ? ClientMessages.MaySendAsStored : null);
         await foreach (var page in read)

@@ -6,7 +6,7 @@ namespace ActorCluster.Events;
 /// The time in which an endpoint wants no requests: until its Retry-After, or for ever after 410. A pause belongs to one configuration
 /// and one generation of the sender, so a change of the webhook or a seek ends it. Thread-safe.
 /// </summary>
-internal sealed class WebhookPause(GroupCalls calls)
+internal sealed class WebhookPause(GroupCalls calls, WebhookTroubles troubles)
 {
     public static readonly DateTimeOffset Gone = DateTimeOffset.MaxValue;
 
@@ -31,7 +31,7 @@ internal sealed class WebhookPause(GroupCalls calls)
     public async Task RecoverAsync(WebhookGroup group, long generation, CancellationToken cancellationToken)
     {
         // The copy spares most senders the query, but may be from before a seek.
-        if (EndIn(calls.WebhookTroubles.Pauses) is not null
+        if (EndIn(troubles.Pauses) is not null
             && EndIn((await AskAsync<TopicDuties>(new TopicDutiesQuery(), cancellationToken)).Pauses) is { } until)
         {
             Follow(group, generation);
@@ -47,14 +47,14 @@ internal sealed class WebhookPause(GroupCalls calls)
     {
         while (Follow(group, generation) is var until && until - calls.Time.GetUtcNow() is { Ticks: > 0 } left)
         {
-            calls.WebhookTroubles.SetGone(group, until == Gone);
+            troubles.SetGone(group, until == Gone);
             var delayMs = Math.Ceiling(Math.Min(left.TotalMilliseconds, CheckInterval.TotalMilliseconds));
             await Task.Delay(TimeSpan.FromMilliseconds(delayMs), calls.Time, cancellationToken);
             var current = await AskAsync<WebhookResult>(new WebhookQuery(group.Topic, group.Group), cancellationToken);
             var member = await AskAsync<ReceiveDue>(new ReceiveDueQuery(group.Topic, group.Group, Webhook.Member), cancellationToken);
             if (current.Group != group || member.Generation != generation)
             {
-                calls.WebhookTroubles.SetGone(group, false);
+                troubles.SetGone(group, false);
                 return;
             }
         }

@@ -7,13 +7,13 @@ namespace ActorCluster.Events;
 /// Posts signed events. A secret that can be text or base64 gives two signatures, as Standard Webhooks allows. A receiver written for an
 /// earlier release may compare the whole header with the first one, so the poster learns which form the receiver accepts.
 /// </summary>
-internal sealed class WebhookPoster(GroupCalls calls, HttpClient http)
+internal sealed class WebhookPoster(HttpClient http, WebhookSecrets secrets, TimeProvider time, string keyPrefix)
 {
     private volatile Accepted? _accepted;
 
     public async Task<HttpResponseMessage> PostAsync(WebhookGroup group, DeliveredEvent each, CancellationToken cancellationToken)
     {
-        var keys = calls.Secrets.KeysOf(group.Webhook);
+        var keys = secrets.KeysOf(group.Webhook);
         bool? takesBoth = _accepted is { } accepted && accepted.Webhook == group.Webhook ? accepted.HasBoth : null;
         if (keys.Length == 1 || takesBoth == true)
         {
@@ -33,7 +33,7 @@ internal sealed class WebhookPoster(GroupCalls calls, HttpClient http)
 
         async Task<HttpResponseMessage> SendAsync(byte[][] signing)
         {
-            using var request = WebhookRequests.Of(group, each, signing, calls.Time.GetUtcNow(), calls.KeyPrefix);
+            using var request = WebhookRequests.Of(group, each, signing, time.GetUtcNow(), keyPrefix);
             var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
             if (response.IsSuccessStatusCode && keys.Length > 1)
             {

@@ -12,7 +12,7 @@ namespace ActorCluster.Events;
 /// <param name="http">Posts the events.</param>
 /// <param name="guard">Has the web hook's breaker.</param>
 /// <param name="first">The group as it is at the start. The sender follows its changes.</param>
-internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuard guard, WebhookGroup first)
+internal sealed class WebhookSender(GroupCalls calls, WebhookResources shared, ICallGuard guard, WebhookGroup first)
 {
     private const int MaxRequests = 16;
     private const string Gone = "HTTP 410";
@@ -28,8 +28,8 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(2);
 
     private readonly List<Task> _requests = [];
-    private readonly WebhookPause _pause = new(calls);
-    private readonly WebhookPoster _poster = new(calls, http);
+    private readonly WebhookPause _pause = new(calls, shared.Troubles);
+    private readonly WebhookPoster _poster = new(shared.Http, calls.Secrets, calls.Time, shared.KeyPrefix);
     private long _generation;
     private int _failuresInARow;
     private int _largeBatches;
@@ -60,19 +60,19 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             _room?.Dispose();
             await ending.CancelAsync();
             await LeaveAsync();
-            calls.WebhookTroubles.Forget(first);
+            shared.Troubles.Forget(first);
         }
     }
 
     /// <summary>A web hook that hangs leaves half of the memory to the others.</summary>
     private async Task WaitForRoomAsync(CancellationToken cancellationToken)
     {
-        while (calls.WebhookMemory.IsHalfUsed && Volatile.Read(ref _largeBatches) > 0 && _requests.Count > 0)
+        while (shared.Memory.IsHalfUsed && Volatile.Read(ref _largeBatches) > 0 && _requests.Count > 0)
         {
             await EndRequestsAsync(left: _requests.Count - 1);
         }
 
-        _room = _missingBytes > 0 ? await calls.WebhookMemory.TakeAsync(_missingBytes, abort: null, cancellationToken) : null;
+        _room = _missingBytes > 0 ? await shared.Memory.TakeAsync(_missingBytes, abort: null, cancellationToken) : null;
         _missingBytes = 0;
     }
 
@@ -92,7 +92,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
         if (_generation != 0 && received.Generation != _generation)
         {
             // A seek may have passed the events that were refused.
-            calls.WebhookTroubles.Forget(group);
+            shared.Troubles.Forget(group);
         }
 
         if (_generation == 0 && group == first)
@@ -152,7 +152,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
     {
         var bytes = received.Events.Select(each => EventJson.BytesInTransfer(each.Event) + each.Event.Data.Length)
             .Where(size => size > MemoryBudget.SmallBytes).Sum();
-        if (bytes > 0 && (_room ??= calls.WebhookMemory.TryTake(bytes, abort: null))?.TryGrow(bytes) != true)
+        if (bytes > 0 && (_room ??= shared.Memory.TryTake(bytes, abort: null))?.TryGrow(bytes) != true)
         {
             _missingBytes = bytes;
             return false;
@@ -193,7 +193,7 @@ internal sealed class WebhookSender(GroupCalls calls, HttpClient http, ICallGuar
             else
             {
                 settle = settle with { Outcome = refusal is null ? Settlement.Acknowledge : Settlement.Refuse, Reason = refusal ?? "" };
-                calls.WebhookTroubles.Answered(group, refusal);
+                shared.Troubles.Answered(group, refusal);
             }
         }
         catch (ServiceDownException down)

@@ -5,14 +5,14 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Events;
 
 /// <summary>Runs a <see cref="WebhookSender"/> for each group with a webhook. A group never has two: they would be one member.</summary>
-internal sealed class WebhookSenders(BackgroundRunner runner, GroupCalls calls, HttpClient http, ICallGuard guard)
+internal sealed class WebhookSenders(BackgroundRunner runner, GroupCalls calls, WebhookResources shared, ICallGuard guard)
 {
     private TaskGroup<(string Topic, string Group)>? _senders;
     private IReadOnlyList<WebhookGroup> _groups = [];
 
     public void Follow(TopicDuties duties, CancellationToken term)
     {
-        calls.WebhookTroubles.Pauses = duties.Pauses;
+        shared.Troubles.Pauses = duties.Pauses;
         foreach (var changed in _groups.Except(duties.Webhooks))
         {
             guard.Forget(WebhookSender.BreakerOf(changed));
@@ -36,7 +36,7 @@ internal sealed class WebhookSenders(BackgroundRunner runner, GroupCalls calls, 
         {
             try
             {
-                await new WebhookSender(calls, http, guard, group).RunAsync(cancellation);
+                await new WebhookSender(calls, shared, guard, group).RunAsync(cancellation);
             }
             catch (Exception end) when (cancellation.IsCancellationRequested || end is CommandFailedException { Code: Code.NotFound })
             {

@@ -8,20 +8,20 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>Lets a call of Lock or Campaign wait in a <see cref="KeyQueue"/>.</summary>
-internal sealed class Contenders(Replica replica)
+internal sealed class Contenders(IReplica replica, KeyFeed feed, KeyLeases leases, ResponseHeaders headers, ILoggingAdapter log)
 {
     /// <summary>A call that names no lease gets one of this length, as in etcd. Nothing renews it.</summary>
     private const long DefaultTtlSeconds = 60;
 
     private static readonly TimeSpan HeadersAfter = TimeSpan.FromSeconds(2);
 
-    public KeyQueue QueueOf(ByteString name) => new(replica, replica.View.KeyFeed, TimeProvider.System, name);
+    public KeyQueue QueueOf(ByteString name) => new(replica, feed, TimeProvider.System, name);
 
     /// <summary>Returns once the caller is first. A caller that gives up leaves the queue; one whose node stops keeps its place.</summary>
     public async Task<(KeyValue Key, ResponseHeader Header)> WinAsync(
         ByteString name, long lease, ByteString value, ServerCallContext context)
     {
-        lease = lease != 0 ? lease : (await replica.Leases.GrantAsync(0, DefaultTtlSeconds, context.CancellationToken)).Lease.Id;
+        lease = lease != 0 ? lease : (await leases.GrantAsync(0, DefaultTtlSeconds, context.CancellationToken)).Lease.Id;
         var queue = QueueOf(name);
         var own = await queue.JoinAsync(lease, value);
 
@@ -39,11 +39,11 @@ internal sealed class Contenders(Replica replica)
             var leaves = mayLeave && context.CancellationToken.IsCancellationRequested;
             if (leaves && (await queue.LeaveAsync(own)).Failure is { } failure)
             {
-                replica.System.Log.Info("A waiter that gave up keeps its place until lease {0} ends: {1}", $"{lease:x}", failure.Message);
+                log.Info("A waiter that gave up keeps its place until lease {0} ends: {1}", $"{lease:x}", failure.Message);
             }
         }
 
-        return (own, replica.Header(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText)));
+        return (own, headers.Of(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText)));
     }
 
     /// <summary>A proxy counts a server as down if a call times out before its response headers, and then refuses other clients.</summary>

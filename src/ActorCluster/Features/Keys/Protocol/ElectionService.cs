@@ -11,13 +11,11 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Election service: a lock whose holder publishes a value. It has nothing to do with the leader of the cluster.</summary>
-internal sealed class ElectionService(Replica replica) : Election.ElectionBase
+internal sealed class ElectionService(IReplica replica, Contenders contenders, ResponseHeaders headers) : Election.ElectionBase
 {
-    private readonly Contenders _contenders = new(replica);
-
     public override async Task<CampaignResponse> Campaign(CampaignRequest request, ServerCallContext context)
     {
-        var (own, header) = await _contenders.WinAsync(request.Name, request.Lease, request.Value, context);
+        var (own, header) = await contenders.WinAsync(request.Name, request.Lease, request.Value, context);
         var leader = new LeaderKey { Name = request.Name, Key = own.Key, Rev = own.CreateRevision, Lease = own.Lease };
         return new CampaignResponse { Header = header, Leader = leader };
     }
@@ -27,19 +25,19 @@ internal sealed class ElectionService(Replica replica) : Election.ElectionBase
         var put = new PutRequest { Key = KeyOf(request.Leader), Value = request.Value, Lease = request.Leader.Lease };
         var answer = await IfLeadsAsync(request.Leader, new RequestOp { RequestPut = put }, context);
         return answer.Results[0].Txn.Succeeded
-            ? new ProclaimResponse { Header = replica.Header(answer) }
+            ? new ProclaimResponse { Header = headers.Of(answer) }
             : throw new GrpcException(GrpcStatusCode.Unknown, "election: not leader");
     }
 
     public override async Task<ResignResponse> Resign(ResignRequest request, ServerCallContext context)
     {
         var delete = new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = KeyOf(request.Leader) } };
-        return new ResignResponse { Header = replica.Header(await IfLeadsAsync(request.Leader, delete, context)) };
+        return new ResignResponse { Header = headers.Of(await IfLeadsAsync(request.Leader, delete, context)) };
     }
 
     public override async Task<LeaderResponse> Leader(LeaderRequest request, ServerCallContext context)
     {
-        var (first, revision) = await _contenders.QueueOf(request.Name).FirstAsync(Revision.Newest, context.CancellationToken);
+        var (first, revision) = await contenders.QueueOf(request.Name).FirstAsync(Revision.Newest, context.CancellationToken);
         return Response(first ?? throw new GrpcException(GrpcStatusCode.Unknown, "election: no leader"), revision);
     }
 
@@ -47,7 +45,7 @@ internal sealed class ElectionService(Replica replica) : Election.ElectionBase
     public override Task Observe(LeaderRequest request, IServerStreamWriter<LeaderResponse> responseStream, ServerCallContext context) =>
         LongCalls.RunAsync(context, async cancellationToken =>
         {
-            var queue = _contenders.QueueOf(request.Name);
+            var queue = contenders.QueueOf(request.Name);
             var (first, revision) = await queue.FirstAsync(Revision.Newest, cancellationToken);
             await context.WriteResponseHeadersAsync(Metadata.Empty);
             for (Revision? told = null; ;)
@@ -67,7 +65,7 @@ internal sealed class ElectionService(Replica replica) : Election.ElectionBase
         leader?.Key ?? throw new GrpcException(GrpcStatusCode.Unknown, "\"leader\" field must be provided");
 
     private LeaderResponse Response(Core.Kv.KeyValue leader, long revision) =>
-        new() { Header = replica.Header(revision), Kv = KvTranslation.ToWire(leader) };
+        new() { Header = headers.Of(revision), Kv = KvTranslation.ToWire(leader) };
 
     private async Task<Answer> IfLeadsAsync(LeaderKey leader, RequestOp operation, ServerCallContext context)
     {

@@ -13,9 +13,8 @@ namespace ActorCluster.Grpc;
 /// <summary>The methods of etcd's services for keys, watches, leases, locks and elections.</summary>
 internal static class KeyMethods
 {
-    public static void Declare(RouteTable routes)
+    public static void Declare(GrpcRoutes<KvService> kv)
     {
-        var kv = routes.Grpc(RouteScope.Space, "etcdserverpb.KV", replica => new KvService(replica), describe: null);
         var range = Call<RangeRequest>(CheckRange) with
         {
             Level = (call, request) =>
@@ -27,18 +26,14 @@ internal static class KeyMethods
         kv.Direct("DeleteRange", service => service.DeleteRangeAsync, Call<DeleteRangeRequest>(CheckDelete), "kv/deleterange");
         kv.Direct("Txn", service => service.TxnAsync, txn, "kv/txn");
         kv.Direct("Compact", service => service.CompactAsync, Administrator, "kv/compaction");
-
-        // Watch and LeaseKeepAlive check each message of their streams.
-        routes.Grpc(RouteScope.Space, "etcdserverpb.Watch", replica => new WatchService(replica), () => Watch.Descriptor)
-            .Method("Watch", AnyUser with { IsLocal = true, RefusesMessages = true }, "watch");
-        DeclareLeases(routes);
-        DeclareLocks(routes);
-        DeclareElections(routes);
     }
 
-    private static void DeclareLeases(RouteTable routes)
+    /// <summary>The service checks each message of the stream, as it does for LeaseKeepAlive.</summary>
+    public static void Declare(GrpcRoutes<WatchService> watches) =>
+        watches.Method("Watch", AnyUser with { IsLocal = true, RefusesMessages = true }, "watch");
+
+    public static void Declare(GrpcRoutes<LeaseService> leases)
     {
-        var leases = routes.Grpc(RouteScope.Space, "etcdserverpb.Lease", replica => new LeaseService(replica), () => Wire.Lease.Descriptor);
         var revokes = Call<LeaseRevokeRequest>((caller, lease) => caller.RequireLeaseAsync(Write, lease.ID));
         var shows = Call<LeaseTimeToLiveRequest>((caller, lease) => lease.Keys ? caller.RequireLeaseAsync(Read, lease.ID) : default);
         leases.Method("LeaseGrant", AnyUser, "lease/grant");
@@ -48,17 +43,14 @@ internal static class KeyMethods
         leases.Method("LeaseTimeToLive", shows, "lease/timetolive", "kv/lease/timetolive");
     }
 
-    private static void DeclareLocks(RouteTable routes)
+    public static void Declare(GrpcRoutes<LockService> locks)
     {
-        var locks = routes.Grpc(RouteScope.Space, "v3lockpb.Lock", replica => new LockService(replica), () => Wire.Lock.Descriptor);
         locks.Method("Lock", Call<LockRequest>((caller, request) => CheckContenderAsync(caller, request.Name, request.Lease)), "lock/lock");
         locks.Method("Unlock", Call<UnlockRequest>((caller, request) => caller.Require(Write, KeysOf(request.Key))), "lock/unlock");
     }
 
-    private static void DeclareElections(RouteTable routes)
+    public static void Declare(GrpcRoutes<ElectionService> elections)
     {
-        var elections = routes.Grpc(
-            RouteScope.Space, "v3electionpb.Election", replica => new ElectionService(replica), () => Election.Descriptor);
         var contends = Call<CampaignRequest>((caller, call) => CheckContenderAsync(caller, call.Name, call.Lease));
         var reads = Call<LeaderRequest>((caller, call) => caller.Require(Read, QueueOf(call.Name)));
         elections.Method("Campaign", contends, "election/campaign");

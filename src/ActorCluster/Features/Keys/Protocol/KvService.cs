@@ -8,13 +8,15 @@ using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Settings;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's KV service.</summary>
-internal sealed class KvService(Replica replica)
+internal sealed class KvService(
+    IClientCommands replica, ResponseHeaders headers, NodeView view, KeyRoom room, RequestSettings requests, AnswerLimit answerLimit)
 {
     public async ValueTask<IMessage?> RangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
@@ -23,10 +25,10 @@ internal sealed class KvService(Replica replica)
         Require(KvRequests.Check(read));
         var answer = await ReadAsync(new StreamedRangeQuery(read), request.Serializable, context);
         using var range = answer.Result as StreamedRange;
-        var header = replica.Header(answer);
+        var header = headers.Of(answer);
         if (range is not null)
         {
-            await LargeRange.SendAsync(range, header, new AnswerLimit(replica.Settings.Memory.JsonBytes), context);
+            await LargeRange.SendAsync(range, header, answerLimit, context);
             return null;
         }
 
@@ -38,7 +40,7 @@ internal sealed class KvService(Replica replica)
     public async ValueTask<IMessage?> PutAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var command = CommandOf(Machine.Wire.Operation.PutFieldNumber, bytes);
-        if (!replica.Log.Admission.TryParse(command, out var parsed, out var refusal))
+        if (!replica.TryParse(command, out var parsed, out var refusal))
         {
             // Clients of etcd recognize a malformed request by its own text.
             throw GrpcErrors.Of(KvRequests.ValidatePut(command[^(int)bytes.Length..]) ?? refusal.Failure);
@@ -47,7 +49,7 @@ internal sealed class KvService(Replica replica)
         Require(KvRequests.Check((Put)parsed.Operations[0].Value));
         var answer = (await replica.ExecuteAsync(parsed, context.RequestAborted)).EnsureSuccess();
         var response = answer.Results[0].Put;
-        response.Header = replica.Header(answer);
+        response.Header = headers.Of(answer);
         return response;
     }
 
@@ -57,25 +59,25 @@ internal sealed class KvService(Replica replica)
         var command = CommandOf(Machine.Wire.Operation.DeleteRangeFieldNumber, bytes);
         var answer = (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
         var response = answer.Results[0].DeleteRange;
-        response.Header = replica.Header(answer);
+        response.Header = headers.Of(answer);
         return response;
     }
 
     public async ValueTask<IMessage?> TxnAsync(ReadOnlySequence<byte> bytes, HttpContext context)
     {
         var request = TxnRequest.Parser.ParseFrom(bytes);
-        var most = replica.Settings.Requests.MaxOperations;
+        var most = requests.MaxOperations;
         Require(KvRequests.Validate(request, most));
         if (KvTranslation.ToCore(request) is { IsReadOnly: true } reading)
         {
             // A transaction that only reads is a read, and needs no place in the log.
             var read = await ReadAsync(new TxnQuery(reading with { MaxOperations = most }), IsSerializable(request), context);
-            return WithHeaders(KvTranslation.ToWire(((TxnQueryResult)read.Result!).Txn), replica.Header(read));
+            return WithHeaders(KvTranslation.ToWire(((TxnQueryResult)read.Result!).Txn), headers.Of(read));
         }
 
         var command = CommandOf(Machine.Wire.Operation.TxnFieldNumber, bytes);
         var answer = (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
-        return WithHeaders(answer.Results[0].Txn, replica.Header(answer));
+        return WithHeaders(answer.Results[0].Txn, headers.Of(answer));
     }
 
     /// <summary>Waits for the removal if etcd's <c>physical</c> asks for it, or if the client's next put needs the room.</summary>
@@ -83,13 +85,13 @@ internal sealed class KvService(Replica replica)
     {
         var request = CompactionRequest.Parser.ParseFrom(bytes);
         var answer = (await replica.ExecuteAsync(CommandBytes.Compact(request.Revision), context.RequestAborted)).EnsureSuccess();
-        if (request.Physical || replica.View.KeySpace.Exceeds(replica.Log.Admission.Capacity.KeyRoom))
+        if (request.Physical || view.KeySpace.Exceeds(room))
         {
             await replica.CatchUpAsync(Consistency.Local, context.RequestAborted);
-            await replica.View.KeySpace.WhenCompacted.WaitAsync(context.RequestAborted);
+            await view.KeySpace.WhenCompacted.WaitAsync(context.RequestAborted);
         }
 
-        return new CompactionResponse { Header = replica.Header(answer) };
+        return new CompactionResponse { Header = headers.Of(answer) };
     }
 
     /// <summary>How fresh the users must be: as fresh as the data, for a transaction that only reads.</summary>
@@ -157,5 +159,5 @@ internal sealed class KvService(Replica replica)
     }
 
     private ReadOnlyMemory<byte> CommandOf(int kind, ReadOnlySequence<byte> request) =>
-        CommandBytes.Of(DateTimeOffset.UtcNow, kind, request, replica.Log.Requests.Slabs);
+        CommandBytes.Of(DateTimeOffset.UtcNow, kind, request, replica.Slabs);
 }

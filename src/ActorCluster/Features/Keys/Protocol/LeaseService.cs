@@ -8,18 +8,18 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Lease service.</summary>
-internal sealed class LeaseService(Replica replica) : Lease.LeaseBase
+internal sealed class LeaseService(IReplica replica, KeyLeases leases, ResponseHeaders headers, AccessGate gate) : Lease.LeaseBase
 {
     private const int MaxUnansweredRenewals = 8192;
 
     public override async Task<LeaseGrantResponse> LeaseGrant(LeaseGrantRequest request, ServerCallContext context)
     {
-        var (lease, answer) = await replica.Leases.GrantAsync(request.ID, request.TTL, context.CancellationToken);
-        return new LeaseGrantResponse { Header = replica.Header(answer), ID = lease.Id, TTL = lease.TtlSeconds };
+        var (lease, answer) = await leases.GrantAsync(request.ID, request.TTL, context.CancellationToken);
+        return new LeaseGrantResponse { Header = headers.Of(answer), ID = lease.Id, TTL = lease.TtlSeconds };
     }
 
     public override async Task<LeaseRevokeResponse> LeaseRevoke(LeaseRevokeRequest request, ServerCallContext context) =>
-        new() { Header = replica.Header(await replica.Leases.RevokeAsync(request.ID, context.CancellationToken)) };
+        new() { Header = headers.Of(await leases.RevokeAsync(request.ID, context.CancellationToken)) };
 
     /// <summary>Reads on while renewals are under way, so that those of one stream share entries of the log. Answers in order.</summary>
     public override async Task LeaseKeepAlive(
@@ -35,8 +35,8 @@ internal sealed class LeaseService(Replica replica) : Lease.LeaseBase
         {
             await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
             {
-                await (replica.Gate.IsOpen ? default : replica.Gate.CheckAsync(context.GetHttpContext(), WritesKeysOf(request.ID)));
-                await renewals.Writer.WriteAsync((request.ID, replica.Leases.RenewAsync(request.ID)), cancellationToken);
+                await (gate.IsOpen ? default : gate.CheckAsync(context.GetHttpContext(), WritesKeysOf(request.ID)));
+                await renewals.Writer.WriteAsync((request.ID, leases.RenewAsync(request.ID)), cancellationToken);
             }
 
             renewals.Writer.Complete();
@@ -47,7 +47,7 @@ internal sealed class LeaseService(Replica replica) : Lease.LeaseBase
             await foreach (var (id, ttl) in renewals.Reader.ReadAllAsync(cancellationToken))
             {
                 var response =
-                    new LeaseKeepAliveResponse { ID = id, TTL = await ttl.WaitAsync(cancellationToken), Header = replica.Header() };
+                    new LeaseKeepAliveResponse { ID = id, TTL = await ttl.WaitAsync(cancellationToken), Header = headers.Current() };
                 await writer.WriteAsync(response, cancellationToken);
                 if (!renewals.Reader.TryPeek(out var next) || !next.Ttl.IsCompleted)
                 {
@@ -63,9 +63,9 @@ internal sealed class LeaseService(Replica replica) : Lease.LeaseBase
         var (lease, keys) = answer.Result as LeaseQueryResult ?? throw GrpcErrors.Of(Failures.Of(answer.Rejection!));
         return new LeaseTimeToLiveResponse
         {
-            Header = replica.Header(answer),
+            Header = headers.Of(answer),
             ID = request.ID,
-            TTL = lease is null ? -1 : (long)replica.Leases.Remaining(request.ID).TotalSeconds,
+            TTL = lease is null ? -1 : (long)leases.Remaining(request.ID).TotalSeconds,
             GrantedTTL = lease?.TtlSeconds ?? 0,
             Keys = { keys.Select(UnsafeByteOperations.UnsafeWrap) },
         };
@@ -75,8 +75,8 @@ internal sealed class LeaseService(Replica replica) : Lease.LeaseBase
     public override async Task<LeaseLeasesResponse> LeaseLeases(LeaseLeasesRequest request, ServerCallContext context)
     {
         var answer = await replica.CatchUpAsync(Consistency.Linearizable, context.CancellationToken);
-        var leases = replica.Leases.Ids().Select(id => new LeaseStatus { ID = id });
-        return new LeaseLeasesResponse { Header = replica.Header(answer), Leases = { leases } };
+        var statuses = leases.Ids().Select(id => new LeaseStatus { ID = id });
+        return new LeaseLeasesResponse { Header = headers.Of(answer), Leases = { statuses } };
     }
 
     private static AccessCheck WritesKeysOf(long lease) => caller => caller.RequireLeaseAsync(Core.Auth.KeyAccess.Write, lease);

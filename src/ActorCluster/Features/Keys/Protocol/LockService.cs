@@ -7,13 +7,11 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Lock service. The create revision of the holder's key is its fencing token.</summary>
-internal sealed class LockService(Replica replica) : Wire.Lock.LockBase
+internal sealed class LockService(IReplica replica, Contenders contenders, ResponseHeaders headers) : Wire.Lock.LockBase
 {
-    private readonly Contenders _contenders = new(replica);
-
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
     {
-        var (own, header) = await _contenders.WinAsync(request.Name, request.Lease, ByteString.Empty, context);
+        var (own, header) = await contenders.WinAsync(request.Name, request.Lease, ByteString.Empty, context);
         return new LockResponse { Header = header, Key = own.Key };
     }
 
@@ -21,6 +19,6 @@ internal sealed class LockService(Replica replica) : Wire.Lock.LockBase
     {
         var delete = CommandBytes.DeleteRange(new DeleteRangeRequest { Key = request.Key }.ToByteArray());
         var answer = await replica.ExecuteAsync(delete, context.CancellationToken);
-        return new UnlockResponse { Header = replica.Header(answer.EnsureSuccess()) };
+        return new UnlockResponse { Header = headers.Of(answer.EnsureSuccess()) };
     }
 }

@@ -6,12 +6,13 @@ using Grpc.Core;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Watch service. Each node serves watches from its own state.</summary>
-internal sealed class WatchService(Replica replica) : Watch.WatchBase
+internal sealed class WatchService(IReplica replica, Task whenServing, AccessGate gate, Func<BatchedWriter, WatchStream> openStream)
+    : Watch.WatchBase
 {
     public override async Task Watch(
         IAsyncStreamReader<WatchRequest> requestStream, IServerStreamWriter<WatchResponse> responseStream, ServerCallContext context)
     {
-        using var stream = new WatchStream(replica, await BatchedWriter.OpenAsync(context));
+        using var stream = openStream(await BatchedWriter.OpenAsync(context));
         await LongCalls.RunAsync(
             context, ReceiveAsync, stream.SendChangesAsync, stream.SendProgressByTimeAsync, stream.SendProgressAfterCompactionsAsync);
 
@@ -20,7 +21,9 @@ internal sealed class WatchService(Replica replica) : Watch.WatchBase
         {
             await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
             {
-                await stream.AnswerAsync(request, await DenialAsync(context, request), cancellationToken);
+                var denial = await DenialAsync(context, request);
+                await CatchUpAsync(request, cancellationToken);
+                await stream.AnswerAsync(request, denial, cancellationToken);
             }
         }
     }
@@ -28,14 +31,14 @@ internal sealed class WatchService(Replica replica) : Watch.WatchBase
     /// <summary>Why a caller may not create a watch, as etcd words it; null if it may. The stream's other watches go on.</summary>
     private async ValueTask<string?> DenialAsync(ServerCallContext context, WatchRequest request)
     {
-        if (replica.Gate.IsOpen || request.CreateRequest is not { } create)
+        if (gate.IsOpen || request.CreateRequest is not { } create)
         {
             return null;
         }
 
         try
         {
-            await replica.Gate.CheckAsync(context.GetHttpContext(), caller =>
+            await gate.CheckAsync(context.GetHttpContext(), caller =>
             {
                 caller.Require(KeyAccess.Read, ClientWatch.KeysOf(create));
                 return default;
@@ -45,6 +48,26 @@ internal sealed class WatchService(Replica replica) : Watch.WatchBase
         catch (AccessRefusedException refusal)
         {
             return $"rpc error: code = {refusal.Code} desc = {refusal.Message}";
+        }
+    }
+
+    private async Task CatchUpAsync(WatchRequest request, CancellationToken cancellationToken)
+    {
+        // Clients send a watch "from now" and then write without waiting for its confirmation: it must not wait for a leader.
+        // A node that has just started may be far behind, though.
+        if (request.ProgressRequest is null && whenServing.IsCompleted)
+        {
+            await replica.CatchUpAsync(Consistency.Local, cancellationToken);
+            return;
+        }
+
+        try
+        {
+            await replica.CatchUpAsync(cancellationToken);
+        }
+        catch (ReadUnavailableException) when (whenServing.IsCompletedSuccessfully)
+        {
+            // Without a majority the progress is this node's own, and the stream's watches go on.
         }
     }
 }

@@ -7,28 +7,36 @@ using ActorCluster.Grpc.Wire;
 
 namespace ActorCluster.Grpc;
 
+/// <param name="ProgressInterval">How often an idle watch gets a progress notification, if it has asked for them.</param>
+/// <param name="FragmentBytes">The size at which a response is split, if the watch allows fragments.</param>
+internal sealed record WatchSettings(TimeSpan ProgressInterval, int FragmentBytes);
+
 /// <summary>
 /// The watches of one gRPC stream. Requests, changes and progress take turns at writing. Each open watch is either idle in the feed or
 /// waits once among the woken, so a client that does not read costs no more than its watches and one response.
 /// </summary>
-internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisposable
+internal sealed class WatchStream(
+    IReplica replica,
+    KeyFeed feed,
+    HeapTally heap,
+    HeapBudget budget,
+    ResponseHeaders headers,
+    WatchSettings settings,
+    BatchedWriter writer) : IDisposable
 {
     /// <summary>The ID of a response that is about no watch, or about all.</summary>
     private const long NoWatch = -1;
 
-    private readonly KeyFeed _feed = replica.View.KeyFeed;
     private readonly Dictionary<long, ClientWatch> _watches = [];
     private readonly Channel<KeyWatch> _woken = Channel.CreateUnbounded<KeyWatch>(new UnboundedChannelOptions { SingleReader = true });
     private readonly SemaphoreSlim _turn = new(1);
     private readonly TaskCompletionSource _wantsProgress = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Task _nextCompaction = replica.View.KeyFeed.NextCompaction;
+    private Task _nextCompaction = feed.NextCompaction;
     private long _nextId;
     private (ClientWatch Watch, List<KeyChange> Changes, List<ReadOnlyMemory<byte>>[] Encoded)? _last;
 
-    public async Task AnswerAsync(WatchRequest request, string? denial, CancellationToken cancellationToken)
-    {
-        await CatchUpAsync(request, cancellationToken);
-        await InTurnAsync(
+    public ValueTask AnswerAsync(WatchRequest request, string? denial, CancellationToken cancellationToken) =>
+        InTurnAsync(
             () => request.RequestUnionCase switch
             {
                 WatchRequest.RequestUnionOneofCase.CreateRequest => CreateAsync(request.CreateRequest, denial, cancellationToken),
@@ -38,7 +46,6 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
                 _ => ValueTask.CompletedTask,
             },
             cancellationToken);
-    }
 
     public async Task SendChangesAsync(CancellationToken cancellationToken)
     {
@@ -53,9 +60,9 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
             for (var left = _watches.Count; left >= 0 && _woken.Reader.TryRead(out var woken); left--)
             {
                 var watch = (ClientWatch)woken;
-                if (_watches.GetValueOrDefault(watch.Id) == watch && await SendNextAsync(watch, _feed.Latest, cancellationToken))
+                if (_watches.GetValueOrDefault(watch.Id) == watch && await SendNextAsync(watch, feed.Latest, cancellationToken))
                 {
-                    _feed.WakeOnChange(watch);
+                    feed.WakeOnChange(watch);
                 }
             }
         }
@@ -63,7 +70,7 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
 
     public async Task SendProgressByTimeAsync(CancellationToken cancellationToken)
     {
-        using var timer = new PeriodicTimer(replica.Settings.Keys.WatchProgressInterval);
+        using var timer = new PeriodicTimer(settings.ProgressInterval);
         while (await timer.WaitForNextTickAsync(cancellationToken))
         {
             await InTurnAsync(TellIdleAsync, cancellationToken);
@@ -71,7 +78,7 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
 
         async ValueTask TellIdleAsync()
         {
-            var view = _feed.Latest;
+            var view = feed.Latest;
             foreach (var watch in _watches.Values.Where(watch => watch.Request.ProgressNotify && HasBegun(watch, view)).ToList())
             {
                 if (!watch.HadEvents)
@@ -91,13 +98,13 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
         while (true)
         {
             await _nextCompaction.WaitAsync(cancellationToken);
-            _nextCompaction = _feed.NextCompaction;
+            _nextCompaction = feed.NextCompaction;
             await InTurnAsync(TellEndangeredAsync, cancellationToken);
         }
 
         async ValueTask TellEndangeredAsync()
         {
-            var view = _feed.Latest;
+            var view = feed.Latest;
             var middle = (view.Compacted.Value + view.Revision.Value) / 2;
             foreach (var watch in _watches.Values.Where(watch => watch.Request.ProgressNotify && watch.Told < middle).ToList())
             {
@@ -134,7 +141,7 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
 
     private async ValueTask CreateAsync(WatchCreateRequest request, string? denial, CancellationToken cancellationToken)
     {
-        var view = _feed.Latest;
+        var view = feed.Latest;
         var refusal = denial ?? RefusalOf(request);
         var response = Response(refusal is not null ? NoWatch : request.WatchId != 0 ? request.WatchId : FreeId(), view);
         (response.Created, response.Canceled, response.CancelReason) = (true, refusal is not null, refusal ?? "");
@@ -147,8 +154,8 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
         var watch = new ClientWatch(response.WatchId, request, view, woken => _woken.Writer.TryWrite(woken));
         var isCompacted = watch.Next < view.Compacted;
         _watches.Add(watch.Id, watch);
-        _feed.Open(watch);
-        replica.View.Heap.Add(HeapKind.Watches, WeightOf(request));
+        feed.Open(watch);
+        heap.Add(HeapKind.Watches, WeightOf(request));
         if (request.ProgressNotify)
         {
             _wantsProgress.TrySetResult();
@@ -165,14 +172,14 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
         var keys when !keys.Contains(keys.Key.Span) => "mvcc: watcher range is empty",
         _ when request.StartRevision < 0 => GrpcException.CompactedText,
         _ when request.WatchId != 0 && _watches.ContainsKey(request.WatchId) => "mvcc: duplicate watch ID provided on the WatchStream",
-        _ => replica.View.HeapBudget.ProblemOf(HeapKind.Watches, WeightOf(request)),
+        _ => budget.ProblemOf(HeapKind.Watches, WeightOf(request)),
     };
 
     private void Close(ClientWatch watch)
     {
         _watches.Remove(watch.Id);
-        _feed.Close(watch);
-        replica.View.Heap.Add(HeapKind.Watches, -WeightOf(watch.Request));
+        feed.Close(watch);
+        heap.Add(HeapKind.Watches, -WeightOf(watch.Request));
     }
 
     private long FreeId()
@@ -188,35 +195,15 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
     private ValueTask EndAsync(ClientWatch watch, long compacted, CancellationToken cancellationToken, string reason = "")
     {
         Close(watch);
-        var response = Response(watch.Id, _feed.Latest);
+        var response = Response(watch.Id, feed.Latest);
         (response.Canceled, response.CompactRevision, response.CancelReason) = (true, compacted, reason);
         return writer.WriteAsync(response, cancellationToken);
-    }
-
-    private async Task CatchUpAsync(WatchRequest request, CancellationToken cancellationToken)
-    {
-        // Clients send a watch "from now" and then write without waiting for its confirmation: it must not wait for a leader.
-        // A node that has just started may be far behind, though.
-        if (request.ProgressRequest is null && replica.WhenServing.IsCompleted)
-        {
-            await replica.CatchUpAsync(Consistency.Local, cancellationToken);
-            return;
-        }
-
-        try
-        {
-            await replica.CatchUpAsync(cancellationToken);
-        }
-        catch (ReadUnavailableException) when (replica.WhenServing.IsCompletedSuccessfully)
-        {
-            // Without a majority the progress is this node's own, and the stream's watches go on.
-        }
     }
 
     /// <summary>A progress promises that every watch has been sent all events up to its revision.</summary>
     private async ValueTask SendProgressAsync(CancellationToken cancellationToken)
     {
-        var view = _feed.Latest;
+        var view = feed.Latest;
         foreach (var watch in _watches.Values.ToList())
         {
             await SendAllAsync(watch, view, cancellationToken);
@@ -240,9 +227,9 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
     /// <returns>Whether the watch goes on.</returns>
     private async ValueTask<bool> SendAllAsync(ClientWatch watch, ChangeView view, CancellationToken cancellationToken)
     {
-        if (_feed.TakeBack(watch))
+        if (feed.TakeBack(watch))
         {
-            _feed.WakeOnChange(watch);
+            feed.WakeOnChange(watch);
             return true;
         }
 
@@ -279,14 +266,14 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
             }
         }
 
-        return await SendAsync(watch, (List<KeyChange>?)changes, _feed.Latest.Compacted, cancellationToken);
+        return await SendAsync(watch, (List<KeyChange>?)changes, feed.Latest.Compacted, cancellationToken);
     }
 
     private async ValueTask<bool> SendLargeAsync(ClientWatch watch, IEnumerable<KeyChange> changes, CancellationToken cancellationToken)
     {
         if (watch.Request.Fragment)
         {
-            await WriteAsync(watch, watch.Encode(changes, replica.Settings.Requests.MaxBytes), cancellationToken);
+            await WriteAsync(watch, watch.Encode(changes, settings.FragmentBytes), cancellationToken);
             return true;
         }
 
@@ -333,7 +320,7 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
     private WatchResponse BeginEvents(ClientWatch watch)
     {
         (watch.HadEvents, watch.Told) = (true, watch.Next.Value - 1);
-        return new WatchResponse { Header = replica.Header(watch.Told), WatchId = watch.Id };
+        return new WatchResponse { Header = headers.Of(watch.Told), WatchId = watch.Id };
     }
 
     /// <summary>Watches of the same keys are woken one after the other, and share one encoding.</summary>
@@ -342,7 +329,7 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
         if (watch.Request.Fragment)
         {
             // A revision may be far larger than a response: only one fragment at a time is in memory.
-            return watch.Encode(changes, replica.Settings.Requests.MaxBytes);
+            return watch.Encode(changes, settings.FragmentBytes);
         }
 
         if (_last is not { } last || !last.Watch.HasFormOf(watch) || !last.Changes.SequenceEqual(changes))
@@ -353,5 +340,5 @@ internal sealed class WatchStream(Replica replica, BatchedWriter writer) : IDisp
         return _last.Value.Encoded;
     }
 
-    private WatchResponse Response(long id, ChangeView view) => new() { Header = replica.Header(view.Revision.Value), WatchId = id };
+    private WatchResponse Response(long id, ChangeView view) => new() { Header = headers.Of(view.Revision.Value), WatchId = id };
 }

@@ -1,0 +1,65 @@
+using ActorCluster.Auth;
+using ActorCluster.Client.Messages;
+using ActorCluster.Http.Routing;
+using ActorCluster.Kv;
+using Microsoft.AspNetCore.Http;
+using static ActorCluster.Core.Auth.KeyAccess;
+using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.NamedPermissions;
+
+namespace ActorCluster.Http.Commits;
+
+/// <summary>The routes of commits and commands. A caller needs the permission for each part.</summary>
+internal static class CommitRoutes
+{
+    public static void Declare(HttpRoutes<CommitApi> commits, HttpRoutes<CommandsApi> commands)
+    {
+        commits.Strict(
+            "POST", "/v1/commit", api => api.CommitAsync, Request(CheckCommitAsync),
+            new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
+            {
+                Headers = [EventRoutes.IdempotencyKey],
+            });
+        commands.Route(
+            "POST", "/v1/commands", api => api.ExecuteAsync, Request(CheckCommandAsync),
+            new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)));
+    }
+
+    private static async ValueTask CheckCommandAsync(Caller caller, HttpContext context)
+    {
+        foreach (var operation in CommandsApi.Parse(await PeekAsync(context, JsonBodies.TextAsync)).Operations)
+        {
+            await caller.AuthorizeAsync(operation);
+        }
+    }
+
+    private static async ValueTask CheckCommitAsync(Caller caller, HttpContext context)
+    {
+        var commit = await PeekAsync(context, CommitRequest.ReadAsync);
+        await KeyPermissions.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
+        if (commit.Delivery is { } delivery)
+        {
+            await CheckGroupAsync(caller, delivery.Topic, delivery.Group);
+        }
+
+        foreach (var batch in commit.Batches)
+        {
+            caller.Require(Write, Named($"+topics/{batch.Topic}"));
+        }
+
+        foreach (var condition in commit.StreamConditions)
+        {
+            caller.Require(Read, Named($"+topics/{condition.Topic}"));
+        }
+
+        foreach (var start in commit.Starts)
+        {
+            caller.Require(Write, SagasOf(start.Definition));
+        }
+
+        foreach (var start in commit.WorkflowStarts)
+        {
+            caller.Require(Write, ActorCluster.Workflows.WorkflowPermissions.Of(start.Name));
+        }
+    }
+}

@@ -1,0 +1,34 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Machine;
+using ActorCluster.Telemetry;
+using static ActorCluster.Telemetry.Metric;
+
+namespace ActorCluster.Events;
+
+/// <summary>The metrics of consumer groups, and their lines in the dashboard.</summary>
+internal static class EventMonitoring
+{
+    public static IEnumerable<Metric> Metrics(NodeView view, KafkaUpkeep kafka) =>
+    [
+        Gauges("consumer_group.lag", "{event}", "Events after a group's position, including those settled out of order.",
+            () => view.Counts is { } counts ? Lags(counts, kafka) : [], "topic", "group"),
+        Gauges("consumer_group.dead_letters", "{event}", "Dead letters of a consumer group that can be redriven.",
+            () => view.Counts?.GroupPositions().Select(each => Of(each.Topic, each.Group, each.DeadLetters)) ?? [],
+            "topic", "group"),
+    ];
+
+    public static IEnumerable<Concern> DeadLetterConcerns(IEnumerable<GroupPosition> groups) => Concern.FirstFew(
+        from each in groups
+        where each.DeadLetters > 0
+        orderby each.DeadLetters descending, each.Topic, each.Group
+        select new Concern(
+            $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}",
+            $"topic?name={each.Topic}"),
+        more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "topics"));
+
+    private static IEnumerable<Sample> Lags(StateCounts counts, KafkaUpkeep kafka) => counts.GroupPositions()
+        .Select(each => Of(each.Topic, each.Group, Lag(counts.LastOffsetOf(each.Topic).Value, each.Position.Value)))
+        .Concat(kafka.Lags.Select(each => Of(each.Topic, each.Group, each.Records)));
+
+    private static Sample Of(string topic, string group, double value) => new(value, new("topic", topic), new("group", group));
+}
