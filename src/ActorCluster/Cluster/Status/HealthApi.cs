@@ -131,7 +131,7 @@ internal sealed class HealthApi(Replica replica)
             status.Name.Name, status.Role, status.Term.Value, status.Leader?.Name, status.Last.Value, status.Commit.Value,
             status.Applied.Value, status.Revision, status.Base.Value, status.Snapshot.Value, NamesOf(status.Voters),
             NamesOf(status.Outgoing), NamesOf(status.Learners), $"{replica.ClusterId:x16}", $"{replica.MemberId(replica.Name):x16}",
-            [.. status.Warnings], new BreakersApi(replica).RepliesOf(context, replica.Breakers.Status()), [.. models]));
+            [.. status.Warnings], BreakersApi.RepliesOf(replica.Breakers.Status(), replica.Gate.HidesDetails(context)), [.. models]));
 
         static string[] NamesOf(IEnumerable<NodeId> members) => [.. members.Select(member => member.Name)];
     }

@@ -18,7 +18,7 @@ internal sealed class MemberReports(Replica replica)
         replica.PeerCalls.Answer(MemberReport.Question, _ => Report());
         replica.PeerCalls.Answer(Abilities.Question, _ => new Abilities(LogFormat.Known, replica.View.Machine.Applied.Index.Value)
         {
-            SagaDefinitions = replica.Control.IsAside ? null : SagaHandover.DefinitionsOf(replica),
+            SagaDefinitions = replica.Control.IsAside ? null : SagaHandover.DefinitionsOf(replica.SagaService.Registry),
             Projections = replica.Positions.Initial,
         });
     }
@@ -42,7 +42,7 @@ internal sealed class MemberReports(Replica replica)
 
             // The overview has lines of its own for breakers, workflows and stuck sagas, with links.
             Warnings =
-                [.. status.Warnings.Except(linked).Where(text => !text.EndsWith(SagasFeature.StuckAdvice, StringComparison.Ordinal))],
+                [.. status.Warnings.Except(linked).Where(text => !text.EndsWith(SagaMonitoring.StuckAdvice, StringComparison.Ordinal))],
             Breakers = [.. breakers.Select(BreakerReport.Of)],
         };
     }

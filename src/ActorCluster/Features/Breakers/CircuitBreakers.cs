@@ -13,14 +13,13 @@ public sealed class CircuitBreakers : ICircuitBreakers
     private readonly ConcurrentDictionary<string, Breaker> _breakers = new(StringComparer.Ordinal);
     private Func<string, Breaker> _make = _ => throw new InvalidOperationException("the node is not started yet");
     private IActorRef _supervisor = ActorRefs.Nobody;
+    private HeapTally? _heap;
+    private HeapBudget? _budget;
     private volatile bool _isStopped;
 
     internal CircuitBreakers()
     {
     }
-
-    /// <summary>The default space's view, in which the breakers count.</summary>
-    internal NodeView? View { get; set; }
 
     /// <summary>All breakers that were called or isolated, ordered by name.</summary>
     public IReadOnlyList<BreakerStatus> Status() =>
@@ -40,8 +39,10 @@ public sealed class CircuitBreakers : ICircuitBreakers
         select $"the breaker of {PlainText.OneLine(breaker.Dependency)} is {state}";
 
     /// <summary>Starts /user/breakers; before that no call can be made.</summary>
-    internal void Start(ActorSystem system, BreakerSettings settings)
+    internal void Start(ActorSystem system, BreakerSettings settings, HeapTally heap, HeapBudget budget)
     {
+        _heap = heap;
+        _budget = budget;
         var supervisor = _supervisor = system.ActorOf(Props.Create(() => new BreakersActor()), BreakersActor.Name);
         Volatile.Write(ref _make, dependency => new Breaker(dependency, settings.For(dependency), system, supervisor));
         system.RegisterOnTermination(Stop);
@@ -105,7 +106,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
     /// <summary>Forgets idle breakers if a new one does not fit. Returns why it still does not; null if it does.</summary>
     internal string? MakeRoomFor(string dependency)
     {
-        if (_breakers.ContainsKey(dependency) || View?.HeapBudget.HasRoomFor(HeapKind.Breakers, BreakerBytes) != false)
+        if (_breakers.ContainsKey(dependency) || _budget?.HasRoomFor(HeapKind.Breakers, BreakerBytes) != false)
         {
             return null;
         }
@@ -118,14 +119,14 @@ public sealed class CircuitBreakers : ICircuitBreakers
             }
         }
 
-        return View.HeapBudget.ProblemOf(HeapKind.Breakers, BreakerBytes);
+        return _budget.ProblemOf(HeapKind.Breakers, BreakerBytes);
     }
 
     private void Reweigh()
     {
         lock (_breakers)
         {
-            View?.Heap.Set(HeapKind.Breakers, _breakers.Count * (long)BreakerBytes);
+            _heap?.Set(HeapKind.Breakers, _breakers.Count * (long)BreakerBytes);
         }
     }
 

@@ -2,6 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
@@ -38,7 +39,7 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
         }
 
         var progress = new ProjectionProgress(models, settings.Requests.Timeout, replica.Time);
-        var parts = new ReadModelParts(replica, IModelStore.Of(settings, models), progress)
+        var parts = new ReadModelParts(replica, StoreOf(settings, models), progress)
         {
             WatchKeys = replica.View.KeyFeed.WakeOnce,
             JsonOfSaga = SagaJson.Of,
@@ -75,13 +76,16 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
         }));
     }
 
-    public override void Declare(RouteTable routes) => Http.ReadModelsApi.Declare(routes);
+    public override void Declare(RouteTable routes) =>
+        ReadModelsApi.Declare(
+            routes.Http(RouteScope.Space, replica => new ReadModelsApi(replica.QueryService.Controls, replica.Gate)),
+            routes.Http(RouteScope.Space, replica => new QueryApi(replica.QueryService, replica.Gate, replica.Settings.Queries)));
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => ModelMonitoring.Warnings(replica, withCauses);
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => MonitoringOf(replica).Warnings(withCauses);
 
-    public override IEnumerable<Concern> Concerns(Replica replica) => ModelMonitoring.Concerns(replica);
+    public override IEnumerable<Concern> Concerns(Replica replica) => MonitoringOf(replica).Concerns();
 
-    public override IEnumerable<Metric> Metrics(Replica replica) => ModelMonitoring.Metrics(replica);
+    public override IEnumerable<Metric> Metrics(Replica replica) => MonitoringOf(replica).Metrics();
 
     /// <summary>Checks that another member has the tables of the leaving one.</summary>
     public async Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving)
@@ -102,6 +106,13 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
     public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders)
     {
     }
+
+    /// <summary>Opens nothing yet.</summary>
+    private static IModelStore StoreOf(NodeSettings settings, IReadOnlyList<IReadModel> models) => settings.ReadModelStore is { } shared
+        ? new PostgresStore(shared, settings.Name.Name, models)
+        : new SqliteStore(DataDirectory.ReadModelsFile(settings), models);
+
+    private static ModelMonitoring MonitoringOf(Replica replica) => new(replica.QueryService, replica.Projections, replica.View);
 }
 
 internal static class ReadModelServices

@@ -1,5 +1,6 @@
 using ActorCluster.Background;
 using ActorCluster.Core;
+using ActorCluster.Peers;
 using ActorCluster.Sagas;
 using Akka.Event;
 
@@ -10,7 +11,8 @@ namespace ActorCluster;
 /// stand still, and hold the places of limits that they share with other versions. The member must have all definitions of this node too,
 /// so leadership cannot go back and forth.
 /// </summary>
-internal sealed class SagaHandover(Replica replica)
+internal sealed class SagaHandover(
+    SagaService sagas, NodeView view, ReplicaGroup group, IPeerCalls peers, MemberControl control, ILoggingAdapter log)
 {
     /// <summary>Commands wait during a transfer, so one that fails or does not last is seldom repeated.</summary>
     private const long PauseAfterTransferMs = 60_000;
@@ -19,8 +21,8 @@ internal sealed class SagaHandover(Replica replica)
     private long _nextTransferMs;
 
     /// <summary>The names of a node's definitions, without and with their versions.</summary>
-    public static HashSet<string> DefinitionsOf(Replica replica) =>
-        [.. replica.SagaService.Registry.Versions.SelectMany(each => new[] { each.Name, StrandedSagas.NameOf(each.Name, each.Version) })];
+    public static HashSet<string> DefinitionsOf(SagaRegistry registry) =>
+        [.. registry.Versions.SelectMany(each => new[] { each.Name, StrandedSagas.NameOf(each.Name, each.Version) })];
 
     /// <param name="report">A voter's.</param>
     /// <param name="own">The leader's definitions.</param>
@@ -34,23 +36,23 @@ internal sealed class SagaHandover(Replica replica)
         if (Environment.TickCount64 >= _nextTransferMs && await FindSuccessorAsync(_applied) is { } successor)
         {
             cancellation.ThrowIfCancellationRequested();
-            replica.Scope.Log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
+            log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
             _nextTransferMs = Environment.TickCount64 + PauseAfterTransferMs;
-            await replica.Control.TransferLeadershipAsync(successor);
+            await control.TransferLeadershipAsync(successor);
         }
 
-        _applied = replica.View.Machine.Applied.Index.Value;
+        _applied = view.Machine.Applied.Index.Value;
         return NextRun.After(TimeSpan.FromSeconds(2));
     }
 
     private async Task<NodeId?> FindSuccessorAsync(long applied)
     {
-        var missing = replica.SagaService.Stranded.Needed();
-        var own = missing.Count == 0 ? [] : DefinitionsOf(replica);
+        var missing = sagas.Stranded.Needed();
+        var own = missing.Count == 0 ? [] : DefinitionsOf(sagas.Registry);
         missing.ExceptWith(own);
-        foreach (var voter in replica.Members.Voters.Where(voter => missing.Count > 0 && voter != replica.Name))
+        foreach (var voter in group.Members.Voters.Where(voter => missing.Count > 0 && voter != group.Self))
         {
-            var (report, _) = await replica.PeerCalls.AskAsync(voter, Abilities.Question, default);
+            var (report, _) = await peers.AskAsync(voter, Abilities.Question, default);
             if (report is not null && IsBetter(report, own, missing, applied))
             {
                 return voter;

@@ -1,6 +1,7 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Client;
+using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Sagas.Calls;
@@ -13,11 +14,6 @@ namespace ActorCluster.Sagas;
 /// <summary>Sagas. All replicas of a node have the same definitions, and share the memory and connections for their calls.</summary>
 internal sealed class SagasFeature : ServedFeature
 {
-    public const string StuckAdvice = "'actorcluster saga list --status stuck' lists them";
-
-    private const int MaxSteps = 5;
-    private const int MinFailuresShown = 3;
-
     public override IEnumerable<IOperationSet> Operations => [new SagaKinds()];
 
     /// <exception cref="SettingsException">A saga file is not a valid definition.</exception>
@@ -53,7 +49,7 @@ internal sealed class SagasFeature : ServedFeature
             Connections = shared?.Connections ?? new MemoryBudget(OpenFiles.ForCalls, time),
             CapacityProblem = () => replica.Log.Admission.Capacity.SagasProblem,
         });
-        ActionsQuestion.Answer(replica, sagas.Calls.Actions);
+        ActionsQuestion.Answer(replica.PeerCalls, sagas.Calls.Actions, replica.View, time);
         replica.Intercept((command, cancellation) => command.Has(Machine.Wire.Operation.StartSagaFieldNumber)
             ? sagas.StartsInCommands.TryExecute(command.Bytes, cancellation)
             : null);
@@ -73,50 +69,18 @@ internal sealed class SagasFeature : ServedFeature
         }
     }
 
-    public override void Declare(RouteTable routes) => Http.SagaRoutes.Declare(routes);
+    public override void Declare(RouteTable routes) =>
+        SagaRoutes.Declare(routes.Http(RouteScope.Space, replica => new SagasApi(replica, replica.SagaService, replica.Time)));
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses)
-    {
-        var sagas = replica.SagaService;
-        string[] stuck = Stuck(replica) is { } text ? [$"{text}: {StuckAdvice}"] : [];
-        string[] waiting = replica.IsDefault && sagas.Connections is { IsAwaited: true }
-            ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
-            : [];
-        return [.. stuck, .. waiting, .. sagas.Stranded.Warnings(withCauses), .. sagas.Warnings?.Current(withCauses) ?? []];
-    }
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => MonitoringOf(replica).Warnings(withCauses);
 
-    public override IEnumerable<Metric> Metrics(Replica replica) =>
-    [
-        Metric.Gauges("sagas", "{saga}", "Sagas by status.",
-            () => replica.View.Counts is { } counts ? Metric.ByWord<Core.Sagas.SagaStatus>("status", each => counts.SagasOf(each)) : [],
-            "status"),
-        Metric.Gauges("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.",
-            () => Failing(replica).Select(step => new Sample(step.Failures, new("definition", step.Definition), new("step", step.Step))),
-            "definition", "step"),
-    ];
+    public override IEnumerable<Metric> Metrics(Replica replica) => MonitoringOf(replica).Metrics();
 
-    public override IEnumerable<Concern> Concerns(Replica replica) => (
-        from step in Failing(replica)
-        where step.Failures >= MinFailuresShown
-        orderby step.Failures descending
-        let cause = replica.Users.ShowsCauses ? $": {step.Error}" : ""
-        select new Concern(
-            $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{cause}",
-            $"sagas?definition={Uri.EscapeDataString(step.Definition)}")).Take(MaxSteps);
+    public override IEnumerable<Concern> Concerns(Replica replica) => MonitoringOf(replica).Concerns(replica.Gate.ShowsCauses);
 
-    public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
-        Stuck(replica) is { } stuck ? [new(stuck, "sagas?status=stuck", IsSevere: true)] : [];
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica) => MonitoringOf(replica).ClusterConcerns();
 
-    /// <summary>Says how many sagas are stuck; null if none is.</summary>
-    private static string? Stuck(Replica replica) =>
-        replica.View.Counts?.SagasOf(Core.Sagas.SagaStatus.Stuck) is > 0 and var stuck
-            ? $"{PlainText.Count(stuck, "saga is", "sagas are")} stuck"
-            : null;
-
-    /// <summary>Empty if this node is not the leader, because it would not learn of a step's next success.</summary>
-    private static IEnumerable<FailingStep> Failing(Replica replica) => replica.View.Member.LeaderRules is null
-        ? []
-        : replica.SagaService.Registry.Failing.At(replica.System.Scheduler.Now.ToUnixTimeMilliseconds());
+    private static SagaMonitoring MonitoringOf(Replica replica) => new(replica.SagaService, replica.View, replica.Group, replica.Time);
 
     private static void AddTasks(Replica replica, TimeProvider time)
     {
@@ -130,7 +94,7 @@ internal sealed class SagasFeature : ServedFeature
             });
         }
 
-        replica.Background.Add(new("the handover of stranded sagas", TaskRole.Leader, new SagaHandover(replica).RunAsync));
+        replica.Background.Add(new("the handover of stranded sagas", TaskRole.Leader, HandoverOf(replica).RunAsync));
     }
 
     private static CodeCalls CallsOf(Replica replica, SagaWarnings warnings, TimeProvider time, ILoggingAdapter log)
@@ -148,6 +112,9 @@ internal sealed class SagasFeature : ServedFeature
         replica.Scope.OnStop(() => calls.Fatal?.Close());
         return calls;
     }
+
+    private static SagaHandover HandoverOf(Replica replica) =>
+        new(replica.SagaService, replica.View, replica.Group, replica.PeerCalls, replica.Control, replica.Scope.Log);
 }
 
 internal static class SagaFeatureServices

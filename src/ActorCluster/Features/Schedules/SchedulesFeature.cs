@@ -1,6 +1,7 @@
 using ActorCluster.Background;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Http.Routing;
+using ActorCluster.Http.Schedules;
 using ActorCluster.Sagas;
 using ActorCluster.Telemetry;
 using ActorCluster.Workflows;
@@ -29,28 +30,15 @@ internal sealed class SchedulesFeature : ServedFeature
         replica.Background.On<SchedulesTouched>(_ => task.Wake());
     }
 
-    public override void Declare(RouteTable routes) => Http.Schedules.SchedulesApi.Declare(routes);
+    public override void Declare(RouteTable routes) =>
+        SchedulesApi.Declare(routes.Http(RouteScope.Space, replica => new SchedulesApi(replica, replica.Schedules, replica.View.Auth)));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica.View.Counts?.Schedules[ScheduleState.Failing] is > 0 and var count
-        && replica.Log.Admission.Capacity.ProblemOf(OperationCost.BulkData.LimitsFor(0)) is { } problem
-            ? [$"{PlainText.Count(count, "schedule", "schedules")} cannot fire while {problem}"]
-            : [];
+        ScheduleMonitoring.Warnings(replica.View, replica.Capacity);
 
-    public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
-        replica.View.Counts?.Schedules[ScheduleState.Failing] is > 0 and var failing
-            ? [new(PlainText.Count(failing, "schedule is failing", "schedules are failing"), "schedules")]
-            : [];
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica) => ScheduleMonitoring.ClusterConcerns(replica.View);
 
-    public override IEnumerable<Metric> Metrics(Replica replica) =>
-    [
-        Metric.Gauges("schedules", "{schedule}", "Schedules by status.",
-            () => replica.View.Counts is { } counts ? Metric.ByWord<ScheduleState>("status", each => counts.Schedules[each]) : [],
-            "status"),
-        Metric.Counters("schedule.occurrences", "{occurrence}", "Occurrences of all schedules in the cluster, by outcome.",
-            () => replica.View.Counts is { } counts ? Metric.ByWord<RunOutcome>("outcome", each => counts.Schedules[each]) : [],
-            "outcome"),
-    ];
+    public override IEnumerable<Metric> Metrics(Replica replica) => ScheduleMonitoring.Metrics(replica.View);
 }
 
 internal static class ScheduleServices

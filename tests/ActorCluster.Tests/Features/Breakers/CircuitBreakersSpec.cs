@@ -22,7 +22,7 @@ public class CircuitBreakersSpec : PatientTestKit
             ["narrow"] = Rule with { MaxConcurrent = 1 },
             ["quick"] = Rule with { SlowCall = TimeSpan.FromSeconds(1), MinCalls = 1 },
         });
-        breakers.Start(Sys, settings);
+        breakers.Start(Sys, settings, new(), new HeapBudget(1 << 30));
         Sys.EventStream.Subscribe(TestActor, typeof(BreakerStateChanged));
     }
 

@@ -32,7 +32,7 @@ public sealed class HttpSagaSpec : PatientTestKit
         var signals = new Signals();
         var settings = new SagaSettings([], 2, TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5), TimeSpan.FromSeconds(10));
         var rule = new BreakerRule(1, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50));
-        _breakers.Start(Sys, new BreakerSettings(rule, new Dictionary<string, BreakerRule>()));
+        _breakers.Start(Sys, new BreakerSettings(rule, new Dictionary<string, BreakerRule>()), new(), new HeapBudget(1 << 30));
         _sagas = new(_replica, new SagaRegistry(new HttpSteps(ServiceClient.Create(), _breakers)), signals, TimeProvider.System);
         Sys.ActorOf(SagasActor.Props(_replica, _sagas.Registry, settings, signals), SagasActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();

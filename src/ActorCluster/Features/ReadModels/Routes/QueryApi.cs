@@ -2,16 +2,17 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.ReadModels;
+using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/query</c>: read-only SQL on the read models.</summary>
-internal sealed class QueryApi(Replica replica)
+internal sealed class QueryApi(QueryService queries, AccessGate gate, QuerySettings settings)
 {
     private const string ParameterPrefix = "param.";
 
-    private int MaxRows => replica.Settings.Queries.MaxRows;
+    private int MaxRows => settings.MaxRows;
 
     /// <summary><c>GET /v1/query?sql=&amp;param.NAME=&amp;maxRows=&amp;format=</c>.</summary>
     public Task GetAsync(HttpContext context)
@@ -89,8 +90,8 @@ internal sealed class QueryApi(Replica replica)
     {
         try
         {
-            var (isCsv, rights) = (WantsCsv(context), new QueryRights(replica.Gate.GrantsOf(context)));
-            var table = await replica.QueryService.RunAsync(
+            var (isCsv, rights) = (WantsCsv(context), new QueryRights(gate.GrantsOf(context)));
+            var table = await queries.RunAsync(
                 sql, parameters, maxRows, HttpReads.LevelOf(context), rights, context.RequestAborted);
             ReadHeaders.Prove(context.Response.Headers, table.Proof!);
             var (stale, skipped) = (table.Stale.Count == 0 ? null : table.Stale, table.Skipped.Count == 0 ? null : table.Skipped);

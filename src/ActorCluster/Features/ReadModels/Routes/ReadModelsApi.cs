@@ -11,14 +11,12 @@ using static ActorCluster.NamedPermissions;
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/read-models</c>: the read models of all members.</summary>
-internal sealed class ReadModelsApi(Replica replica)
+internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)
 {
     private static readonly QueryParameter Format = QueryParameter.OneOf("format", "json", "csv");
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<ReadModelsApi> web, HttpRoutes<QueryApi> queries)
     {
-        var web = routes.Http(RouteScope.Space, replica => new ReadModelsApi(replica));
-        var queries = routes.Http(RouteScope.Space, replica => new QueryApi(replica));
         queries.Route("GET", "/v1/query", api => api.GetAsync, Request(CheckQuery),
             new("query", "Runs one SELECT", typeof(QueryApi.QueryReply))
             {
@@ -70,9 +68,9 @@ internal sealed class ReadModelsApi(Replica replica)
         {
             // The server leaves an escaped slash as it came.
             var name = (context.Request.RouteValues["name"] as string)?.Replace("%2F", "/", StringComparison.OrdinalIgnoreCase);
-            var all = await replica.QueryService.Controls.AskAsync(move, name, context.RequestAborted);
+            var all = await controls.AskAsync(move, name, context.RequestAborted);
             await HttpReplies.WriteAsync(
-                context, replica.Gate.HidesDetails(context) ? all with { ReadModels = [.. all.ReadModels.Select(WithoutDetails)] } : all);
+                context, gate.HidesDetails(context) ? all with { ReadModels = [.. all.ReadModels.Select(WithoutDetails)] } : all);
         }
         catch (ActorClusterException refusal)
         {

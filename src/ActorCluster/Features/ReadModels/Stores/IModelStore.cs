@@ -1,5 +1,3 @@
-using ActorCluster.Settings;
-
 namespace ActorCluster.ReadModels;
 
 /// <summary>The two sets of tables that a read model can have.</summary>
@@ -17,11 +15,6 @@ internal interface IModelStore : IDisposable
 {
     /// <summary>All nodes use the same tables.</summary>
     bool IsShared { get; }
-
-    /// <summary>Opens nothing yet.</summary>
-    static IModelStore Of(NodeSettings settings, IReadOnlyList<IReadModel> models) => settings.ReadModelStore is { } shared
-        ? new PostgresStore(shared, settings.Name.Name, models)
-        : new SqliteStore(DataDirectory.ReadModelsFile(settings), models);
 
     /// <summary>Reads records or changes controls, in a short transaction beside the live tables.</summary>
     T Use<T>(Func<ModelDatabase, T> work);

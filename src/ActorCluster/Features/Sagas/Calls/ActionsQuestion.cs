@@ -8,8 +8,8 @@ internal static class ActionsQuestion
     private static readonly Question<NoArguments, Running> Question =
         new(Abilities.Address, TimeSpan.FromSeconds(1)) { Flag = "WithActions" };
 
-    public static void Answer(Replica replica, RunningActions actions) =>
-        replica.PeerCalls.Answer(Question, _ => new Running(replica.View.Member.Term.Value, actions.Ids(replica.System.Scheduler.Now)));
+    public static void Answer(PeerCalls peers, RunningActions actions, NodeView view, TimeProvider time) =>
+        peers.Answer(Question, _ => new Running(view.Member.Term.Value, actions.Ids(time.GetUtcNow())));
 
     public static async Task<MemberActions[]> AskAsync(IPeerCalls peers) =>
     [

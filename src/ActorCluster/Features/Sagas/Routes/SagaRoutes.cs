@@ -18,9 +18,8 @@ internal static class SagaRoutes
     private static readonly QueryParameter OfAction =
         new("action", typeof(bool)) { Description = "true: refuse if the saga is being undone by now" };
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<SagasApi> web)
     {
-        var web = routes.Http(RouteScope.Space, replica => new SagasApi(replica));
         web.Route("POST", "/v1/sagas", api => api.StartAsync, Request(CheckSagaStartAsync) with { MayWait = true, AnswersAtStop = true },
             new("startSaga", "Starts a saga; with wait, returns all of it", typeof(Either<Saga, SagaStarted>), typeof(StartSagaBody))
             {

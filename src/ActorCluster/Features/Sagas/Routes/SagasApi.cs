@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Http;
 
 /// <summary>Sagas over HTTP.</summary>
-internal sealed class SagasApi(Replica replica)
+internal sealed class SagasApi(IReplica replica, SagaService sagas, TimeProvider clock)
 {
     /// <summary>The most sagas that one answer lists.</summary>
     public const int LargestLimit = 10_000;
@@ -23,9 +23,9 @@ internal sealed class SagasApi(Replica replica)
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan s_waitAtStop = TimeSpan.FromMilliseconds(500);
 
-    private DateTimeOffset Now => replica.System.Scheduler.Now;
+    private DateTimeOffset Now => clock.GetUtcNow();
 
-    private SagaInterventions Interventions => replica.SagaService.Interventions;
+    private SagaInterventions Interventions => sagas.Interventions;
 
     /// <summary>
     /// <c>POST /v1/sagas?wait=</c>: {"id"?, "definition": a name or a definition, "input"?}, or {"id"?, "like": an earlier saga, "input"?}.
@@ -66,19 +66,19 @@ internal sealed class SagasApi(Replica replica)
 
     private Task<Answer> StartLikeAsync(HttpContext context, JsonElement body, string id, string? input) =>
         JsonBodies.Optional(body, "definition") is null
-            ? replica.SagaService.StartLikeAsync(
+            ? sagas.StartLikeAsync(
                 id, JsonBodies.Text(body, "like"), input, SagaRequests.StartOptions(body, Now), context.RequestAborted)
             : throw new BadRequestException("the body has \"like\" and \"definition\": a saga like an earlier one has its definition");
 
     private Task<Answer> StartAsync(HttpContext context, JsonElement body, string id, string input)
     {
         // A text is always a name, whatever it holds: a definition of the caller's own needs other permissions.
-        var (registry, options) = (replica.SagaService.Registry, SagaRequests.StartOptions(body, Now));
+        var (registry, options) = (sagas.Registry, SagaRequests.StartOptions(body, Now));
         return JsonBodies.Optional(body, "definition") switch
         {
             { ValueKind: JsonValueKind.String } name =>
-                replica.SagaService.StartNamedAsync(id, JsonBodies.TextOf(name, "definition"), input, options, context.RequestAborted),
-            { ValueKind: JsonValueKind.Object } json => replica.SagaService.StartAsync(
+                sagas.StartNamedAsync(id, JsonBodies.TextOf(name, "definition"), input, options, context.RequestAborted),
+            { ValueKind: JsonValueKind.Object } json => sagas.StartAsync(
                 id, registry.ForNew(id, Encoding.UTF8.GetBytes(json.GetRawText())), input, options, context.RequestAborted),
             _ => throw new BadRequestException("the body needs \"definition\": the name of one, or one itself"),
         };
@@ -191,7 +191,7 @@ internal sealed class SagasApi(Replica replica)
     public async Task DeleteAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context);
-        await MovedAsync(context, await replica.SagaService.DeleteAsync(IdOf(context), context.RequestAborted));
+        await MovedAsync(context, await sagas.DeleteAsync(IdOf(context), context.RequestAborted));
     }
 
     /// <summary><c>GET /v1/sagas/{id}?wait=</c>: with a duration, once it has ended or that time is over.</summary>
@@ -243,7 +243,6 @@ internal sealed class SagasApi(Replica replica)
         {
             try
             {
-                var sagas = replica.SagaService;
                 await (isHere ? sagas.WhenEndedHereAsync(id, over.Token) : sagas.WhenEndedAsync(id, over.Token));
             }
             catch (OperationCanceledException) when (!context.RequestAborted.IsCancellationRequested)

@@ -11,16 +11,15 @@ using static ActorCluster.Http.Schedules.ScheduleTranslation;
 namespace ActorCluster.Http.Schedules;
 
 /// <summary>The routes under <c>/v1/schedules</c>.</summary>
-internal sealed class SchedulesApi(Replica replica)
+internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, AuthView auth)
 {
     private const string One = "/v1/schedules/{name}";
     private const string Permission = "+schedules/{name}";
     private const int NextShown = 5;
     private const int LargestPage = 200;
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<SchedulesApi> web)
     {
-        var web = routes.Http(RouteScope.Space, replica => new SchedulesApi(replica));
         web.Strict("GET", "/v1/schedules", api => api.ListAsync, Request(CheckList),
             new("listSchedules", "Lists schedules by name", typeof(SchedulePage))
             {
@@ -69,7 +68,7 @@ internal sealed class SchedulesApi(Replica replica)
     private async Task PutAsync(HttpContext context)
     {
         var put = new PutSchedule(context.NameInPath("name"), ToCore(await context.BodyAsync<ScheduleBody>()), UserOf(context));
-        await HttpReplies.WriteAsync(context, ToReply(await replica.Schedules.PutAsync(put, context.RequestAborted), NextShown));
+        await HttpReplies.WriteAsync(context, ToReply(await schedules.PutAsync(put, context.RequestAborted), NextShown));
     }
 
     private async Task ShowAsync(HttpContext context)
@@ -84,13 +83,13 @@ internal sealed class SchedulesApi(Replica replica)
     private async Task DeleteAsync(HttpContext context)
     {
         var name = context.NameInPath("name");
-        await replica.Schedules.ChangeAsync(new DeleteSchedule(name), context.RequestAborted);
+        await schedules.ChangeAsync(new DeleteSchedule(name), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ScheduleDeleted(name));
     }
 
     private async Task PauseAsync(HttpContext context, bool isPaused)
     {
-        var changed = await replica.Schedules.ChangeAsync(new PauseSchedule(context.NameInPath("name"), isPaused), context.RequestAborted);
+        var changed = await schedules.ChangeAsync(new PauseSchedule(context.NameInPath("name"), isPaused), context.RequestAborted);
         await HttpReplies.WriteAsync(context, ToReply(changed!, NextShown));
     }
 
@@ -106,14 +105,14 @@ internal sealed class SchedulesApi(Replica replica)
         }
 
         var (user, needed) = (UserOf(context), ScheduleActions.PermissionOf(found.Spec.Action));
-        if (OwnerRights.Problem(replica.View.Auth.Current.State, user, Write, needed) is { } denied)
+        if (OwnerRights.Problem(auth.Current.State, user, Write, needed) is { } denied)
         {
             var code = Client.ErrorCodes.PermissionDenied;
             await HttpReplies.FailAsync(context, StatusCodes.Status403Forbidden, code, $"permission denied: {denied}");
             return;
         }
 
-        var id = await replica.Schedules.TriggerAsync(found, user, context.RequestAborted);
+        var id = await schedules.TriggerAsync(found, user, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ScheduleTriggered(id));
     }
 }

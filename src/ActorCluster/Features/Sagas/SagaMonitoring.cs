@@ -1,0 +1,54 @@
+using ActorCluster.Telemetry;
+
+namespace ActorCluster.Sagas;
+
+/// <summary>The warnings and metrics of sagas, and their lines in the dashboard.</summary>
+internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGroup group, TimeProvider time)
+{
+    public const string StuckAdvice = "'actorcluster saga list --status stuck' lists them";
+
+    private const int MaxSteps = 5;
+    private const int MinFailuresShown = 3;
+
+    public IEnumerable<string> Warnings(bool withCauses)
+    {
+        string[] stuck = Stuck() is { } text ? [$"{text}: {StuckAdvice}"] : [];
+        string[] waiting = group.IsDefault && sagas.Connections is { IsAwaited: true }
+            ? [$"calls of sagas wait because {OpenFiles.ForCalls} are under way: look for a slow service, or raise 'ulimit -n'"]
+            : [];
+        return [.. stuck, .. waiting, .. sagas.Stranded.Warnings(withCauses), .. sagas.Warnings?.Current(withCauses) ?? []];
+    }
+
+    public IEnumerable<Metric> Metrics() =>
+    [
+        Metric.Gauges("sagas", "{saga}", "Sagas by status.",
+            () => view.Counts is { } counts ? Metric.ByWord<Core.Sagas.SagaStatus>("status", each => counts.SagasOf(each)) : [],
+            "status"),
+        Metric.Gauges("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.",
+            () => Failing().Select(step => new Sample(step.Failures, new("definition", step.Definition), new("step", step.Step))),
+            "definition", "step"),
+    ];
+
+    public IEnumerable<Concern> Concerns(bool withCauses) => (
+        from step in Failing()
+        where step.Failures >= MinFailuresShown
+        orderby step.Failures descending
+        let cause = replica.Users.ShowsCauses ? $": {step.Error}" : ""
+        select new Concern(
+            $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{cause}",
+            $"sagas?definition={Uri.EscapeDataString(step.Definition)}")).Take(MaxSteps);
+
+    public IEnumerable<Concern> ClusterConcerns() =>
+        Stuck() is { } stuck ? [new(stuck, "sagas?status=stuck", IsSevere: true)] : [];
+
+    /// <summary>Says how many sagas are stuck; null if none is.</summary>
+    private string? Stuck() =>
+        view.Counts?.SagasOf(Core.Sagas.SagaStatus.Stuck) is > 0 and var stuck
+            ? $"{PlainText.Count(stuck, "saga is", "sagas are")} stuck"
+            : null;
+
+    /// <summary>Empty if this node is not the leader, because it would not learn of a step's next success.</summary>
+    private IEnumerable<FailingStep> Failing() => view.Member.LeaderRules is null
+        ? []
+        : sagas.Registry.Failing.At(time.GetUtcNow().ToUnixTimeMilliseconds());
+}

@@ -1,0 +1,29 @@
+using ActorCluster.Core.Schedules;
+using ActorCluster.Telemetry;
+
+namespace ActorCluster.Schedules;
+
+/// <summary>The warnings and metrics of schedules, and their line in the dashboard.</summary>
+internal static class ScheduleMonitoring
+{
+    public static IEnumerable<string> Warnings(NodeView view, NodeCapacity capacity) =>
+        view.Counts?.Schedules[ScheduleState.Failing] is > 0 and var count
+        && capacity.ProblemOf(OperationCost.BulkData.LimitsFor(0)) is { } problem
+            ? [$"{PlainText.Count(count, "schedule", "schedules")} cannot fire while {problem}"]
+            : [];
+
+    public static IEnumerable<Concern> ClusterConcerns(NodeView view) =>
+        view.Counts?.Schedules[ScheduleState.Failing] is > 0 and var failing
+            ? [new(PlainText.Count(failing, "schedule is failing", "schedules are failing"), "schedules")]
+            : [];
+
+    public static IEnumerable<Metric> Metrics(NodeView view) =>
+    [
+        Metric.Gauges("schedules", "{schedule}", "Schedules by status.",
+            () => view.Counts is { } counts ? Metric.ByWord<ScheduleState>("status", each => counts.Schedules[each]) : [],
+            "status"),
+        Metric.Counters("schedule.occurrences", "{occurrence}", "Occurrences of all schedules in the cluster, by outcome.",
+            () => view.Counts is { } counts ? Metric.ByWord<RunOutcome>("outcome", each => counts.Schedules[each]) : [],
+            "outcome"),
+    ];
+}
