@@ -62,7 +62,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
             _rows.Written(LastSequenceNr, events);
             _heap.Set(HeapKind.Registers, _rows.HeapBytes);
         }
-        else if (message is RecoveryCompleted && new RestoredRegisters(_settings) is { Exists: true } restored)
+        else if (message is RecoveryCompleted && new RestoredRegisters(_settings.DataDirectory) is { Exists: true } restored)
         {
             Restore(restored);
         }

@@ -13,7 +13,9 @@ namespace ActorCluster.Registers;
 /// Single keys without a leader: linearizable reads, writes, compare-and-set and deletes that go on without a pause whichever node dies, as
 /// long as a majority of the members runs. They are no part of the log's keys. Safe for use by many threads at once.
 /// </summary>
-internal sealed class RegisterService(RequestSettings limits)
+/// <param name="limits">The limits of requests.</param>
+/// <param name="growthProblem">Returns why the node has no room for more; null if it has.</param>
+internal sealed class RegisterService(RequestSettings limits, Func<string?> growthProblem)
 {
     private readonly ConcurrentDictionary<long, Waiting> _waiting = new();
     private readonly ConcurrentQueue<TaskCompletionSource<bool>> _moves = new();
@@ -22,8 +24,7 @@ internal sealed class RegisterService(RequestSettings limits)
     private long _bytes;
     private volatile bool _isClosed;
 
-    /// <summary>Why the node has no room for more; null if it has.</summary>
-    internal Func<string?> GrowthProblem { get; set; } = () => null;
+    public TimeSpan Timeout => limits.Timeout;
 
     public Task<RegisterAnswer> GetAsync(string key, CancellationToken cancellationToken = default) =>
         AskAsync(key, RegisterOperationKind.Get, default, null, cancellationToken);
@@ -139,7 +140,7 @@ internal sealed class RegisterService(RequestSettings limits)
             return Failures.Stopped().Failure;
         }
 
-        if (kind == RegisterOperationKind.Set && GrowthProblem() is { } full)
+        if (kind == RegisterOperationKind.Set && growthProblem() is { } full)
         {
             return Failures.Of(Failure.Types.Code.NoSpace, full).Failure;
         }

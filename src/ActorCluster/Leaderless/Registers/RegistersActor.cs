@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
+using ActorCluster.Replication;
 using Akka.Actor;
 using Akka.Remote;
 
@@ -30,7 +31,12 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private readonly List<TaskCompletionSource<bool>> _moves = [];
     private readonly Dictionary<(Voter Voter, string After), IActorRef> _listings = [];
     private readonly ITimeProvider _clock = Context.System.Scheduler;
-    private readonly Replica _replica;
+    private readonly RegisterService _service;
+    private readonly NodeView _view;
+    private readonly Task _whenServing;
+    private readonly PeerDirectory _peers;
+    private readonly NodeFault _fault;
+    private readonly Props _acceptorProps;
     private readonly Proposer _rules;
     private readonly TimeSpan _began;
     private Era? _followed;
@@ -40,32 +46,38 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     private bool _isFlushDue;
     private long _wakesAtTick = long.MaxValue;
 
-    public RegistersActor(Replica replica)
+    public RegistersActor(
+        RegisterService service, NodeView view, Task whenServing, PeerDirectory peers, NodeFault fault, Props acceptorProps, Random random)
     {
-        _replica = replica;
+        _service = service;
+        _view = view;
+        _whenServing = whenServing;
+        _peers = peers;
+        _fault = fault;
+        _acceptorProps = acceptorProps;
         _began = _clock.HighResMonotonicClock;
-        var timeout = (int)(replica.Settings.Requests.Timeout / Tick);
+        var timeout = (int)(service.Timeout / Tick);
         var options = new PaxosOptions(timeout, ResendTicks: 10, MaxPauseTicks: 8, KeepDeletedTicks: timeout, SweepTicks: 200, MaxHeld);
         var start = (ulong)replica.Environment.Random.NextInt64(1, long.MaxValue);
-        _rules = new Proposer(replica.Settings.Name, start, options, (ulong)replica.Environment.Random.NextInt64());
+        _rules = new Proposer(view.Name, start, options, (ulong)replica.Environment.Random.NextInt64());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <summary>This member, as its own journal has it.</summary>
-    private Voter Own => new(_replica.Settings.Name, _replica.View.MemberId);
+    private Voter Own => new(_view.Name, _view.MemberId);
 
     /// <summary>
     /// Whether the cluster has heard this node since its start. A member whose data was lost or is older is not heard: its acceptor must
     /// not answer.
     /// </summary>
-    private bool IsServing => _replica.WhenServing.IsCompletedSuccessfully;
+    private bool IsServing => _whenServing.IsCompletedSuccessfully;
 
     /// <summary>If the acceptor breaks a rule of safety, the node stops.</summary>
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(
         cause =>
         {
-            _replica.Fault.Report($"{Sender.Path.ToStringWithoutAddress()} failed", cause);
+            _fault.Report($"{Sender.Path.ToStringWithoutAddress()} failed", cause);
             return Directive.Stop;
         },
         loggingEnabled: false);
@@ -98,7 +110,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
                 break;
             case RegisterNews.Move move:
                 _moves.Add(move.Moved);
-                Timers.StartSingleTimer(move.Moved, new RegisterNews.MoveLate(move.Moved), _replica.Settings.Requests.Timeout);
+                Timers.StartSingleTimer(move.Moved, new RegisterNews.MoveLate(move.Moved), _service.Timeout);
                 Step(ProposerInput.MoveRequested.Instance);
                 break;
             case RegisterNews.MoveLate late:
@@ -135,7 +147,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     /// <summary>Takes over the members from the log. After a change the leader's node has every register accepted again.</summary>
     private void Follow()
     {
-        var eras = _replica.View.Eras;
+        var eras = _view.Eras;
         if (eras.Count == 0 || !IsServing)
         {
             return;
@@ -152,7 +164,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             _followed = eras[^1];
         }
 
-        if (eras[^1].Index > FirstEra && !_rules.IsMoved && _replica.View.Member.Leader == _replica.Settings.Name)
+        if (eras[^1].Index > FirstEra && !_rules.IsMoved && _view.Member.Leader == _view.Name)
         {
             Step(ProposerInput.MoveRequested.Instance);
         }
@@ -160,12 +172,12 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private void Receive(RegisterEnvelope envelope)
     {
-        if (envelope.ClusterId != _replica.View.ClusterId || (envelope.To.Id != 0 && envelope.To != Own) || !IsServing)
+        if (envelope.ClusterId != _view.ClusterId || (envelope.To.Id != 0 && envelope.To != Own) || !IsServing)
         {
             return;
         }
 
-        _replica.Peers.Asked(envelope.From.Name, Sender);
+        _peers.Asked(envelope.From.Name, Sender);
         var work = new List<AcceptorMessage>();
         foreach (var message in envelope.Messages)
         {
@@ -188,7 +200,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     /// <summary>Remoting is the first to know that a node died. Proposals that would wait for it do not.</summary>
     private void Lose(Address address)
     {
-        if (_replica.Peers.PeerAt(address) is { } peer)
+        if (_peers.PeerAt(address) is { } peer)
         {
             Step(new ProposerInput.VoterLost(peer));
             _acceptor?.Tell(new ProposerLost(peer), Self);
@@ -239,7 +251,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
         foreach (var result in output.Results)
         {
-            _replica.RegisterService.Take(result);
+            _service.Take(result);
         }
     }
 
@@ -271,7 +283,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
             {
                 foreach (var part in RegisterEnvelope.PartsOf(messages))
                 {
-                    RefOf(to.Name)?.Tell(new RegisterEnvelope(_replica.View.ClusterId, Own, to, part), Self);
+                    RefOf(to.Name)?.Tell(new RegisterEnvelope(_view.ClusterId, Own, to, part), Self);
                 }
             }
         }
@@ -281,14 +293,19 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private IActorRef? RefOf(NodeId peer)
     {
-        if (_replica.Peers.AddressOf(peer) is not { } address)
+        if (_peers.AddressOf(peer) is not { } address)
         {
             return null;
         }
 
         if (!_refs.TryGetValue(peer, out var known) || known.Address != address)
         {
-            _refs[peer] = known = (address, _replica.Setup.Peers.Resolve(address, Path));
+            if (_peers.ActorOf(peer, Path) is not { } actor)
+            {
+                return null;
+            }
+
+            _refs[peer] = known = (address, actor);
         }
 
         return known.Ref;
@@ -299,8 +316,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
     {
         if (_acceptor is null && _clock.HighResMonotonicClock >= _acceptorFrom)
         {
-            var props = ActorProps.Of(() => new AcceptorActor(_replica.Settings, _replica.Fault, _replica.View.Heap));
-            _acceptor = Context.ActorOf(props, $"acceptor-{++_acceptors}");
+            _acceptor = Context.ActorOf(_acceptorProps, $"acceptor-{++_acceptors}");
             Context.Watch(_acceptor);
         }
 
@@ -309,7 +325,7 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
 
     private void EndMoves()
     {
-        _replica.RegisterService.MovedTo = _rules.IsMoved ? _followed : null;
+        _service.MovedTo = _rules.IsMoved ? _followed : null;
         if (_moves.Count > 0 && _rules.IsMoved)
         {
             _moves.ForEach(moved => moved.TrySetResult(true));

@@ -11,14 +11,13 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/registers/{key}</c>: single keys without a leader. A value travels as the body, as it is.</summary>
-internal sealed class RegistersApi(Replica replica)
+internal sealed class RegistersApi(RegisterService registers)
 {
     private static readonly QueryParameter Version = new("version", typeof(long));
 
     /// <summary>A change responds with the value, so it also needs permission to read.</summary>
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<RegistersApi> web)
     {
-        var web = routes.Http(RouteScope.BesideSpaces, replica => new RegistersApi(replica));
         web.Route("GET", "/v1/registers/{key}", api => api.GetAsync, Local(Needs(KeyAccess.Read, "+registers/{key}")),
             new("getRegister", "Reads a register", typeof(RegisterReply)) { Failure = typeof(RegisterError) });
         web.Route("PUT", "/v1/registers/{key}", api => api.SetAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
@@ -36,7 +35,7 @@ internal sealed class RegistersApi(Replica replica)
     {
         QueryParameters.AllowOnly(context);
         var key = KeyOf(context);
-        await WriteAsync(context, key, await replica.RegisterService.GetAsync(key, context.RequestAborted), isWrite: false);
+        await WriteAsync(context, key, await registers.GetAsync(key, context.RequestAborted), isWrite: false);
     }
 
     public async Task SetAsync(HttpContext context)
@@ -44,13 +43,13 @@ internal sealed class RegistersApi(Replica replica)
         var (key, version) = (KeyOf(context), VersionOf(context));
         JsonBodies.RefusePacked(context.Request);
         var value = (await RequestBodies.ReadAsync(context)).ToArray();
-        await WriteAsync(context, key, await replica.RegisterService.SetAsync(key, value, version, context.RequestAborted), isWrite: true);
+        await WriteAsync(context, key, await registers.SetAsync(key, value, version, context.RequestAborted), isWrite: true);
     }
 
     public async Task DeleteAsync(HttpContext context)
     {
         var key = KeyOf(context);
-        var answer = await replica.RegisterService.DeleteAsync(key, VersionOf(context), context.RequestAborted);
+        var answer = await registers.DeleteAsync(key, VersionOf(context), context.RequestAborted);
         await WriteAsync(context, key, answer, isWrite: true);
     }
 

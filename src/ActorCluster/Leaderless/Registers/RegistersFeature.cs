@@ -2,6 +2,7 @@ using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
+using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using Akka.Actor;
@@ -20,16 +21,20 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
             return;
         }
 
-        var registers = replica.Node.Services.Add(new RegisterService(replica.Settings.Requests));
-        registers.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblemOf(HeapKind.Registers);
-        var actor = replica.Scope.ActorOf(ActorProps.Of(() => new RegistersActor(replica)), RegistersActor.Name);
+        var registers = replica.Node.Services.Add(
+            new RegisterService(replica.Settings.Requests, () => replica.Capacity.GrowthProblemOf(HeapKind.Registers)));
+        var acceptor = ActorProps.Of(() => new AcceptorActor(replica.Settings, replica.Fault, replica.View.Heap));
+        var proposer = ActorProps.Of(() =>
+            new RegistersActor(registers, replica.View, replica.WhenServing, replica.Peers, replica.Fault, acceptor, replica.Setup.Random));
+        var actor = replica.Scope.ActorOf(proposer, RegistersActor.Name);
         registers.Connect(actor);
         replica.View.ErasChanged += () => actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);
         replica.Scope.Events.Subscribe(actor, typeof(LeadershipChanged));
         replica.Scope.OnStop(registers.Close);
     }
 
-    public override void Declare(RouteTable routes) => Http.RegistersApi.Declare(routes);
+    public override void Declare(RouteTable routes) =>
+        RegistersApi.Declare(routes.Http(RouteScope.BesideSpaces, replica => new RegistersApi(replica.RegisterService)));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
@@ -61,7 +66,7 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
     }
 
     public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders) =>
-        new RestoredRegisters(replica.Settings).Write(records, founders);
+        new RestoredRegisters(replica.Settings.DataDirectory).Write(records, founders);
 }
 
 internal static class RegisterServices

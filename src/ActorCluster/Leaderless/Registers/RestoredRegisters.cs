@@ -2,7 +2,6 @@ using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
-using ActorCluster.Settings;
 
 namespace ActorCluster.Registers;
 
@@ -10,11 +9,11 @@ namespace ActorCluster.Registers;
 /// A file that holds a backup's registers from the founding until the acceptor has journaled them. Every founder begins as if it had
 /// accepted them in the first era, under one ballot below all real ones.
 /// </summary>
-internal sealed class RestoredRegisters(NodeSettings settings)
+internal sealed class RestoredRegisters(string folder)
 {
     private static readonly Ballot Restored = new(0, new NodeId("restore"), 0);
 
-    private readonly string _path = Path.Combine(settings.DataDirectory, "restored-registers");
+    private readonly string _path = Path.Combine(folder, "restored-registers");
 
     public bool Exists => File.Exists(_path);
 
@@ -37,7 +36,7 @@ internal sealed class RestoredRegisters(NodeSettings settings)
 
         Write(writer, new PaxosEvent.Standing(new Eras(era.Index, [era]), floor));
         file.FlushToDisk();
-        DiskFlush.FlushFolder(settings.DataDirectory);
+        DiskFlush.FlushFolder(folder);
     }
 
     /// <summary>The era comes last, so an acceptor that knows one has all the registers.</summary>

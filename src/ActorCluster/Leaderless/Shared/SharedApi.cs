@@ -9,14 +9,13 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Http;
 
 /// <summary><c>/v1/shared</c>: what this node reads and writes also when it is cut off from all others.</summary>
-internal sealed class SharedApi(Replica replica)
+internal sealed class SharedApi(SharedData shared)
 {
     private static readonly QueryParameter[] Level = [QueryParameter.OneOf("level", "one", "majority", "all"), "within"];
 
     /// <summary>A change responds with the value, so it also needs permission to read.</summary>
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<SharedApi> web)
     {
-        var web = routes.Http(RouteScope.BesideSpaces, replica => new SharedApi(replica));
         web.Route("GET", "/v1/shared", api => api.NamesAsync, Local(Needs(KeyAccess.Read, "+shared/*")),
             new("listShared", "Lists the shared data", typeof(SharedNames)));
         web.Route("GET", "/v1/shared/counters/{name}", api => api.CounterAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
@@ -41,26 +40,26 @@ internal sealed class SharedApi(Replica replica)
     public async Task NamesAsync(HttpContext context)
     {
         QueryParameters.AllowOnly(context);
-        var names = await replica.Shared.NamesAsync(context.RequestAborted);
+        var names = await shared.NamesAsync(context.RequestAborted);
         var replies = names.Select(known => new RouteShapes.SharedName(Words.Of(known.Kind), known.Name));
         await HttpReplies.WriteAsync(context, new SharedNames([.. replies]));
     }
 
     /// <summary><c>GET /v1/shared/counters/{name}</c></summary>
     public Task CounterAsync(HttpContext context) =>
-        ReadAsync(context, demand => replica.Shared.Counter(NameOf(context)).GetAsync(demand, context.RequestAborted));
+        ReadAsync(context, demand => shared.Counter(NameOf(context)).GetAsync(demand, context.RequestAborted));
 
     /// <summary><c>POST /v1/shared/counters/{name}</c>: <c>{"add": 5}</c>, or <c>{"add": -5}</c>.</summary>
     public Task ChangeCounterAsync(HttpContext context) => WriteAsync(context, async demand =>
     {
         var body = await JsonBodies.ReadObjectAsync(context, "add");
-        return await replica.Shared.Counter(NameOf(context))
+        return await shared.Counter(NameOf(context))
             .IncrementAsync(JsonBodies.Number(body, "add", null), demand, context.RequestAborted);
     });
 
     /// <summary><c>GET /v1/shared/flags/{name}</c></summary>
     public Task FlagAsync(HttpContext context) =>
-        ReadAsync(context, demand => replica.Shared.Flag(NameOf(context)).GetAsync(demand, context.RequestAborted));
+        ReadAsync(context, demand => shared.Flag(NameOf(context)).GetAsync(demand, context.RequestAborted));
 
     /// <summary>
     /// <c>POST /v1/shared/flags/{name}</c>: enables it. A body that asks for anything else must not enable it, for that cannot be undone.
@@ -72,30 +71,30 @@ internal sealed class SharedApi(Replica replica)
             throw new BadRequestException("a flag takes no body: the request enables it, for good");
         }
 
-        return await replica.Shared.Flag(NameOf(context)).EnableAsync(demand, context.RequestAborted);
+        return await shared.Flag(NameOf(context)).EnableAsync(demand, context.RequestAborted);
     });
 
     /// <summary><c>GET /v1/shared/sets/{name}</c></summary>
     public Task SetAsync(HttpContext context) =>
-        ReadAsync(context, demand => replica.Shared.Set(NameOf(context)).GetAsync(demand, context.RequestAborted));
+        ReadAsync(context, demand => shared.Set(NameOf(context)).GetAsync(demand, context.RequestAborted));
 
     /// <summary><c>POST /v1/shared/sets/{name}</c>: <c>{"add": ["a"], "remove": ["b"]}</c>, or one of them.</summary>
     public Task ChangeSetAsync(HttpContext context) => WriteAsync(context, async demand =>
     {
         var body = await JsonBodies.ReadObjectAsync(context, "add", "remove");
-        return await replica.Shared.Set(NameOf(context))
+        return await shared.Set(NameOf(context))
             .ChangeAsync(Texts(body, "add"), Texts(body, "remove"), demand, context.RequestAborted);
     });
 
     /// <summary><c>GET /v1/shared/maps/{name}</c></summary>
     public Task MapAsync(HttpContext context) =>
-        ReadAsync(context, demand => replica.Shared.Map(NameOf(context)).GetAsync(demand, context.RequestAborted));
+        ReadAsync(context, demand => shared.Map(NameOf(context)).GetAsync(demand, context.RequestAborted));
 
     /// <summary><c>POST /v1/shared/maps/{name}</c>: <c>{"set": {"k": "v"}, "remove": ["l"]}</c>, or one of them.</summary>
     public Task ChangeMapAsync(HttpContext context) => WriteAsync(context, async demand =>
     {
         var body = await JsonBodies.ReadObjectAsync(context, "set", "remove");
-        return await replica.Shared.Map(NameOf(context))
+        return await shared.Map(NameOf(context))
             .ChangeAsync(Entries(body, "set"), Texts(body, "remove"), demand, context.RequestAborted);
     });
 

@@ -1,6 +1,5 @@
 using ActorCluster.Backups;
 using ActorCluster.Core.Shared;
-using ActorCluster.Settings;
 using Akka.Actor;
 
 namespace ActorCluster.Shared;
@@ -23,10 +22,9 @@ internal static class SharedBackup
     }
 
     /// <summary>A node may have used shared data before the founding. Its running replicator then merges the backup's states.</summary>
-    public static void Restore(NodeSettings settings, ActorSystem system, IEnumerable<SideRecord> records)
+    public static void Restore(string path, ActorSystem system, IEnumerable<SideRecord> records)
     {
         List<SharedRow> rows = [.. records.Where(each => each.Kind == SideKind.Shared).Select(each => new SharedRow(each.Name, each.Data))];
-        var path = DataDirectory.SharedFile(settings);
         if (rows.Count == 0)
         {
             return;

@@ -23,13 +23,24 @@ public sealed class SharedData
     /// <summary>The longest value in a map, in bytes of UTF-8.</summary>
     public const int MaxValueBytes = 64 * 1024;
 
-    private readonly NodeSettings _settings;
+    private readonly SharedSettings _settings;
+    private readonly TimeSpan _timeout;
     private readonly TimeProvider _time;
     private readonly IActorRef _gate;
     private readonly ActorSystem _system;
 
-    internal SharedData(NodeSettings settings, ActorSystem system, IActorRef gate) =>
-        (_settings, _time, _gate, _system) = (settings, new SchedulerTime(system.Scheduler), gate, system);
+    /// <summary>Returns why the node has no room for more; null if it has.</summary>
+    private readonly Func<string?> _growthProblem;
+
+    internal SharedData(SharedSettings settings, TimeSpan timeout, ActorSystem system, IActorRef gate, Func<string?> growthProblem)
+    {
+        _settings = settings;
+        _timeout = timeout;
+        _time = new SchedulerTime(system.Scheduler);
+        _gate = gate;
+        _system = system;
+        _growthProblem = growthProblem;
+    }
 
     /// <summary>The counter with this name; it is 0 until it is changed.</summary>
     /// <exception cref="CommandFailedException">From here and the others: a name has 1 to 200 letters, digits and . - _ : only.</exception>
@@ -50,12 +61,9 @@ public sealed class SharedData
     {
         var request = new SharedListing();
         Tell(request);
-        var keys = await WaitAsync(request.Task, _settings.Requests.Timeout, cancellationToken);
+        var keys = await WaitAsync(request.Task, _timeout, cancellationToken);
         return [.. keys.Select(NameOf).OrderBy(each => each.Kind).ThenBy(each => each.Name, StringComparer.Ordinal)];
     }
-
-    /// <summary>Why the node has no room for more; null if it has.</summary>
-    internal Func<string?> GrowthProblem { get; set; } = () => null;
 
     internal long NowUnixMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -97,7 +105,7 @@ public sealed class SharedData
         SharedDemand demand,
         CancellationToken cancellationToken)
     {
-        var within = demand.Within ?? _settings.Requests.Timeout;
+        var within = demand.Within ?? _timeout;
         if (within <= TimeSpan.Zero || within > TimeSpan.FromDays(1) || !Enum.IsDefined(demand.Level))
         {
             throw Invalid(Enum.IsDefined(demand.Level)
@@ -130,7 +138,7 @@ public sealed class SharedData
         }
 
         // If too few nodes answer, the write is kept here all the same: half of the time is left for it.
-        var (within, began) = (demand.Within ?? _settings.Requests.Timeout, _time.GetTimestamp());
+        var (within, began) = (demand.Within ?? _timeout, _time.GetTimestamp());
         var read = await AskAsync(key, null, valueOf, demand with { Within = within / 2 }, cancellationToken);
         var left = within - _time.GetElapsedTime(began);
         demand = demand with { Within = left > within / 2 ? left : within / 2 };
@@ -168,16 +176,16 @@ public sealed class SharedData
     {
         var next = change(state, by);
         var size = next.Size();
-        if (GrowthProblem() is { } full && (state is null || (next is EntriesState && size > state.Size())))
+        if (_growthProblem() is { } full && (state is null || (next is EntriesState && size > state.Size())))
         {
             throw SharedFailure.Of(Failure.Types.Code.NoSpace, full);
         }
 
-        return size <= _settings.Shared.MaxBytes || size <= state?.Size()
+        return size <= _settings.MaxBytes || size <= state?.Size()
             ? next
             : throw SharedFailure.Of(
                 Failure.Types.Code.TooLarge,
-                $"{key[SharedRequest.Prefix.Length..]} would have {size} bytes; actorcluster.shared.max-bytes allows {_settings.Shared.MaxBytes}: nothing was changed");
+                $"{key[SharedRequest.Prefix.Length..]} would have {size} bytes; actorcluster.shared.max-bytes allows {_settings.MaxBytes}: nothing was changed");
     };
 
     private void Tell(object request)

@@ -2,6 +2,7 @@ using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
+using ActorCluster.Http;
 using ActorCluster.Http.Routing;
 using ActorCluster.Settings;
 using Akka.Actor;
@@ -18,12 +19,14 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
         {
             var parts = replica.Services.Add(new SharedParts(replica.Settings, () => replica.Members, () => replica.View.MemberId));
             var gate = replica.Scope.ActorOf(Props.Create<SharedGate>(parts, replica.View.Heap), SharedGate.Name);
-            var data = replica.Node.Services.Add(new SharedData(replica.Settings, replica.System, gate));
-            data.GrowthProblem = () => replica.Log.Admission.Capacity.GrowthProblemOf(HeapKind.SharedData);
+            replica.Node.Services.Add(new SharedData(
+                replica.Settings.Shared, replica.Settings.Requests.Timeout, replica.System, gate,
+                () => replica.Capacity.GrowthProblemOf(HeapKind.SharedData)));
         }
     }
 
-    public override void Declare(RouteTable routes) => Http.SharedApi.Declare(routes);
+    public override void Declare(RouteTable routes) =>
+        SharedApi.Declare(routes.Http(RouteScope.BesideSpaces, replica => new SharedApi(replica.Shared)));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.SharedParts switch
     {
@@ -53,7 +56,7 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
     }
 
     public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders) =>
-        SharedBackup.Restore(replica.Settings, replica.System, records);
+        SharedBackup.Restore(DataDirectory.SharedFile(replica.Settings), replica.System, records);
 }
 
 internal static class SharedServices

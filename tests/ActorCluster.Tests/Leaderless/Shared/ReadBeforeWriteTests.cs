@@ -9,7 +9,7 @@ public sealed class ReadBeforeWriteTests : PatientTestKit
     [Fact]
     public async Task A_removal_has_not_reached_its_level_if_its_read_has_not()
     {
-        var shared = new SharedData(Replication.Given.Settings(N1), Sys, TestActor);
+        var shared = new SharedData(new(MaxBytes: 1 << 20), LocalCluster.Patience, Sys, TestActor, growthProblem: () => null);
         var removal = shared.Set("s").RemoveAsync("x", SharedLevel.Majority);
 
         Answer(N1);
@@ -21,7 +21,7 @@ public sealed class ReadBeforeWriteTests : PatientTestKit
     [Fact]
     public void A_change_keeps_what_it_was_given_when_the_caller_clears_it()
     {
-        var shared = new SharedData(Replication.Given.Settings(N1), Sys, TestActor);
+        var shared = new SharedData(new(MaxBytes: 1 << 20), LocalCluster.Patience, Sys, TestActor, growthProblem: () => null);
         List<string> members = ["x"];
         Dictionary<string, string> entries = new() { ["x"] = "1" };
 
