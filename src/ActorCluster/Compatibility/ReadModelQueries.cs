@@ -10,6 +10,9 @@ public sealed class ReadModelQueries : IReadModels
     private readonly QueryService _service;
     private readonly RefusalLog _refusals;
 
+    /// <summary>Returns the service of the <see cref="ScopedSpace"/>; null outside of one.</summary>
+    private readonly Func<QueryService?>? _inScope;
+
     /// <summary>Queries a database without its node.</summary>
     /// <param name="databaseFile">A node's read-models.db.</param>
     /// <param name="timeout">A query that takes longer is stopped.</param>
@@ -18,13 +21,14 @@ public sealed class ReadModelQueries : IReadModels
     {
     }
 
-    internal ReadModelQueries(QueryService service, RefusalLog? refusals = null) =>
-        (_service, _refusals) = (service, refusals ?? RefusalLog.None);
+    internal ReadModelQueries(QueryService service, RefusalLog? refusals = null, Func<QueryService?>? inScope = null)
+    {
+        _service = service;
+        _refusals = refusals ?? RefusalLog.None;
+        _inScope = inScope;
+    }
 
-    /// <inheritdoc cref="ScopedReplica.Of"/>
-    internal Func<Replica?>? InScope { get; init; }
-
-    private QueryService Service => InScope?.Invoke()?.QueryService ?? _service;
+    private QueryService Service => _inScope?.Invoke() ?? _service;
 
     /// <inheritdoc cref="QueryService.Controls"/>
     public ReadModelControls Controls => Service.Controls;

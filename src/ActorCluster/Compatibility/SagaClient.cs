@@ -11,12 +11,17 @@ public sealed class SagaClient : ISagas
     private readonly SagaService _service;
     private readonly RefusalLog _refusals;
 
-    internal SagaClient(SagaService service, RefusalLog refusals) => (_service, _refusals) = (service, refusals);
+    /// <summary>Returns the service of the <see cref="ScopedSpace"/>; null outside of one.</summary>
+    private readonly Func<SagaService?> _inScope;
 
-    /// <inheritdoc cref="ScopedReplica.Of"/>
-    internal Func<Replica?>? InScope { get; init; }
+    internal SagaClient(SagaService service, RefusalLog refusals, Func<SagaService?> inScope)
+    {
+        _service = service;
+        _refusals = refusals;
+        _inScope = inScope;
+    }
 
-    private SagaService Service => InScope?.Invoke()?.SagaService ?? _service;
+    private SagaService Service => _inScope() ?? _service;
 
     /// <summary>The definitions that this node knows.</summary>
     public SagaRegistry Registry => Service.Registry;

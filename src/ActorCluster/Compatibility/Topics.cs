@@ -12,12 +12,17 @@ public sealed partial class Topics : ITopics
     private readonly TopicService _service;
     private readonly RefusalLog _refusals;
 
-    internal Topics(TopicService service, RefusalLog? refusals = null) => (_service, _refusals) = (service, refusals ?? RefusalLog.None);
+    /// <summary>Returns the service of the <see cref="ScopedSpace"/>; null outside of one.</summary>
+    private readonly Func<TopicService?>? _inScope;
 
-    /// <inheritdoc cref="ScopedReplica.Of"/>
-    internal Func<Replica?>? InScope { get; init; }
+    internal Topics(TopicService service, RefusalLog? refusals = null, Func<TopicService?>? inScope = null)
+    {
+        _service = service;
+        _refusals = refusals ?? RefusalLog.None;
+        _inScope = inScope;
+    }
 
-    private TopicService Service => InScope?.Invoke()?.TopicService ?? _service;
+    private TopicService Service => _inScope?.Invoke() ?? _service;
 
     internal Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
 

@@ -15,6 +15,7 @@ using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
 using ActorCluster.Spaces;
+using ActorCluster.Testing;
 using Akka.Actor;
 
 namespace ActorCluster;
@@ -34,10 +35,10 @@ public sealed partial class ClusterNode : IReplica
         replica.Node.Spaces.Access.Offer(RelayProtocol.Http, (ofSpace, call) => HttpRelay.ServeAsync(Pipeline, ofSpace, call));
         _refusals = new RefusalLog(Akka.Event.Logging.GetLogger(System, typeof(RefusalLog)));
         Keys = new KeyValueStore(this);
-        Topics = new Topics(replica.TopicService, _refusals) { Values = replica.Node.Values, InScope = InScope };
-        Sagas = new SagaClient(replica.SagaService, _refusals) { InScope = InScope };
+        Topics = new Topics(replica.TopicService, _refusals, () => InScope()?.TopicService) { Values = replica.Node.Values };
+        Sagas = new SagaClient(replica.SagaService, _refusals, () => InScope()?.SagaService);
         Registers = new NodeRegisters(replica.RegisterService, _refusals);
-        ReadModels = new ReadModelQueries(replica.QueryService, _refusals) { InScope = InScope };
+        ReadModels = new ReadModelQueries(replica.QueryService, _refusals, () => InScope()?.QueryService);
     }
 
     /// <summary>The node's replica of the default space. This class is its public facade.</summary>
@@ -45,6 +46,11 @@ public sealed partial class ClusterNode : IReplica
 
     /// <summary>Answers the node's clients, in all spaces.</summary>
     internal ClientPipeline Pipeline => _pipeline.Value;
+
+    internal NodeSpaces Spaces => Replica.Node.Spaces;
+
+    /// <summary>One for each running replica, and for the default one even after it has stopped.</summary>
+    internal IEnumerable<SpaceProbe> Probes => Replica.Node.Replicas.Union([Replica]).Select(ProbeOf);
 
     /// <summary>The name of this node.</summary>
     public NodeId Name => Settings.Name;
@@ -165,5 +171,19 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>Connects a client in this process to the pipeline.</summary>
     internal InProcessTransport CreateTransport() => new(() => Pipeline, Replica.Served, Replica.Fault, Replica.Scope.WhenStopped);
 
-    private Replica? InScope() => ScopedReplica.Of(Replica.Node);
+    private static SpaceProbe ProbeOf(Replica replica)
+    {
+        var sagas = replica.System.ActorSelection(replica.Scope.PathOf(SagasActor.Name));
+        var application = new ApplicationProbe(replica, replica.QueryService, sagas, replica.Settings.Workflows);
+        return new(replica.Group, replica.WhenServing, replica.View, replica.Background, replica.Log.Requests, replica.Leases, application);
+    }
+
+    private Replica? InScope() => ScopedSpace.Name is { } space ? ReplicaOf(space) : null;
+
+    private Replica ReplicaOf(string space)
+    {
+        var incarnation = ScopedSpace.IncarnationOf(space, Spaces.Plan.Current);
+        return Replica.Node.Replicas.FirstOrDefault(replica => replica.Scope.Binding?.Incarnation == incarnation)
+            ?? throw ScopedSpace.NotRunning(space);
+    }
 }

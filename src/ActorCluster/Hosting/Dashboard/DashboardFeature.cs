@@ -2,6 +2,8 @@ using ActorCluster.Breakers;
 using ActorCluster.Core.Auth;
 using ActorCluster.Http;
 using ActorCluster.Http.Routing;
+using ActorCluster.Kv;
+using ActorCluster.Spaces;
 using static ActorCluster.Http.Routing.AccessRule;
 
 namespace ActorCluster.Page;
@@ -15,7 +17,7 @@ internal sealed class DashboardFeature : ServedFeature
 
     public override void Declare(RouteTable routes)
     {
-        var web = routes.Http(RouteScope.Cluster, replica => new PageApi(replica));
+        var web = routes.Http(RouteScope.Cluster, ApiOf);
         var files = web with { Place = RoutePlace.AfterApplication };
         files.Unlisted("GET", "/", _ => context => PageFiles.IndexAsync(context, "ui/"), Anyone);
         files.Unlisted("GET", "/ui", _ => context => PageFiles.IndexAsync(context, ""), Anyone);
@@ -23,12 +25,19 @@ internal sealed class DashboardFeature : ServedFeature
         web.Unlisted("POST", "/ui/api/login", api => api.LoginAsync, Anyone);
         web.Unlisted("POST", "/ui/api/breakers/isolate", api => context => api.MoveBreakerAsync(context, BreakerMove.Isolate), Local(Root));
         web.Unlisted("POST", "/ui/api/breakers/reset", api => context => api.MoveBreakerAsync(context, BreakerMove.Reset), Local(Root));
-        (web with { Scope = RouteScope.NodeUnlessNamed })
-            .Unlisted("GET", "/ui/api/overview", api => api.OverviewAsync, Local(AnyUser) with { IsDiagnosis = true });
+        routes.Http(RouteScope.NodeUnlessNamed, OverviewOf)
+            .Unlisted("GET", "/ui/api/overview", overview => overview.ReadAsync, Local(AnyUser) with { IsDiagnosis = true });
         (web with { Scope = RouteScope.Space }).Unlisted("GET", "/ui/api/topics", api => api.TopicsAsync, EventRoutes.OfPrefix);
         var readsKeys = Request((caller, context) => caller.Require(KeyAccess.Read, PageKeys.RangeOf(context)));
-        routes.Http(RouteScope.Space, replica => new PageKeys(replica)).Unlisted("GET", "/ui/api/keys", keys => keys.ReadAsync, readsKeys);
+        routes.Http(RouteScope.Space, replica => new PageKeys(replica, replica.Leases))
+            .Unlisted("GET", "/ui/api/keys", keys => keys.ReadAsync, readsKeys);
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    private static PageApi ApiOf(Replica replica) => new(replica, replica.View.Auth, replica.Gate, replica.Group, replica.PeerCalls);
+
+    private static PageOverview OverviewOf(Replica replica) => new(
+        replica.Group, replica.PeerCalls, replica.View, replica.Gate, replica.Node.Spaces.Plan,
+        () => replica.Node.Features.SelectMany(feature => feature.ClusterConcerns(replica)));
 }

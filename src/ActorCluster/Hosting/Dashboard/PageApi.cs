@@ -1,16 +1,14 @@
 using ActorCluster.Auth;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Sagas;
 using ActorCluster.Http;
-using ActorCluster.Sagas;
-using ActorCluster.Spaces;
+using ActorCluster.Peers;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Page;
 
 /// <summary>What the page asks its node. None of it needs a leader: the page matters most when there is none.</summary>
-internal sealed class PageApi(Replica replica)
+internal sealed class PageApi(IReplica replica, AuthView auth, AccessGate gate, ReplicaGroup group, IPeerCalls peers)
 {
     public const int RowsPerPage = 50;
 
@@ -20,7 +18,7 @@ internal sealed class PageApi(Replica replica)
         var body = await JsonBodies.ReadObjectAsync(context, "user", "password");
         var (user, password) = (JsonBodies.Text(body, "user"), JsonBodies.Text(body, "password"));
         await replica.TryCatchUpAsync(TimeProvider.System, context.RequestAborted);
-        var state = replica.View.Auth.Current.State;
+        var state = auth.Current.State;
         if (!state.IsEnabled)
         {
             throw new BadRequestException("authentication is off: no login is needed");
@@ -28,28 +26,13 @@ internal sealed class PageApi(Replica replica)
 
         try
         {
-            var login = await replica.Gate.Logins.ByPasswordAsync(user, password, state, context.RequestAborted);
-            await HttpReplies.WriteAsync(context, new { token = replica.Gate.Tokens.Issue(login) });
+            var login = await gate.Logins.ByPasswordAsync(user, password, state, context.RequestAborted);
+            await HttpReplies.WriteAsync(context, new { token = gate.Tokens.Issue(login) });
         }
         catch (AccessRefusedException refusal)
         {
             await HttpReplies.FailAsync(context, StatusCodes.Status401Unauthorized, Client.ErrorCodes.Unauthenticated, refusal.Detail!);
         }
-    }
-
-    /// <summary><c>GET /ui/api/overview</c>: asks every member, and gives an <see cref="Overview"/>.</summary>
-    public async Task OverviewAsync(HttpContext context)
-    {
-        var members = replica.Members;
-        var reports = await Task.WhenAll(members.Members.Select(
-            async member => (await replica.PeerCalls.AskAsync(member.Name, MemberReport.Question, default)).Value));
-        var counts = replica.View.Counts;
-        var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
-        var shown = reports.OfType<MemberReport>().Select(report => replica.Gate.HidesDetails(context) ? report.WithoutReasons() : report);
-        var concerns = replica.Node.Features.SelectMany(feature => feature.ClusterConcerns(replica));
-        var overview = Overview.Of(replica.Name, members, [.. shown], sagas, concerns);
-        overview = overview with { HasSpaces = replica.Node.Spaces.Plan.Current.Spaces.Count > 0 };
-        await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
     }
 
     /// <summary><c>GET /ui/api/topics?prefix=&amp;from=</c>: one page of topics, each with its groups.</summary>
@@ -68,8 +51,8 @@ internal sealed class PageApi(Replica replica)
                 topic.Events,
                 topic.Bytes,
                 Groups = groups.Count,
-                Lag = groups.Max(group => (long?)group.Lag),
-                DeadLetters = groups.Sum(group => (long)group.DeadLetters),
+                Lag = groups.Max(each => (long?)each.Lag),
+                DeadLetters = groups.Sum(each => (long)each.DeadLetters),
             };
         }));
         await HttpReplies.WriteAsync(context, new { topics, next = found.ElementAtOrDefault(RowsPerPage)?.Topic });
@@ -80,9 +63,9 @@ internal sealed class PageApi(Replica replica)
     {
         var body = await JsonBodies.ReadObjectAsync(context, "node", "name");
         var (at, name) = (JsonBodies.Text(body, "node"), JsonBodies.Text(body, "name"));
-        var member = replica.Members.Members.FirstOrDefault(each => each.Name.Name == at)
+        var member = group.Members.Members.FirstOrDefault(each => each.Name.Name == at)
             ?? throw new BadRequestException($"there is no member '{at}'");
-        await ((await replica.PeerCalls.AskAsync(member.Name, BreakerQuestions.MoveExisting, new(move, name))).Value switch
+        await ((await peers.AskAsync(member.Name, BreakerQuestions.MoveExisting, new(move, name))).Value switch
         {
             null => HttpReplies.FailAsync(
                 context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{at} does not answer; its breaker may still be moved"),

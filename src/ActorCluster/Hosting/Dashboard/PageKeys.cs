@@ -12,7 +12,7 @@ namespace ActorCluster.Page;
 /// <c>GET /ui/api/keys?prefix=&amp;from=</c> lists a page of keys with the beginnings of their values; <c>?key=</c> gives one key whole.
 /// A prefix is text. The other two are base64url, because keys are any bytes.
 /// </summary>
-internal sealed class PageKeys(Replica replica)
+internal sealed class PageKeys(IReplica replica, KeyLeases leases)
 {
     private const int ListedBytes = 160;
 
@@ -83,5 +83,5 @@ internal sealed class PageKeys(Replica replica)
         }
     }
 
-    private long SecondsLeft(long lease) => Math.Max(0, (long)replica.Leases.Remaining(lease).TotalSeconds);
+    private long SecondsLeft(long lease) => Math.Max(0, (long)leases.Remaining(lease).TotalSeconds);
 }

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using ActorCluster.Hosting;
-using ActorCluster.Kv;
 using ActorCluster.Spaces;
 using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
@@ -59,9 +58,9 @@ public sealed class ClusterTestClock
             {
                 var stopTicks = Math.Min(due.UtcTicks, _time.NextStop(time).UtcTicks);
                 var skip = TimeSpan.FromTicks(Math.Clamp(stopTicks - Now.UtcTicks, 0, left.Ticks));
-                foreach (var replica in node.Replica.Node.Replicas)
+                foreach (var probe in node.Probes)
                 {
-                    replica.Leases.Age(skip, _time.KeptLeases());
+                    probe.AgeLeases(skip, _time.KeptLeases());
                 }
 
                 _time.Skip(skip);
@@ -81,15 +80,11 @@ public sealed class ClusterTestClock
         var served = _services.GetService<ServedSpaces>();
         for (var quiet = 0; ;)
         {
-            await WakeSpacesAsync(node.Replica.Node.Spaces);
+            await WakeSpacesAsync(node.Spaces);
             await (served?.RefreshAsync() ?? Task.CompletedTask);
             var jobs = (served?.Runners ?? []).ToLookup(runner => runner.Space);
-            List<WorkSurvey> surveys =
-            [
-                .. from replica in node.Replica.Node.Replicas.Union([node.Replica])
-                   select SurveyOf(replica, [.. jobs[replica.Scope.Space ?? Client.SpaceScope.Default]], cancellation),
-            ];
-            await Task.WhenAll(surveys.Select(survey => survey.RunAsync()));
+            var surveys = await Task.WhenAll(
+                node.Probes.Select(probe => SurveyAsync(probe, [.. jobs[probe.Space ?? Client.SpaceScope.Default]], cancellation)));
             if (MustWaitFor([.. surveys.SelectMany(survey => survey.UnfinishedInSpace)], node.System.Log))
             {
                 quiet = 0;
@@ -112,17 +107,18 @@ public sealed class ClusterTestClock
         }
     }
 
-    private WorkSurvey SurveyOf(Replica replica, List<SpaceJobRunner> jobs, CancellationToken cancellation)
+    private async Task<WorkSurvey> SurveyAsync(SpaceProbe probe, List<SpaceJobRunner> jobs, CancellationToken cancellation)
     {
         var starting = jobs.FindAll(runner => runner.IsWaiting);
-        var own = replica.IsDefault ? _services.GetService<HostedConsumers>()?.All : null;
+        var own = probe.Space is null ? _services.GetService<HostedConsumers>()?.All : null;
         var ofSpace = jobs.Select(runner => runner.Job).OfType<ConsumerJob>().Select(job => job.Consumer);
-        var hasOwnWorker = replica.IsDefault && _services.GetService<HostedWorker>() is not null;
-        var survey = new WorkSurvey(replica, _time, [.. own ?? [], .. ofSpace], cancellation)
+        var hasOwnWorker = probe.Space is null && _services.GetService<HostedWorker>() is not null;
+        var survey = new WorkSurvey(probe.Space, _time, [.. own ?? [], .. ofSpace], cancellation)
         {
             ExpectsWorker = hasOwnWorker || jobs.Exists(runner => runner.Definition.IsWorker),
         };
         survey.Unfinished.UnionWith(starting.Select(runner => $"the start of the {runner.Definition.Name}"));
+        await probe.RunAsync(survey);
         return survey;
     }
 

@@ -1,0 +1,27 @@
+using ActorCluster.Auth;
+using ActorCluster.Core.Sagas;
+using ActorCluster.Http;
+using ActorCluster.Peers;
+using ActorCluster.Sagas;
+using ActorCluster.Spaces;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Page;
+
+/// <summary><c>GET /ui/api/overview</c>: asks every member, and gives an <see cref="Overview"/>.</summary>
+internal sealed class PageOverview(
+    ReplicaGroup group, IPeerCalls peers, NodeView view, AccessGate gate, PlanView plan, Func<IEnumerable<Concern>> clusterConcerns)
+{
+    public async Task ReadAsync(HttpContext context)
+    {
+        var members = group.Members;
+        var reports = await Task.WhenAll(members.Members.Select(
+            async member => (await peers.AskAsync(member.Name, MemberReport.Question, default)).Value));
+        var counts = view.Counts;
+        var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
+        var shown = reports.OfType<MemberReport>().Select(report => gate.HidesDetails(context) ? report.WithoutReasons() : report);
+        var overview = Overview.Of(group.Self, members, [.. shown], sagas, clusterConcerns());
+        overview = overview with { HasSpaces = plan.Current.Spaces.Count > 0 };
+        await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
+    }
+}
