@@ -9,7 +9,7 @@ using ActorCluster.Http.Routing;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Settings;
+using ActorCluster.Tls;
 using Google.Protobuf;
 using Grpc.Core;
 using static ActorCluster.Auth.Wire.ChangeAuth.Types;

@@ -51,7 +51,8 @@ internal sealed class BreakersApi(CircuitBreakers breakers, IPeerCalls peers, Ac
             null => HttpReplies.FailAsync(context, StatusCodes.Status504GatewayTimeout, "outcome_unknown", $"{member} does not answer"),
             [] when move == BreakerMove.Reset => HttpReplies.FailAsync(
                 context, StatusCodes.Status404NotFound, "not_found", $"{member} has no breaker '{name}': no call was made"),
-            var statuses => HttpReplies.WriteAsync(context, new BreakersReply(member.Name, RepliesOf(statuses, gate.HidesDetails(context)))),
+            var statuses => HttpReplies.WriteAsync(
+                context, new BreakersReply(member.Name, RepliesOf(statuses, gate.HidesDetails(context)))),
         });
     }
 

@@ -33,7 +33,7 @@ internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGr
         from step in Failing()
         where step.Failures >= MinFailuresShown
         orderby step.Failures descending
-        let cause = replica.Users.ShowsCauses ? $": {step.Error}" : ""
+        let cause = withCauses ? $": {step.Error}" : ""
         select new Concern(
             $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{cause}",
             $"sagas?definition={Uri.EscapeDataString(step.Definition)}")).Take(MaxSteps);

@@ -58,8 +58,8 @@ internal sealed class RegistersActor : UntypedActor, IWithTimers
         _began = _clock.HighResMonotonicClock;
         var timeout = (int)(service.Timeout / Tick);
         var options = new PaxosOptions(timeout, ResendTicks: 10, MaxPauseTicks: 8, KeepDeletedTicks: timeout, SweepTicks: 200, MaxHeld);
-        var start = (ulong)replica.Environment.Random.NextInt64(1, long.MaxValue);
-        _rules = new Proposer(view.Name, start, options, (ulong)replica.Environment.Random.NextInt64());
+        var start = (ulong)random.NextInt64(1, long.MaxValue);
+        _rules = new Proposer(view.Name, start, options, (ulong)random.NextInt64());
     }
 
     public ITimerScheduler Timers { get; set; } = null!;

@@ -24,8 +24,8 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
         var registers = replica.Node.Services.Add(
             new RegisterService(replica.Settings.Requests, () => replica.Capacity.GrowthProblemOf(HeapKind.Registers)));
         var acceptor = ActorProps.Of(() => new AcceptorActor(replica.Settings, replica.Fault, replica.View.Heap));
-        var proposer = ActorProps.Of(() =>
-            new RegistersActor(registers, replica.View, replica.WhenServing, replica.Peers, replica.Fault, acceptor, replica.Setup.Random));
+        var proposer = ActorProps.Of(() => new RegistersActor(
+            registers, replica.View, replica.WhenServing, replica.Peers, replica.Fault, acceptor, replica.Environment.Random));
         var actor = replica.Scope.ActorOf(proposer, RegistersActor.Name);
         registers.Connect(actor);
         replica.View.ErasChanged += () => actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);

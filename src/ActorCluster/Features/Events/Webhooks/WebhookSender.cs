@@ -9,7 +9,7 @@ namespace ActorCluster.Events;
 /// same time. An event that is not sent, because the breaker is open or the secret is missing, has not used an attempt.
 /// </summary>
 /// <param name="calls">Reaches the group.</param>
-/// <param name="http">Posts the events.</param>
+/// <param name="shared">The connections and memory of all webhooks.</param>
 /// <param name="guard">Has the web hook's breaker.</param>
 /// <param name="first">The group as it is at the start. The sender follows its changes.</param>
 internal sealed class WebhookSender(GroupCalls calls, WebhookResources shared, ICallGuard guard, WebhookGroup first)
