@@ -12,16 +12,18 @@ namespace ActorCluster.Workflows;
 
 /// <summary>A node's access to workflows, for every protocol. Thread-safe.</summary>
 /// <param name="replica">The replicated state.</param>
-/// <param name="settings">The node's settings.</param>
+/// <param name="settings">The limits and timeouts of workflows.</param>
+/// <param name="maxCommandBytes">The size of the largest command that the log accepts.</param>
 /// <param name="time">The time of day. A test clock's skips do not stop for its timers.</param>
 /// <param name="breakers">The node's circuit breakers.</param>
-internal sealed class WorkflowService(IReplica replica, NodeSettings settings, TimeProvider time, ICallGuard breakers)
+internal sealed class WorkflowService(
+    IReplica replica, WorkflowSettings settings, int maxCommandBytes, TimeProvider time, ICallGuard breakers)
 {
-    public WorkflowSettings Settings => settings.Workflows;
+    public WorkflowSettings Settings => settings;
 
-    public string Node => settings.Name.Name;
+    public string Node => replica.Name.Name;
 
-    public int MaxCommandBytes => settings.Requests.MaxBytes;
+    public int MaxCommandBytes => maxCommandBytes;
 
     public TimeProvider Time => time;
 

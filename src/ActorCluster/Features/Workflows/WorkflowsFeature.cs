@@ -1,6 +1,10 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Grpc.DurableTask;
 using ActorCluster.Http.Routing;
+using ActorCluster.Http.Workflows;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Workflows;
@@ -12,7 +16,9 @@ internal sealed class WorkflowsFeature : ServedFeature
 
     public override void Start(Replica replica)
     {
-        var workflows = replica.Services.Add(new WorkflowService(replica.Log, replica.Settings, replica.PollingTime, replica.Breakers));
+        var settings = replica.Settings;
+        var workflows = replica.Services.Add(
+            new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers));
         var health = replica.Services.Add(
             new WorkflowHealth(workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses));
         replica.Scope.OnStop(workflows.Changes.Close);
@@ -23,8 +29,11 @@ internal sealed class WorkflowsFeature : ServedFeature
 
     public override void Declare(RouteTable routes)
     {
-        Http.Workflows.WorkflowRoutes.Declare(routes);
-        Grpc.DurableTask.WorkflowMethods.Declare(routes);
+        WorkflowRoutes.Declare(routes.Http(RouteScope.Space, replica => new WorkflowsApi(replica, replica.WorkflowService)));
+        WorkflowMethods.Declare(routes.Grpc(RouteScope.TaskHub, WorkflowMethods.Service, HubOf, WorkflowMethods.Describe));
+        WorkflowMethods.Declare(
+            routes.Grpc(RouteScope.TaskHub, WorkflowMethods.Service, ResponsesOf, WorkflowMethods.Describe),
+            routes.Grpc(RouteScope.TaskHub, WorkerProtocol.Service, WorkersOf, () => WorkersReflection.Descriptor.Services[0]));
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
@@ -34,6 +43,17 @@ internal sealed class WorkflowsFeature : ServedFeature
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         WorkflowMonitoring.Metrics(replica.WorkflowService, replica.WorkflowHealth);
+
+    private static TaskHubService HubOf(Replica replica) => new(replica.WorkflowService, replica.View, replica.Gate);
+
+    private static WorkersService WorkersOf(Replica replica) => new(replica.WorkflowService, ResponsesOf(replica));
+
+    private static ResponseEndpoint ResponsesOf(Replica replica)
+    {
+        var reader = replica.Services.Get<CommitReader>();
+        var commits = new CommitActions(reader, replica.Gate, replica, replica.Capacity, replica.Settings.Requests);
+        return new(new WorkResponses(replica.WorkflowService), commits);
+    }
 }
 
 internal static class WorkflowFeatureServices

@@ -6,6 +6,7 @@ using ActorCluster.Events;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
+using ActorCluster.Settings;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
@@ -17,7 +18,8 @@ namespace ActorCluster.Grpc.DurableTask;
 internal delegate (TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches) CommitReader(string json);
 
 /// <summary>Does for an <see cref="WorkflowNames.Commit"/> what admission does for a command: syntax, permissions and capacity.</summary>
-internal sealed class CommitActions(Replica replica, CommitReader read)
+internal sealed class CommitActions(
+    CommitReader read, AccessGate gate, IClientCommands commands, NodeCapacity capacity, RequestSettings limits)
 {
     /// <summary>Gives the action its commit, or the failure that the workflow will get.</summary>
     /// <param name="action">The scheduled activity.</param>
@@ -29,7 +31,7 @@ internal sealed class CommitActions(Replica replica, CommitReader read)
             var (keys, streams, batches) = read(action.Data ?? "");
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
-            await replica.Gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
+            await gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
             if (ProblemOfRoom([operations[0], .. batches.Select(TopicService.OperationOf)], streams.Count) is { } problem)
             {
                 return action with { Failure = new("no_space", problem) };
@@ -64,15 +66,15 @@ internal sealed class CommitActions(Replica replica, CommitReader read)
 
     private string? ProblemOfRoom(WireOperation[] operations, int streamConditions)
     {
-        var (keys, most) = (operations[0].Txn, replica.Settings.Requests.MaxOperations);
+        var (keys, most) = (operations[0].Txn, limits.MaxOperations);
         if (keys.Compare.Count + streamConditions > most || keys.Success.Count > most)
         {
             throw new FormatException(
                 $"a commit has at most {most} each of conditions and key writes: see actorcluster.requests.max-operations");
         }
 
-        return replica.Log.Admission.TryParse(CommandBytes.Of(operations), out var command, out var refusal)
-            ? replica.Log.Admission.Capacity.ProblemOf(command)
+        return commands.TryParse(CommandBytes.Of(operations), out var command, out var refusal)
+            ? capacity.ProblemOf(command)
             : throw new FormatException(refusal.Failure.Message);
     }
 }

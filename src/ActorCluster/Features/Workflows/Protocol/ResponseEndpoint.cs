@@ -16,14 +16,11 @@ namespace ActorCluster.Grpc.DurableTask;
 /// Serves the three methods that complete work items. They accept larger messages than other methods: a fan-out can take several log
 /// entries, and an oversized result must reach the rules to fail its activity.
 /// </summary>
-internal sealed class ResponseEndpoint(Replica replica)
+internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions commits)
 {
     private const int MinMessageBytes = 64 << 20;
 
     private static readonly P.CompleteTaskResponse Done = new();
-
-    private readonly WorkResponses _responses = new(replica.WorkflowService);
-    private readonly CommitActions _commits = new(replica, replica.Services.Get<CommitReader>());
 
     public GrpcMethod CompleteTurn => Method(P.OrchestratorResponse.Parser, CompleteTurnAsync);
 
@@ -31,7 +28,7 @@ internal sealed class ResponseEndpoint(Replica replica)
 
     public GrpcMethod CompleteEntity => Method(P.EntityBatchResult.Parser, CompleteEntityAsync);
 
-    public static int MaxBytes(NodeSettings settings) => (int)Math.Max(MinMessageBytes, 2 * settings.Workflows.Limits.MaxHistoryBytes);
+    public static int MaxBytes(WorkflowSettings settings) => (int)Math.Max(MinMessageBytes, 2 * settings.Limits.MaxHistoryBytes);
 
     /// <exception cref="GrpcException">No node has issued this token.</exception>
     public static WorkToken TokenOf(string text) =>
@@ -48,7 +45,7 @@ internal sealed class ResponseEndpoint(Replica replica)
         var wire = P.ActivityResponse.Parser.ParseFrom(completion.Activity);
         var result = Read(wire.CompletionToken, WorkKind.Activity, () => WorkerActions.EventsOf(wire));
         var early = completion.Turn.IsEmpty ? null : await ReadEarlyTurnAsync(wire.CompletionToken, completion, call);
-        return _responses.RecordAsync(result with { NextTurn = early });
+        return responses.RecordAsync(result with { NextTurn = early });
     }
 
     private static GrpcMethod Method<T>(MessageParser<T> parser, Func<T, HttpContext, Task> record)
@@ -105,7 +102,7 @@ internal sealed class ResponseEndpoint(Replica replica)
         }
 
         var response = await ReadTurnAsync(wire.CompletionToken, wire, call);
-        return _responses.RecordAsync(response, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
+        return responses.RecordAsync(response, wire.ChunkIndex ?? 0, isLast: !wire.IsPartial);
     }
 
     /// <summary>Returns null for a response that is left to an ordinary turn, such as one with an invalid action.</summary>
@@ -128,7 +125,7 @@ internal sealed class ResponseEndpoint(Replica replica)
         foreach (var item in response.Events)
         {
             var isCommit = item is { Kind: WorkflowEventKind.ActivityScheduled, Name: WorkflowNames.Commit };
-            events.Add(isCommit ? await _commits.PrepareAsync(item, call) : item);
+            events.Add(isCommit ? await commits.PrepareAsync(item, call) : item);
         }
 
         return response with { Events = events };
@@ -137,19 +134,19 @@ internal sealed class ResponseEndpoint(Replica replica)
     private Task DropTurnAsync(string token, WorkflowFailure mismatch)
     {
         var end = new WorkflowEvent(WorkflowEventKind.Ended) { Status = WorkflowStatus.Failed, Failure = mismatch };
-        return _responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]));
+        return responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]));
     }
 
     private Task CompleteActivityAsync(P.ActivityResponse wire, HttpContext call) =>
-        _responses.RecordAsync(Read(wire.CompletionToken, WorkKind.Activity, () => WorkerActions.EventsOf(wire)));
+        responses.RecordAsync(Read(wire.CompletionToken, WorkKind.Activity, () => WorkerActions.EventsOf(wire)));
 
     private Task CompleteEntityAsync(P.EntityBatchResult wire, HttpContext call) => wire.FailureDetails is { } failure
         ? AbandonAsync(wire.CompletionToken, WorkKind.Entity, failure)
-        : _responses.RecordAsync(Read(wire.CompletionToken, WorkKind.Entity, () => WorkerActions.EventsOf(wire)));
+        : responses.RecordAsync(Read(wire.CompletionToken, WorkKind.Entity, () => WorkerActions.EventsOf(wire)));
 
     private Task AbandonAsync(string token, WorkKind kind, P.TaskFailureDetails failure)
     {
         var reason = $"{failure.ErrorType}: {failure.ErrorMessage}";
-        return _responses.SubmitAsync(new AbandonWork(TokenOf(token), kind, reason[..Math.Min(reason.Length, WorkflowNames.MaxLength)]));
+        return responses.SubmitAsync(new AbandonWork(TokenOf(token), kind, reason[..Math.Min(reason.Length, WorkflowNames.MaxLength)]));
     }
 }

@@ -13,11 +13,10 @@ namespace ActorCluster.Grpc.DurableTask;
 /// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> serves the completions. The base class answers the other methods
 /// that are not here with UNIMPLEMENTED.
 /// </summary>
-internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
+internal sealed class TaskHubService(WorkflowService service, NodeView view, AccessGate gate)
+    : P.TaskHubSidecarService.TaskHubSidecarServiceBase
 {
     private const string Abandoned = "a worker has refused its version, was stopping, or could not run it";
-
-    private readonly WorkflowService _service = replica.WorkflowService;
 
     public override Task<Empty> Hello(Empty request, ServerCallContext context) => Task.FromResult(new Empty());
 
@@ -91,11 +90,11 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
 
     public override Task GetWorkItems(
         P.GetWorkItemsRequest request, IServerStreamWriter<P.WorkItem> responseStream, ServerCallContext context) =>
-        LongCalls.RunAsync(context, cancellation => new WorkerStream(replica, context).SendWorkAsync(request, cancellation));
+        LongCalls.RunAsync(context, cancellation => new WorkerStream(service, view, context).SendWorkAsync(request, cancellation));
 
     public override Task StreamInstanceHistory(
         P.StreamInstanceHistoryRequest request, IServerStreamWriter<P.HistoryChunk> responseStream, ServerCallContext context) =>
-        LongCalls.RunAsync(context, token => new WorkerStream(replica, context).SendHistoryAsync(request, responseStream, token));
+        LongCalls.RunAsync(context, token => new WorkerStream(service, view, context).SendHistoryAsync(request, responseStream, token));
 
     public override Task<P.AbandonActivityTaskResponse> AbandonTaskActivityWorkItem(
         P.AbandonActivityTaskRequest request, ServerCallContext context) =>
@@ -124,7 +123,7 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
     public override async Task<P.GetEntityResponse> GetEntity(P.GetEntityRequest request, ServerCallContext context)
     {
         var query = new EntityQuery(request.InstanceId, request.IncludeState);
-        var page = await _service.AskAsync<EntityPage>(query, Consistency.Linearizable, context.CancellationToken);
+        var page = await service.AskAsync<EntityPage>(query, Consistency.Linearizable, context.CancellationToken);
         return page.Entities is [{ HasState: true } entity] ? new() { Exists = true, Entity = ToWire(entity) } : new();
     }
 
@@ -139,11 +138,11 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
 
     private static GrpcException NotFound(string id) => new(GrpcStatusCode.NotFound, WorkflowNames.NotFound(id).Message);
 
-    private InstanceLists Lists(ServerCallContext context) => new(_service, context.CancellationToken);
+    private InstanceLists Lists(ServerCallContext context) => new(service, context.CancellationToken);
 
     private async Task<T> ExecuteAsync<T>(WorkflowOperation operation, ServerCallContext context, T response)
     {
-        await _service.ExecuteAsync(operation, context.CancellationToken);
+        await service.ExecuteAsync(operation, context.CancellationToken);
         return response;
     }
 
@@ -151,12 +150,12 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
         where T : new() => ExecuteAsync(new AbandonWork(ResponseEndpoint.TokenOf(token), kind, Abandoned), context, new T());
 
     private async Task<WorkflowInfo?> FindAsync(WorkflowQuery query, ServerCallContext context) =>
-        (await _service.AskAsync<WorkflowFound>(query, Consistency.Linearizable, context.CancellationToken)).Workflow;
+        (await service.AskAsync<WorkflowFound>(query, Consistency.Linearizable, context.CancellationToken)).Workflow;
 
     private async Task<P.GetInstanceResponse> WaitAsync(P.GetInstanceRequest request, WorkflowStatuses statuses, ServerCallContext context)
     {
         var (query, found) = (new WorkflowQuery(request.InstanceId, request.GetInputsAndOutputs), default(WorkflowInfo));
-        await LongCalls.RunAsync(context, async cancellation => found = await _service.WaitAsync(query, statuses, cancellation));
+        await LongCalls.RunAsync(context, async cancellation => found = await service.WaitAsync(query, statuses, cancellation));
         return await ResponseOfAsync(found ?? throw NotFound(request.InstanceId), context);
     }
 
@@ -168,7 +167,7 @@ internal sealed class TaskHubService(Replica replica) : P.TaskHubSidecarService.
             return new();
         }
 
-        await replica.Gate.CheckAsync(context.GetHttpContext(), caller =>
+        await gate.CheckAsync(context.GetHttpContext(), caller =>
         {
             caller.Require(KeyAccess.Read, WorkflowPermissions.Of(found.Name));
             return default;

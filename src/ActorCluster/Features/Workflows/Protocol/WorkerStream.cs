@@ -11,11 +11,9 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Grpc.DurableTask;
 
 /// <summary>The two streams that a worker reads: its work items, and long histories.</summary>
-internal sealed class WorkerStream(Replica replica, ServerCallContext call)
+internal sealed class WorkerStream(WorkflowService service, NodeView view, ServerCallContext call)
 {
     private static readonly TimeSpan ReadPause = TimeSpan.FromMilliseconds(250);
-
-    private readonly WorkflowService _service = replica.WorkflowService;
 
     /// <summary>The task hub that a call names, in lower case; empty for none.</summary>
     /// <exception cref="GrpcException">The name is invalid.</exception>
@@ -32,13 +30,13 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
         DropWhenUnreachable();
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
-        var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(_service);
-        var session = new WorkerSession(_service, WorkerOf(request), streamsHistory) { Kept = notes?.Kept };
+        var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(service);
+        var session = new WorkerSession(service, WorkerOf(request), streamsHistory) { Kept = notes?.Kept };
         await session.RunAsync(SendAsync, new StreamEnd(call).Judge, cancellation);
 
         async ValueTask SendAsync(IReadOnlyList<LeasedItem> items, CancellationToken sending)
         {
-            if (items.Count == 0 && replica.View.WithoutLeader > _service.Settings.WorkerTimeout)
+            if (items.Count == 0 && view.WithoutLeader > service.Settings.WorkerTimeout)
             {
                 throw new GrpcException(GrpcStatusCode.Unavailable, "this node has no leader: connect to another node");
             }
@@ -74,7 +72,7 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
             }
 
             var query = new WorkflowHistoryQuery(request.InstanceId, next);
-            page = await _service.AskAsync<WorkflowHistory>(query, Consistency.Local, cancellation);
+            page = await service.AskAsync<WorkflowHistory>(query, Consistency.Local, cancellation);
             if (page.Edition != first.Edition)
             {
                 throw new GrpcException(GrpcStatusCode.Unavailable, $"the history of '{request.InstanceId}' was replaced: read it again");
@@ -93,10 +91,10 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
             try
             {
                 var query = new WorkflowHistoryQuery(request.InstanceId);
-                return await _service.AskAsync<WorkflowHistory>(query, Consistency.Linearizable, cancellation);
+                return await service.AskAsync<WorkflowHistory>(query, Consistency.Linearizable, cancellation);
             }
             catch (ReadUnavailableException cause) when (request.ForWorkItemProcessing && !cause.IsOfDisk
-                && replica.View.Member.Leader is null && replica.View.WithoutLeader < _service.Settings.WorkerTimeout)
+                && view.Member.Leader is null && view.WithoutLeader < service.Settings.WorkerTimeout)
             {
                 await Task.Delay(ReadPause, cancellation);
             }
@@ -112,7 +110,7 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
         const int tcpUserTimeout = 18;
         if (OperatingSystem.IsLinux() && call.GetHttpContext().Features.Get<IConnectionSocketFeature>()?.Socket is { } socket)
         {
-            var timeoutMs = (int)_service.Settings.WorkerTimeout.TotalMilliseconds;
+            var timeoutMs = (int)service.Settings.WorkerTimeout.TotalMilliseconds;
             socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, tcpUserTimeout, BitConverter.GetBytes(timeoutMs));
         }
     }
@@ -120,7 +118,7 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
     private Worker WorkerOf(P.GetWorkItemsRequest request)
     {
         var filters = request.WorkItemFilters ?? new();
-        return new(0, _service.Node)
+        return new(0, service.Node)
         {
             Address = call.GetHttpContext().Connection is { RemoteIpAddress: { } address } from
                 ? new System.Net.IPEndPoint(address, from.RemotePort).ToString()
@@ -133,7 +131,7 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
             NewestVersion = call.RequestHeaders.GetValue(WorkerProtocol.NewestVersionHeader) is ['v', .. var version]
                 ? Uri.UnescapeDataString(version)
                 : null,
-            Limits = _service.Settings.Limits,
+            Limits = service.Settings.Limits,
             Filters =
             [
                 .. filters.Orchestrations.Select(each => new WorkFilter(WorkKind.Turn, each.Name, each.Versions)),
@@ -142,6 +140,6 @@ internal sealed class WorkerStream(Replica replica, ServerCallContext call)
             ],
         };
 
-        int Slots(int asked) => asked > 0 ? Math.Min(asked, WorkflowSettings.MaxWorkerConcurrency) : _service.Settings.WorkerConcurrency;
+        int Slots(int asked) => asked > 0 ? Math.Min(asked, WorkflowSettings.MaxWorkerConcurrency) : service.Settings.WorkerConcurrency;
     }
 }

@@ -9,10 +9,8 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Grpc.DurableTask;
 
 /// <summary>The service of workers.proto: heartbeats, cancellation, graceful stops and batches of responses.</summary>
-internal sealed class WorkersService(Replica replica)
+internal sealed class WorkersService(WorkflowService service, ResponseEndpoint responses)
 {
-    private readonly ResponseEndpoint _responses = new(replica);
-
     /// <summary>Each completion is a command of its own, so a stale one does not affect the others.</summary>
     public async ValueTask<IMessage?> CompleteWork(ReadOnlySequence<byte> bytes, HttpContext call)
     {
@@ -26,7 +24,7 @@ internal sealed class WorkersService(Replica replica)
         List<Task<CompletionStatus>> statuses = [];
         foreach (var completion in completions)
         {
-            var begun = _responses.BeginAsync(completion, call);
+            var begun = responses.BeginAsync(completion, call);
             statuses.Add(StatusOfAsync(begun.Unwrap()));
             await ((Task)begun).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -39,7 +37,6 @@ internal sealed class WorkersService(Replica replica)
     {
         var report = WorkReport.Parser.ParseFrom(bytes);
         var cancellation = call.RequestAborted;
-        var service = replica.WorkflowService;
         List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
         if (OperationsOf(report, running) is [_, ..] operations)
         {

@@ -1,6 +1,5 @@
 using ActorCluster.Auth;
 using ActorCluster.Client.Wire;
-using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Core.Auth;
 using ActorCluster.Http.Routing;
 using ActorCluster.Workflows;
@@ -15,13 +14,12 @@ namespace ActorCluster.Grpc.DurableTask;
 /// <summary>The methods of the Durable Task protocol. A worker can start and signal any workflow, so it needs access to all.</summary>
 internal static class WorkflowMethods
 {
-    private const string Service = "TaskHubSidecarService";
+    public const string Service = "TaskHubSidecarService";
 
     private static readonly AccessRule Worker = OfAll(ReadWrite);
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(GrpcRoutes<TaskHubService> hub)
     {
-        var hub = routes.Grpc(RouteScope.TaskHub, Service, replica => new TaskHubService(replica), Describe);
         hub.Method("Hello", Local(AnyUser));
         hub.Method("StartInstance", Call<P.CreateInstanceRequest>(
             (caller, start) => WorkflowPermissions.RequireStartAsync(caller, start.Name, start.InstanceId)));
@@ -51,28 +49,21 @@ internal static class WorkflowMethods
         hub.Method("CreateTaskHub", Root);
         hub.Method("DeleteTaskHub", Root);
         hub.Method("SkipGracefulOrchestrationTerminations", Root);
-        DeclareResponses(routes);
     }
 
     /// <summary>These must not fail during an election: the node repeats them, and some workers do not.</summary>
-    private static void DeclareResponses(RouteTable routes)
+    public static void Declare(GrpcRoutes<ResponseEndpoint> endpoints, GrpcRoutes<WorkersService> reports)
     {
-        var responses = routes.Grpc(RouteScope.TaskHub, Service, replica => new ResponseEndpoint(replica), Describe) with
-        {
-            MaxBytes = ResponseEndpoint.MaxBytes,
-        };
+        var responses = endpoints with { MaxBytes = settings => ResponseEndpoint.MaxBytes(settings.Workflows) };
         responses.Direct("CompleteOrchestratorTask", endpoint => endpoint.CompleteTurn, Local(Worker));
         responses.Direct("CompleteActivityTask", endpoint => endpoint.CompleteActivity, Local(Worker));
         responses.Direct("CompleteEntityTask", endpoint => endpoint.CompleteEntity, Local(Worker));
-        var reports = routes.Grpc(
-            RouteScope.TaskHub, WorkerProtocol.Service, replica => new WorkersService(replica),
-            () => WorkersReflection.Descriptor.Services[0]);
         reports.Direct(WorkerProtocol.ReportWork, service => service.ReportWork, Local(Worker));
-        var batches = reports with { MaxBytes = ResponseEndpoint.MaxBytes };
+        var batches = reports with { MaxBytes = responses.MaxBytes };
         batches.Direct(WorkerProtocol.CompleteWork, service => service.CompleteWork, Local(Worker));
     }
 
-    private static ServiceDescriptor Describe() => P.TaskHubSidecarService.Descriptor;
+    public static ServiceDescriptor Describe() => P.TaskHubSidecarService.Descriptor;
 
     private static AccessRule OfAll(KeyAccess access) => Request((caller, _) => caller.Require(access, WorkflowPermissions.All));
 

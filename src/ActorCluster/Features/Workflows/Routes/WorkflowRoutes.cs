@@ -28,9 +28,8 @@ internal static class WorkflowRoutes
         QueryParameter.OneOf("problem", [AnyProblem, .. Words.All<WaitProblem>()]), "activity", "after", Limit,
     ];
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<WorkflowsApi> web)
     {
-        var web = routes.Http(RouteScope.Space, replica => new WorkflowsApi(replica));
         DeclareReads(web);
         DeclareActivityChanges(web);
         DeclareBulkChanges(web);

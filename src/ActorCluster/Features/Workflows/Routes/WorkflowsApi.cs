@@ -13,11 +13,11 @@ using static ActorCluster.Http.Workflows.WorkflowRequest;
 namespace ActorCluster.Http.Workflows;
 
 /// <summary>Answers the <see cref="WorkflowRoutes"/>.</summary>
-internal sealed class WorkflowsApi(Replica replica)
+internal sealed class WorkflowsApi(IReplica replica, WorkflowService service)
 {
     private static readonly Rejection Replaced = new(RejectionReason.Conflict, "the history was replaced meanwhile: read it again");
 
-    public WorkflowChanges Changes => new(replica.WorkflowService);
+    public WorkflowChanges Changes => new(service);
 
     /// <summary>A start over HTTP never replaces an instance, so that a repeated request cannot run the workflow again.</summary>
     public static StartWorkflow StartOf(StartWorkflowBody body, string fallbackId) =>
@@ -129,7 +129,7 @@ internal sealed class WorkflowsApi(Replica replica)
 
     private async Task ChangeAsync(HttpContext context, string id, WorkflowOperation change, int status = StatusCodes.Status200OK)
     {
-        var outcome = await replica.WorkflowService.ExecuteAsync(change, context.RequestAborted);
+        var outcome = await service.ExecuteAsync(change, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new WorkflowChangeReply(id, outcome.Changed), status);
     }
 
