@@ -1,6 +1,7 @@
 using ActorCluster.ActorStores;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.AkkaPlugins;
+using ActorCluster.Kv;
 using Akka.Coordination;
 using Akka.TestKit;
 using Xunit;
@@ -86,7 +87,8 @@ public sealed class LeaseTests(PluginNode node) : IClassFixture<PluginNode>, IDi
     [Fact]
     public async Task A_restarted_owner_gets_its_lease_at_once_and_late_requests_do_not_end_it()
     {
-        var leases = new ActorLeases(node.Served.Node.Replica);
+        var replica = node.Served.Node.Replica;
+        var leases = new ActorLeases(replica.Log, replica.Leases, replica.Capacity, replica.Time);
         var first = await CallAsync(LeaseAction.Acquire, instance: 1, round: 0);
         Assert.Equal(first, await CallAsync(LeaseAction.Acquire, 1, 0));
         var second = await CallAsync(LeaseAction.Acquire, 2, 1);

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
+using Akka.Event;
 using Xunit;
 
 namespace ActorCluster.Tests.Events;
@@ -39,15 +40,30 @@ public sealed class OptionUpdateTests(EventNode node) : IClassFixture<EventNode>
     [Fact]
     public async Task A_replacement_warns_of_the_options_that_it_resets_without_naming_them()
     {
-        List<string> logged = [];
-        node.Node.Replica.TopicService.Calls.Warn = logged.Add;
+        var log = new WarningList();
+        var topics = new Topics(new(node.Node, new Signals(), node.Node.Settings.Events, TimeProvider.System, log));
         await node.CallAsync(201, "PUT reset", """{"duplicateWindowMs": 86400000, "maxEvents": 5}""");
 
         var reply = await node.CallAsync(200, "PUT reset", """{"maxAgeMs": 7, "maxEvents": 0}""");
-        await node.Node.Topics.ConfigureAsync("reset", new() { MaxBytes = 1 });
-        await node.Node.Topics.ConfigureAsync("reset", new() { MaxBytes = 2 });
+        await topics.ConfigureAsync("reset", new() { MaxBytes = 1 });
+        await topics.ConfigureAsync("reset", new() { MaxBytes = 2 });
 
         Assert.Contains("reset duplicateWindowMs (was 86400000);", $"{reply}");
-        Assert.Collection(logged, first => Assert.Contains("duplicateWindowMs", first), next => Assert.Contains("maxAgeMs (was 7)", next));
+        Assert.Contains("maxAgeMs (was 7)", Assert.Single(log.Warnings));
+    }
+
+    private sealed class WarningList() : LoggingAdapterBase(DefaultLogMessageFormatter.Instance)
+    {
+        public List<string> Warnings { get; } = [];
+
+        public override bool IsDebugEnabled => false;
+
+        public override bool IsInfoEnabled => false;
+
+        public override bool IsWarningEnabled => true;
+
+        public override bool IsErrorEnabled => false;
+
+        protected override void NotifyLog(LogLevel logLevel, object message, Exception? cause = null) => Warnings.Add($"{message}");
     }
 }

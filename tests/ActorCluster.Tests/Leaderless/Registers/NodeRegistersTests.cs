@@ -7,7 +7,7 @@ namespace ActorCluster.Tests.Registers;
 
 public sealed class NodeRegistersTests
 {
-    private readonly RegisterService registers = new(new RequestSettings(TimeSpan.FromSeconds(5), 1024, 10, 10_240, 128));
+    private readonly RegisterService registers = new(new RequestSettings(TimeSpan.FromSeconds(5), 1024, 10, 10_240, 128), () => null);
 
     [Fact]
     public async Task A_node_that_has_stopped_says_that_nothing_was_written()

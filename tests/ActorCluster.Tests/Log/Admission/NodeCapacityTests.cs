@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.ActorStores;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
@@ -179,7 +180,7 @@ public sealed class NodeCapacityTests
             var append = new Actors.Wire.Append { Writer = 1, First = 1, Last = 1 };
             append.Events.Add(new Actors.Wire.StoredEvent { SequenceNr = 1, Body = Google.Protobuf.ByteString.CopyFromUtf8("event") });
             var change = new Actors.Wire.Change { Id = id, Write = 1, Append = append };
-            return (await new Actors.ActorCalls(node.Replica).ChangeAsync(new() { Store = "s", Items = { change } }, default))
+            return (await node.Replica.ActorCalls.ChangeAsync(new() { Store = "s", Items = { change } }, default))
                 .Items[0].Message;
         }
     }
