@@ -16,7 +16,9 @@ internal sealed class ServingFeature : ServedFeature
             ? new Logins(new Passwords(auth.BcryptCost), new Tokens(auth.TokenTtl, replica.Time))
             : replica.Node.Default.Gate.Logins;
         var gate = new AccessGate(replica.Users, replica.View, replica, replica.Node.Operations, logins);
-        replica.Services.Add(new ServedReplica(replica, gate));
+        var maxBytes = replica.Settings.Requests.MaxBytes;
+        replica.Services.Add(
+            new ServedReplica(gate, replica.View, replica.Scope, replica.Metrics, replica.Node.Uploads, maxBytes, make => make(replica)));
     }
 
     public override void Declare(RouteTable routes) => routes.Http(RouteScope.Cluster, _ => routes).Route(

@@ -10,31 +10,41 @@ internal sealed class ServedReplica
 
     private static readonly TimeSpan StreamsEndWithin = TimeSpan.FromSeconds(1);
 
-    private readonly Replica _replica;
+    private readonly LogScope _scope;
+    private readonly Builder _build;
     private readonly ConcurrentDictionary<object, object> _made = new(ReferenceEqualityComparer.Instance);
     private readonly CancellationTokenSource _stopping = new();
     private readonly CancellationTokenSource _stopped = new();
 
-    public ServedReplica(Replica replica, AccessGate gate)
+    public ServedReplica(
+        AccessGate gate, NodeView view, LogScope scope, NodeMetrics metrics, Uploads uploads, int maxCommandBytes, Builder build)
     {
         Gate = gate;
-        _replica = replica;
-        EndRequestsAsync().Observe("the ending of requests", replica.Scope.Log);
+        View = view;
+        Metrics = metrics;
+        Uploads = uploads;
+        MaxCommandBytes = maxCommandBytes;
+        _scope = scope;
+        _build = build;
+        EndRequestsAsync().Observe("the ending of requests", scope.Log);
     }
+
+    /// <summary>Calls a declaration's factory with the replica.</summary>
+    public delegate object Builder(Func<Replica, object> create);
 
     public AccessGate Gate { get; }
 
-    public NodeView View => _replica.View;
+    public NodeView View { get; }
 
-    public bool IsDefault => _replica.IsDefault;
+    public bool IsDefault => _scope.Space is null;
 
-    public NodeMetrics Metrics => _replica.Metrics;
+    public NodeMetrics Metrics { get; }
 
-    public ILoggingAdapter Log => _replica.System.Log;
+    public ILoggingAdapter Log => _scope.System.Log;
 
-    public Uploads Uploads => _replica.Node.Uploads;
+    public Uploads Uploads { get; }
 
-    public int MaxCommandBytes => _replica.Settings.Requests.MaxBytes;
+    public int MaxCommandBytes { get; }
 
     /// <summary>The limit for a request: the largest command, and room for what surrounds it.</summary>
     public int MaxBodyBytes => MaxCommandBytes + OverheadBytes;
@@ -47,12 +57,12 @@ internal sealed class ServedReplica
 
     /// <summary>Returns the one instance that <paramref name="create"/> makes for this replica.</summary>
     public T Get<T>(Func<Replica, T> create) where T : class =>
-        (T)_made.GetOrAdd(create, static (create, replica) => ((Func<Replica, object>)create)(replica), _replica);
+        (T)_made.GetOrAdd(create, static (create, build) => build((Func<Replica, object>)create), _build);
 
     private async Task EndRequestsAsync()
     {
-        await _replica.Scope.WhenStopped.ConfigureAwait(false);
-        if (_replica.IsDefault)
+        await _scope.WhenStopped.ConfigureAwait(false);
+        if (IsDefault)
         {
             await _stopped.CancelAsync().ConfigureAwait(false);
             return;
