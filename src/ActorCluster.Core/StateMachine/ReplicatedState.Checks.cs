@@ -52,7 +52,7 @@ public sealed partial class ReplicatedState
     private Rejection? DecideTogether(Operation[] prepared, out bool isRepeat)
     {
         isRepeat = false;
-        if (_events.Format >= AgreeOnFormat.CheckedOutcomes && RepeatRules.AppliesTo(prepared)
+        if (!_events.Earlier.SkipsRepeatCheck && RepeatRules.AppliesTo(prepared)
             && RepeatRules.Decide(prepared, _events, NowUnixMs, out isRepeat) is { } conflict)
         {
             return conflict;

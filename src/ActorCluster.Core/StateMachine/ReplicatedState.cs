@@ -208,7 +208,7 @@ public sealed partial class ReplicatedState
 
     private RuleContext CreateContext(IStore store)
     {
-        var context = new RuleContext(store) { Format = _events.Format, Heap = _events.Heap };
+        var context = new RuleContext(store) { Earlier = _events.Earlier, Heap = _events.Heap };
         context.Add(_kv);
         context.Add(_events);
         context.Add(_sagas);
@@ -274,7 +274,8 @@ public sealed partial class ReplicatedState
                     break;
                 case AgreeOnFormat agreed:
                     _events.Format = Math.Max(_events.Format, agreed.Format);
-                    Context.Format = _events.Format;
+                    Context.Earlier = _events.Earlier;
+                    Context.Close<Workflows.WorkflowStore>();
                     _events.AllTopics.ToList().ForEach(_events.Unload);
                     results[i] = new FormatAgreed();
                     break;

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Storage;
@@ -18,8 +19,7 @@ internal sealed class RuleContext(IStore store)
 
     public long NowUnixMs { get; set; }
 
-    /// <summary>The log format that the members have agreed on, or 0. A changed rule keeps its old meaning in earlier formats.</summary>
-    public int Format { get; set; }
+    public EarlierRules Earlier { get; set; }
 
     /// <summary>Registers a part that the state has loaded.</summary>
     public void Add<TPart>(TPart part)
@@ -39,6 +39,10 @@ internal sealed class RuleContext(IStore store)
 
         return (TPart)part;
     }
+
+    /// <summary>Drops a feature's object, so that its next use opens it anew.</summary>
+    public void Close<TPart>()
+        where TPart : class, IStatePart<TPart> => _parts.Remove(typeof(TPart));
 
     /// <summary>Has the node publish an immutable message on its event stream after the batch, in order.</summary>
     public void Notify(object notice) => (_notices ??= []).Add(notice);

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.ActorStores;
@@ -37,8 +38,7 @@ internal sealed class ActorLoader(IStore rows)
                 Add(reader.Bytes());
                 break;
             case ActorRecord.FiledSegment when _store is not null:
-                var (_, place, skip) = (reader.Number(), EventCursor.ReadPlace(ref reader, files), (int)reader.Number());
-                Add(_actor is null ? default : place.File.Read(place.Position, place.Length)[skip..]);
+                Add(FiledSegments.Read(ref reader, files, isIndex: _actor is null));
                 break;
             default:
                 throw new FormatException($"a record of persistent actors begins with {(byte)kind}");

@@ -3,8 +3,8 @@ using System.Collections.Immutable;
 namespace ActorCluster.Core.Events;
 
 /// <summary>
-/// Writes topics and groups out as they were when it was made. Small topics and groups that use only what the first release had are
-/// written as that release wrote them (records 0 to 2).
+/// Writes topics and groups out as they were when it was made. Small topics and groups with default options get the
+/// shorter records 0 to 2.
 /// <code>
 /// record := 1 topic plain-event     the first event of the next topic, in the order of their names
 ///         | 3 topic exists generation first stored removed-bytes options     the next topic

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;
@@ -8,12 +9,6 @@ public sealed partial class EventStore
 {
     /// <summary>The most data, in bytes, that is handed to a group's member at once; one event comes whatever its size.</summary>
     public const int MaxDeliveryBytes = 1 << 20;
-
-    /// <summary>The first log format in which deleted topics leave the heap.</summary>
-    private const int UnloadingFormat = 7;
-
-    /// <summary>The first log format with stored batches, gaps, and the sizes of partitions.</summary>
-    private const int BatchFormat = 7;
 
     private readonly List<Topic> _touched = [];
     private volatile ImmutableSortedDictionary<string, Topic> _topics =
@@ -40,15 +35,11 @@ public sealed partial class EventStore
         set
         {
             field = value;
-            Archive.KeepsBatches = value >= BatchFormat;
+            Archive.KeepsBatches = !Earlier.RecodesBatches;
         }
     }
 
-    /// <summary>Whether a partition can lose its old records while the others keep theirs.</summary>
-    internal bool HasIndependentPartitions => Format >= BatchFormat;
-
-    /// <summary>Whether no member runs an earlier release.</summary>
-    internal bool HasAgreedFormat => Format > 0;
+    internal EarlierRules Earlier => new(Format);
 
     internal IEnumerable<Topic> AllTopics => _topics.Values;
 
@@ -140,10 +131,10 @@ public sealed partial class EventStore
         return topic;
     }
 
-    /// <summary>Takes a topic out of the heap if it is deleted. Members of earlier releases expect it in the snapshot.</summary>
+    /// <summary>Takes a topic out of the heap if it is deleted.</summary>
     internal void Unload(Topic topic)
     {
-        if (Format >= UnloadingFormat && !topic.Exists && topic.Groups.IsEmpty)
+        if (!Earlier.KeepsDeletedTopics && !topic.Exists && topic.Groups.IsEmpty)
         {
             DeletedTopics.Save(topic);
             _topics = _topics.Remove(topic.Name);

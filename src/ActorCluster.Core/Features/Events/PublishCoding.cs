@@ -13,7 +13,7 @@ internal static class PublishCoding
     private const int Varint = 0;
     private const int Delimited = 2;
 
-    /// <summary>Whether Publish of events.proto, which earlier releases know, would lose a part of it.</summary>
+    /// <summary>Whether Publish of events.proto would lose a part of it.</summary>
     public static bool IsExtended(this Publish publish)
     {
         var isExtended = publish.ExpectedVersions.Count > 0 || publish.DeliverAtUnixMs != 0 || publish.DelayMs != 0;

@@ -56,11 +56,8 @@ internal abstract record KafkaQuery<T> : RuleQuery
 
 internal static class KafkaContext
 {
-    /// <summary>The first log format in which groups and offsets have times.</summary>
-    private const int StampedFormat = 7;
-
-    /// <summary>The time to store with a group or an offset; 0 while a member of an earlier release may run.</summary>
-    public static long Stamp(this RuleContext context) => context.Format >= StampedFormat ? context.NowUnixMs : 0;
+    /// <summary>The time to store with a group or an offset.</summary>
+    public static long Stamp(this RuleContext context) => context.Earlier.OmitsKafkaTimes ? 0 : context.NowUnixMs;
 
     public static Topic Topic(this RuleContext context, string name) => context.Get<EventStore>().TopicOf(name);
 

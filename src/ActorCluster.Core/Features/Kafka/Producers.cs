@@ -13,8 +13,6 @@ internal readonly struct Producers(RuleContext context)
     /// <summary>Clients have at most so many batches of a partition under way.</summary>
     public const int KeptBatches = 5;
 
-    /// <summary>Before this log format, an unknown producer could continue at any sequence.</summary>
-    private const int GaplessFormat = 7;
     private const long DayMs = 24 * 60 * 60 * 1000;
     private const int KeptDays = 7;
     private const int MaxForgottenAtOnce = 8;
@@ -71,7 +69,7 @@ internal readonly struct Producers(RuleContext context)
 
         var expected = batches is [.., [var begin, var count, _]] ? (begin + count) & int.MaxValue : 0;
         var isUnknown = known is [] && NumbersAt(Known, KeyOf(producer)) is not [_, 0];
-        if (first == expected || (isUnknown && context.Format < GaplessFormat))
+        if (first == expected || (isUnknown && context.Earlier.TrustsUnknownProducers))
         {
             return null;
         }

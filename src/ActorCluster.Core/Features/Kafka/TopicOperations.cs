@@ -35,7 +35,7 @@ internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = n
         var bytes = PartitionBytes is { } each ? (Int128)each * count : (Int128)options.MaxBytes * count / before;
         options = options with { MaxAgeMs = MaxAgeMs ?? options.MaxAgeMs, MaxBytes = long.CreateSaturating(bytes) };
         var policy = Cleanup.PolicyAfter(topic.Options);
-        var isPerPartition = PartitionBytes is null ? options.Kafka.IsPerPartition : bytes > 0 && topic.Store.HasIndependentPartitions;
+        var isPerPartition = PartitionBytes is null ? options.Kafka.IsPerPartition : bytes > 0 && !context.Earlier.HasJointPartitions;
         var configure = new ConfigureTopic(Topic, Cleanup.ApplyTo(options, policy, isPerPartition));
         Outcome problem = Names.Check("topic", Topic) is { } name ? new(KafkaError.InvalidTopic, name.Message)
             : IsNew && topic.Exists ? new(KafkaError.TopicAlreadyExists, $"topic '{Topic}' already exists")

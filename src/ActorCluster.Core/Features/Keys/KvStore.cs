@@ -1,6 +1,7 @@
 using ActorCluster.Core.Kv.Portable;
 using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kv;
@@ -99,8 +100,7 @@ public sealed class KvStore
             return malformed;
         }
 
-        // Releases without leases refused this whichever branch was taken, and their logs must give the same state here.
-        return Leases.LastStamp == 0 && operation is Txn && KvRules.PutsOf(operation).Any(put => put.Lease != 0)
+        return LeaselessLog.Refuses(operation, Leases.LastStamp)
             ? KvRules.LeaseNotFound
             : KvDecisions.Decide(Reader, operation, out prepared);
     }

@@ -17,9 +17,6 @@ internal abstract record SpaceOperation(string Name) : RuleOperation
 /// <summary>Creates a space without replicas. Repeating it with the same settings changes nothing.</summary>
 internal sealed record CreateSpace(string Name, int ReplicaCount, long QuotaBytes, int MaxSpaces) : SpaceOperation(Name)
 {
-    /// <summary>The first log format that records <see cref="Space.TenantSinceUnixMs"/>.</summary>
-    public const int TenantFormat = 7;
-
     public override Rejection? Check(RuleContext context) =>
         Space.CheckName(Name) ?? CheckQuota(QuotaBytes) ?? SpaceTable.Find(context.Store, Name) switch
         {
@@ -36,7 +33,7 @@ internal sealed record CreateSpace(string Name, int ReplicaCount, long QuotaByte
     {
         var space = SpaceTable.Find(context.Store, Name) ?? new(context.Entry.Index.Value, Name, ReplicaCount, QuotaBytes, Layout.None)
         {
-            TenantSinceUnixMs = context.Format >= TenantFormat ? SpaceTable.NextTenantOf(context, Name, savedAtUnixMs: null) : 0,
+            TenantSinceUnixMs = context.Earlier.OmitsTenants ? 0 : SpaceTable.NextTenantOf(context, Name, savedAtUnixMs: null),
         };
         return SpaceTable.Put(context, space);
     }

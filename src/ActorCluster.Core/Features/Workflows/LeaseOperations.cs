@@ -93,19 +93,17 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
     /// <summary>The turn that the worker has run on this activity's result.</summary>
     public EarlyTurn? NextTurn { get; init; }
 
-    public override bool IsRevised => NextTurn is not null;
-
     public void Record(WorkflowStore workflows, WorkItem lease, IReadOnlyList<WorkflowEvent> response)
     {
         switch (lease.Kind)
         {
             case WorkKind.Turn:
                 WorkflowInvariants.CheckCompletion(workflows.Work, lease);
-                new Turn(workflows, workflows.Instances.Find(lease.Key.Id)!).Record(lease, response, Refusal);
+                workflows.NewTurn(workflows.Instances.Find(lease.Key.Id)!).Record(lease, response, Refusal);
                 break;
             case WorkKind.Entity:
                 WorkflowInvariants.CheckCompletion(workflows.Work, lease);
-                new EntityTurn(workflows, lease).Record(response, Refusal);
+                workflows.NewEntityTurn(lease).Record(response, Refusal);
                 break;
             case WorkKind.Activity when Refusal is null
                 && response is [{ Kind: WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ActivityFailed } result]:
@@ -120,7 +118,7 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
 
                 break;
             default:
-                FailActivity(workflows, lease, Refusal ?? WorkflowFailure.OfAction("an activity needs one result"));
+                workflows.Activities.Refuse(lease, Token, Refusal ?? WorkflowFailure.OfAction("an activity needs one result"));
                 break;
         }
     }
@@ -133,17 +131,5 @@ internal sealed record CompleteWork(WorkToken Token, WorkKind Kind, IReadOnlyLis
         Record(workflows, lease, parts is null ? Events : [.. parts.SelectMany(EventsIn), .. Events]);
 
         static WorkflowEvent[] EventsIn(StoreRow part) => FieldCoding.Decode(part.Value, (ref from) => from.List(EventCoding.Read));
-    }
-
-    /// <summary>Before log format 7, the instance fails too. The failure then stays in the inbox, so that a rewind finds it.</summary>
-    private void FailActivity(WorkflowStore workflows, WorkItem lease, WorkflowFailure failure)
-    {
-        failure = failure with { Message = $"activity '{lease.Name}': {failure.Message}" };
-        workflows.Activities.Report(lease, Token, Activities.Failed(failure));
-        if (!workflows.IsRevised && workflows.Instances.Find(lease.Key.Id) is { } instance
-            && instance.ExecutionId == lease.Key.ExecutionId && !instance.Status.IsEnded())
-        {
-            workflows.Lifecycle.Fail(instance, failure);
-        }
     }
 }

@@ -25,7 +25,7 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
             return (new LeasedWork([], HasMore: false) { IsGone = true }, null);
         }
 
-        var empty = new LeasedWork([], HasMore: true) { IsRevised = WorkflowStore.IsRevisedIn(context) };
+        var empty = new LeasedWork([], HasMore: true);
         List<LeasedItem> items = [];
         var bytes = 0L;
         foreach (var lease in worker.After(AfterLease))
@@ -55,7 +55,7 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
     private Instance? InstanceToReplay(RuleContext context, WorkItem lease, WorkerSlots worker) => lease.Kind switch
     {
         WorkKind.Turn => WorkflowRows.Instance(context.Store, lease.Key.Id),
-        WorkKind.Activity when Kept is not null && WorkflowStore.IsRevisedIn(context)
+        WorkKind.Activity when Kept is not null
             && WorkflowRows.Instance(context.Store, lease.Key.Id) is { } instance
             && EarlyTurn.MayFollow(lease, instance, worker) => instance,
         _ => null,
@@ -123,7 +123,4 @@ internal sealed record LeasedWork(IReadOnlyList<LeasedItem> Items, bool HasMore)
 {
     /// <summary>Whether the worker is not registered, or no longer.</summary>
     public bool IsGone { get; init; }
-
-    /// <inheritdoc cref="WorkflowStore.IsRevisedIn"/>
-    public bool IsRevised { get; init; }
 }

@@ -26,7 +26,7 @@ internal sealed record RetryParkedWork(string Id) : WorkflowOperation
                 workflows.Activities.Close(item, Activities.Failed(skipped));
                 break;
             case { Kind: WorkKind.Entity } when skips:
-                new EntityTurn(workflows, item).FailFirst(skipped);
+                workflows.NewEntityTurn(item).FailFirst(skipped);
                 break;
             case { Kind: WorkKind.ScheduledMessage } when skips:
                 workflows.Work.Remove(item);
@@ -72,8 +72,6 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
 
     /// <summary>With the number of a timer: the activity whose next attempt the timer delays. The decision is for that attempt.</summary>
     public string? Activity { get; init; }
-
-    public override bool IsRevised => true;
 
     private WorkflowEvent Result => Action == WorkAction.Skip
         ? new(WorkflowEventKind.ActivityCompleted) { Data = Text }
@@ -134,8 +132,6 @@ internal sealed record ResolveWork(string Id, WorkAction Action) : WorkflowOpera
 /// <summary>Ends an instance and its children after their compensations. See <see cref="Cancellation"/>.</summary>
 internal sealed record CancelWorkflow(string Id, string? Reason) : WorkflowOperation
 {
-    public override bool IsRevised => true;
-
     public override Rejection? Check(RuleContext context) => RequireInstance(context, Id);
 
     protected override int Change(WorkflowStore workflows) => new Cancellation(workflows).Request(Id, Reason);
@@ -144,8 +140,6 @@ internal sealed record CancelWorkflow(string Id, string? Reason) : WorkflowOpera
 /// <summary>One of many changes in a command. It does nothing if the instance has another execution by now, or refuses it.</summary>
 internal sealed record GuardedChange(string Id, string ExecutionId, WorkflowOperation Guarded) : WorkflowOperation
 {
-    public override bool IsRevised => true;
-
     protected override int Change(WorkflowStore workflows) =>
         WorkflowRows.Instance(workflows.Store, Id)?.ExecutionId == ExecutionId && Guarded.Check(workflows.Context) is null
             ? ((WorkflowOutcome)Guarded.Apply(workflows.Context)).Changed

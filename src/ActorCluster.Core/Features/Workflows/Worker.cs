@@ -71,8 +71,8 @@ internal sealed record Worker(long Id, string Node)
 
     public bool TakesWork => !IsClosed && !IsStopping;
 
-    /// <summary>Without these fields, the row and the operation are those of release 0.6.</summary>
-    public bool HasRevisedFields => Hub != "" || NewestVersion is not null || IsStopping;
+    /// <summary>The row and the operation end before these fields unless one of them is set.</summary>
+    public bool HasOptionalFields => Hub != "" || NewestVersion is not null || IsStopping;
 
     /// <summary>Reads to the end.</summary>
     public static Worker Read(ref CompactReader reader)
@@ -112,7 +112,7 @@ internal sealed record Worker(long Id, string Node)
             to.Text(filter.Name);
             to.Texts(filter.Versions);
         });
-        if (HasRevisedFields)
+        if (HasOptionalFields)
         {
             writer.Text(Hub);
             writer.OptionalText(NewestVersion);

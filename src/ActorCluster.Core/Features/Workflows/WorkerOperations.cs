@@ -1,13 +1,12 @@
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Workflows;
 
-/// <summary>Registers a worker. Sent again, it adds what could not be written before the members agreed on log format 7.</summary>
+/// <summary>Registers a worker.</summary>
 internal sealed record ConnectWorker(Worker Worker) : WorkflowOperation
 {
-    public override bool IsRevised => Worker.HasRevisedFields;
-
     protected override int Change(WorkflowStore workflows)
     {
         if (workflows.Work.FindWorker(Worker.Id) is not { } known)
@@ -17,13 +16,7 @@ internal sealed record ConnectWorker(Worker Worker) : WorkflowOperation
             return 1;
         }
 
-        if (IsRevised)
-        {
-            workflows.Work.Save(known.Worker with { Hub = Worker.Hub, NewestVersion = Worker.NewestVersion });
-            var foreign = known.After(0).Where(item => !known.Matches(QueueName.Of(item))).ToList();
-            foreign.ForEach(item => workflows.Work.Offer(workflows.Work.Late.Keep(item)));
-        }
-
+        SecondRegistration.Apply(workflows.Work, known, Worker);
         return 0;
     }
 }
@@ -33,8 +26,6 @@ internal sealed record DisconnectWorker(long Id, long LastSentLease) : WorkflowO
 {
     /// <summary>Whether the node or the worker has ended the stream on purpose, so that the activities probably still run.</summary>
     public bool IsOrderly { get; init; }
-
-    public override bool IsRevised => IsOrderly;
 
     protected override int Change(WorkflowStore workflows)
     {
@@ -51,8 +42,6 @@ internal sealed record DisconnectWorker(long Id, long LastSentLease) : WorkflowO
 /// <summary>A worker finishes its items and takes no more. Once it has stopped, the rest go elsewhere without using an attempt.</summary>
 internal sealed record StopWorker(long Id, bool HasStopped) : WorkflowOperation
 {
-    public override bool IsRevised => true;
-
     protected override int Change(WorkflowStore workflows)
     {
         if (workflows.Work.FindWorker(Id) is not { } worker)
@@ -80,8 +69,6 @@ internal sealed record ConfirmAttempts(IReadOnlyList<WorkToken> Heartbeats, IRea
 {
     /// <summary>Workers report each second, so this outlasts an election and a change of node.</summary>
     public const long HoldMs = 15_000;
-
-    public override bool IsRevised => true;
 
     protected override int Change(WorkflowStore workflows)
     {

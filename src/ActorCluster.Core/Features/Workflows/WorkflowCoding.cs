@@ -4,7 +4,7 @@ using ActorCluster.Core.Workflows.Rules;
 namespace ActorCluster.Core.Workflows;
 
 /// <summary>
-/// The operations' form in the log: the operation's place in this list, and then its fields. A field that log format 7 has added stands
+/// The operations' form in the log: the operation's place in this list, and then its fields. An optional field stands
 /// last, and only if it is set.
 /// </summary>
 internal static class WorkflowCoding

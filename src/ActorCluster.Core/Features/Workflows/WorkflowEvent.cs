@@ -128,6 +128,5 @@ internal sealed record WorkflowSender(string Id, string ExecutionId, int TaskId 
 internal sealed record WorkflowCommit(
     IReadOnlyList<KeyCompare> Conditions, IReadOnlyList<Put> Puts, IReadOnlyList<DeleteRange> Deletes, IReadOnlyList<Publish> Batches)
 {
-    /// <summary>Only in entries of log format 7 and later.</summary>
     public IReadOnlyList<RequireStreamVersion> StreamConditions { get; init; } = [];
 }

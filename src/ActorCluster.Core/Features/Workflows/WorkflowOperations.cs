@@ -6,9 +6,6 @@ namespace ActorCluster.Core.Workflows;
 /// <summary>Each operation looks at the state again when it is applied, so any of them can share an entry.</summary>
 internal abstract record WorkflowOperation : RuleOperation
 {
-    /// <summary>Whether release 0.6 lacks the operation or one of its set fields, so that it needs log format 7.</summary>
-    public virtual bool IsRevised => false;
-
     public override Rejection? Check(RuleContext context) => null;
 
     public sealed override OperationResult Apply(RuleContext context)
@@ -48,8 +45,6 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
 
     /// <summary>The caller's task hub; empty for none. Workers of other named hubs get none of the instance's work.</summary>
     public string Hub { get; init; } = "";
-
-    public override bool IsRevised => Hub != "";
 
     public override string? Subject => KeepsExisting ? null : $"workflow instance '{Id}'";
 
@@ -115,9 +110,9 @@ internal sealed record RewindWorkflow(string Id, string? Reason) : WorkflowOpera
 {
     public override Rejection? Check(RuleContext context) => WorkflowRows.Instance(context.Store, Id) is not { } instance
         ? WorkflowNames.NotFound(Id)
-        : Rewind.Obstacle(context, instance) is { } obstacle ? Conflict(Id, obstacle) : null;
+        : context.Open<WorkflowStore>().NewRewind().ObstacleOf(instance) is { } obstacle ? Conflict(Id, obstacle) : null;
 
-    protected override int Change(WorkflowStore workflows) => new Rewind(workflows, Reason).Apply(Id);
+    protected override int Change(WorkflowStore workflows) => workflows.NewRewind(Reason).Apply(Id);
 }
 
 internal sealed record PurgeWorkflow(string Id) : WorkflowOperation
@@ -147,8 +142,6 @@ internal sealed record SignalEntity(string Id, string Operation, string? Input) 
 
     /// <summary>The caller's task hub; empty for none.</summary>
     public string Hub { get; init; } = "";
-
-    public override bool IsRevised => Hub != "";
 
     public override Rejection? Check(RuleContext context) =>
         WorkflowNames.CheckEntityId(Id) ?? WorkflowNames.CheckName("operation's name", Operation);

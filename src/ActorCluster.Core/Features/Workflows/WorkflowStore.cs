@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
@@ -11,22 +12,22 @@ namespace ActorCluster.Core.Workflows;
 /// </summary>
 internal sealed class WorkflowStore : IStatePart<WorkflowStore>
 {
-    /// <summary>The log format that has revised these rules.</summary>
-    public const int RevisedFormat = 7;
+    private readonly WorkflowRuleFactory _rules;
 
-    private WorkflowStore(RuleContext context)
+    private WorkflowStore(RuleContext context, WorkflowRuleFactory rules)
     {
+        _rules = rules;
         Context = context;
         Totals = new(context.Store);
-        Instances = new(context, Totals);
-        Work = new(context, Totals) { TakeMessages = TakeMessages, ParkingChanged = Instances.Announce };
-        Redelivery = new(context, Work);
+        Instances = rules.InstanceTable(context, Totals);
+        Work = rules.Dispatcher(context, Totals, TakeMessages, Instances.Announce);
+        Redelivery = rules.Redelivery(context, Work);
         Blocked = new(context, Work, Totals);
         Inboxes = new(this);
-        Lifecycle = new(this);
-        Entities = new(this);
-        Activities = new(this);
-        Descendants = new(this);
+        Lifecycle = rules.Lifecycle(this);
+        Entities = rules.EntityMail(this);
+        Activities = rules.Activities(this);
+        Descendants = rules.Descendants(this);
     }
 
     public RuleContext Context { get; }
@@ -34,9 +35,6 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
     public IStore Store => Context.Store;
 
     public long NowUnixMs => Context.NowUnixMs;
-
-    /// <inheritdoc cref="IsRevisedIn"/>
-    public bool IsRevised => IsRevisedIn(Context);
 
     public Totals Totals { get; }
 
@@ -58,10 +56,14 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
 
     public EntityMail Entities { get; }
 
-    public static WorkflowStore Open(RuleContext context) => new(context);
+    public static WorkflowStore Open(RuleContext context) =>
+        new(context, context.Earlier.HasFormat6Workflows ? new Format6Workflows() : new WorkflowRuleFactory());
 
-    /// <summary>Whether the rules of log format 7 apply. Before that, an entry must leave the same rows as in release 0.6.</summary>
-    public static bool IsRevisedIn(RuleContext context) => context.Format >= RevisedFormat;
+    public Turn NewTurn(Instance instance) => _rules.Turn(this, instance);
+
+    public EntityTurn NewEntityTurn(WorkItem turn) => _rules.EntityTurn(this, turn);
+
+    public Rewind NewRewind(string? reason = null) => _rules.Rewind(this, reason);
 
     public WorkflowEvent NewEvent(WorkflowEventKind kind, string? data = null) => new(kind) { AtUnixMs = NowUnixMs, Data = data };
 

@@ -134,7 +134,7 @@ public sealed class SpaceOperationsTests
     [InlineData(7, 1000)]
     public void A_reused_name_has_a_new_tenant_once_the_format_records_that(int format, long since)
     {
-        _state.Context.Format = format;
+        _state.Context.Earlier = new(format);
         Assert.Null(Apply(new DeleteSpace("a")) ?? Apply(new CreateSpace("a", 3, 0, 2)));
 
         Assert.Equal([since, 0], Plan.Spaces.Select(space => space.TenantSinceUnixMs));

@@ -96,12 +96,11 @@ public sealed class EarlyTurnTests
     }
 
     [Theory]
-    [InlineData(true, "flow", true)]
-    [InlineData(true, "other", false)]
-    [InlineData(false, "flow", false)]
-    public void An_early_turn_needs_the_agreed_format_and_the_orchestrator(bool isAgreed, string orchestrator, bool isOffered)
+    [InlineData("flow", true)]
+    [InlineData("other", false)]
+    public void An_early_turn_needs_the_orchestrator(string orchestrator, bool isOffered)
     {
-        var rig = new WorkflowRig(isAgreed);
+        var rig = new WorkflowRig();
         rig.Do(new ConnectWorker(WorkerOf(1) with { Filters = [new(WorkKind.Turn, "flow", [])] }));
         WorkFilter[] filters = [new(WorkKind.Turn, orchestrator, []), new(WorkKind.Activity, "step", [])];
         rig.Do(new ConnectWorker(WorkerOf(2) with { Filters = filters }));

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
@@ -61,15 +62,10 @@ internal static class PlantedWorkflowBugs
         protected override int Change(WorkflowStore workflows) => workflows.Work.Find(Done.Token) is null ? 0 : ChangedBy(Done, workflows);
     }
 
-    private sealed record RecordAsBefore(CompleteWork Done) : WorkflowOperation
+    private sealed record RecordAsBefore(CompleteWork Done) : LeaseOperation(Done.Token, Done.Kind)
     {
-        protected override int Change(WorkflowStore workflows)
-        {
-            workflows.Context.Format = WorkflowStore.RevisedFormat - 1;
-            var changed = ChangedBy(Done, workflows);
-            workflows.Context.Format = WorkflowStore.RevisedFormat;
-            return changed;
-        }
+        protected override void Change(WorkflowStore workflows, WorkItem lease) =>
+            new Format6Turn(workflows, workflows.Instances.Find(lease.Key.Id)!).Record(lease, Done.Events, Done.Refusal);
     }
 
     private sealed record DropTimers : WorkflowOperation

@@ -1,7 +1,7 @@
 namespace ActorCluster.Core.Events;
 
 /// <summary>
-/// A chunk in a snapshot. Records 4, 5 and 12 are those of earlier releases; the others occur only from log format 7 on.
+/// A chunk in a snapshot.
 /// <code>
 /// record := 4 head content | 15 head events content                                 with its events; 15 has gaps
 ///         | 5 head place | 16 head events place [checksum] [form] dropped           in a file

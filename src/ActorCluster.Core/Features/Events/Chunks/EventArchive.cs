@@ -28,7 +28,7 @@ public sealed class EventArchive
 
     internal FileUsage Usage { get; } = new();
 
-    /// <summary>Whether files may have batches as they were published, which earlier releases cannot read.</summary>
+    /// <summary>Whether files may have batches as they were published.</summary>
     internal bool KeepsBatches { get; set; }
 
     /// <summary>Whether this state has had such a batch, in memory or in a file.</summary>

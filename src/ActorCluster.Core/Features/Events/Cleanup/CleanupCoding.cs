@@ -7,7 +7,7 @@ namespace ActorCluster.Core.Events;
 /// <param name="SuspendedBytes">The same for <c>retention.bytes</c>, times the partitions.</param>
 internal readonly record struct KafkaRetention(bool IsPerPartition, bool AlsoDeletes, long SuspendedAgeMs, long SuspendedBytes);
 
-/// <summary>The options of log format 7, as the log and snapshots have them.</summary>
+/// <summary>The options of compaction and of Kafka's retention, as the log and snapshots have them.</summary>
 internal static class CleanupCoding
 {
     private const ChangedOptions Options = ChangedOptions.Compact | ChangedOptions.MinCompactionLagMs | ChangedOptions.MaxCompactionLagMs

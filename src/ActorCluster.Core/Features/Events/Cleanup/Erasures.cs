@@ -22,10 +22,10 @@ internal static class Erasures
         return topics.Count == 0 || topics.Contains(AnyTopic) ? null : topics;
     }
 
-    /// <summary>Call it before the operation is applied. Releases that agree on no format have no store for the record.</summary>
+    /// <summary>Call it before the operation is applied.</summary>
     public static void NoteDeletion(RuleContext context, EventOperation operation)
     {
-        if (operation is DeleteTopic(var name) && context.Get<EventStore>() is { HasAgreedFormat: true } events
+        if (operation is DeleteTopic(var name) && context.Get<EventStore>() is { Earlier.DeletesWithoutRows: false } events
             && events.TopicOf(name) is { Log.Last: > 0 } or { Delayed.Totals.Count: > 0 })
         {
             Note(context, name);

@@ -90,7 +90,7 @@ internal sealed class Partition(Topic topic, int index)
             return;
         }
 
-        EventTally? measured = topic.Store.HasIndependentPartitions ? added : null;
+        EventTally? measured = topic.Store.Earlier.HasJointPartitions ? null : added;
         var fullBytes = Math.Min(EventChunk.FullBytes, topic.Partitions.MaxBytesOfEach / RunsOfLimit);
         _bytes += measured?.Bytes ?? 0;
         _last = _last?.LogEnd == logOffset && (measured is null || _last.Kept?.Bytes < fullBytes)
@@ -170,7 +170,7 @@ internal sealed class Partition(Topic topic, int index)
         PartitionBytes = row.IsAtEnd ? 0 : row.Number(),
     };
 
-    private bool IsGone(Run run) => run.LogEnd <= topic.Log.First || (run.End <= _start && !topic.Store.HasIndependentPartitions);
+    private bool IsGone(Run run) => run.LogEnd <= topic.Log.First || (run.End <= _start && topic.Store.Earlier.HasJointPartitions);
 
     private void RemoveWhile(Func<Run, bool> isRemoved, List<Run>? removed = null)
     {

@@ -74,7 +74,7 @@ internal sealed class TopicPartitions(Topic topic)
 
     public long NextOf(int partition) => _several.ElementAtOrDefault(partition)?.Next ?? topic.Log.Last - _base;
 
-    /// <summary>A partition with records from before log format 7 gets its share of the topic's size.</summary>
+    /// <summary>A partition with unmeasured records gets its share of the topic's size.</summary>
     public long BytesOf(int partition) => _several.ElementAtOrDefault(partition) switch
     {
         null => topic.Log.Bytes,
@@ -202,7 +202,7 @@ internal sealed class TopicPartitions(Topic topic)
         Array.ForEach(_several, each => each.Trim());
     }
 
-    /// <summary>The topic is deleted. While an earlier release may run, nothing is written that it would not write.</summary>
+    /// <summary>The topic is deleted.</summary>
     public void Clear()
     {
         var wasUsed = _several.Length > 0 || Times.MarkedFrom > 0;
@@ -222,7 +222,7 @@ internal sealed class TopicPartitions(Topic topic)
         Commits.Clear();
         Times.Reset(markedFrom: 0);
         _several = [];
-        if (wasUsed || (topic.Log.Last > _base && topic.Store.HasAgreedFormat))
+        if (wasUsed || (topic.Log.Last > _base && !topic.Store.Earlier.DeletesWithoutRows))
         {
             _base = topic.Log.Last;
             Save();

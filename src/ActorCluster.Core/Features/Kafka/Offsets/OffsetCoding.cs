@@ -10,7 +10,7 @@ internal interface IOffsetOperation : IHandCoded
     void IHandCoded.Write(RecordWriter writer) => OffsetCoding.Write(writer, (GroupOperation)this);
 }
 
-/// <summary>The log's form of the operations on offsets that need format 7: the group, a verb, and the other parameters.</summary>
+/// <summary>The log's form of <see cref="LogKind.KafkaOffsets"/>: the group, a verb, and the other parameters.</summary>
 internal static class OffsetCoding
 {
     private enum Verb : byte

@@ -8,7 +8,7 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 /// ready or that frees a slot. Between operations, an item is in exactly one of: a queue, a worker's slots, the timers, the parked items,
 /// or waiting for a child.
 /// </summary>
-internal sealed class Dispatcher
+internal class Dispatcher
 {
     public const int LeaseBytes = 512;
 
@@ -34,11 +34,11 @@ internal sealed class Dispatcher
     /// <summary>A key that has no row. Several rules look for a new action's key, and each miss searches all levels of the store.</summary>
     private WorkKey? _lastMissing;
 
-    public Dispatcher(RuleContext context, Totals totals)
+    public Dispatcher(RuleContext context, Totals totals, LateAttempts late)
     {
         (_context, _store, _totals) = (context, context.Store, totals);
         (_queues, _timers) = (new WorkQueues(_store), new TimerQueue(_store, WorkflowTables.Timers));
-        Late = new(context);
+        Late = late;
         foreach (var row in _store.Rows(WorkflowTables.Workers, [], []))
         {
             var worker = FieldCoding.Decode(row.Value, Worker.Read);
@@ -296,8 +296,8 @@ internal sealed class Dispatcher
         _totals.Queued++;
     }
 
-    /// <summary>Release 0.6 does not store when an item was queued or parked.</summary>
-    private long SinceOf(WorkItem item) => WorkflowStore.IsRevisedIn(_context) ? _context.NowUnixMs : item.SinceUnixMs;
+    /// <summary>The time that an item gets when it is queued or parked.</summary>
+    protected virtual long SinceOf(WorkItem item) => _context.NowUnixMs;
 
     private void Lease(WorkItem item, WorkerSlots worker)
     {

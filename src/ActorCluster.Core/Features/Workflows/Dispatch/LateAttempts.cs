@@ -4,7 +4,7 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Workflows.Dispatch;
 
 /// <summary>Finds an activity by the token of an attempt whose lease has ended. The caller saves the items that this returns.</summary>
-internal sealed class LateAttempts(RuleContext context)
+internal class LateAttempts(RuleContext context)
 {
     private const int MaxPerItem = 100;
 
@@ -12,9 +12,9 @@ internal sealed class LateAttempts(RuleContext context)
         context.Store.Get(WorkflowTables.Attempts, WorkflowTables.KeyOf(token)) is { } key ? WorkKey.Decode(key) : null;
 
     /// <summary>Lets the current attempt of an activity report after its lease has ended. Turns and entity batches stay fenced.</summary>
-    public WorkItem Keep(WorkItem item)
+    public virtual WorkItem Keep(WorkItem item)
     {
-        if (item is not { Kind: WorkKind.Activity, State: WorkState.Leased } || !WorkflowStore.IsRevisedIn(context))
+        if (item is not { Kind: WorkKind.Activity, State: WorkState.Leased })
         {
             return item;
         }

@@ -3,7 +3,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Workflows.Dispatch;
 
 /// <summary>Decides what becomes of items that a worker has not completed: another attempt after a back-off, or parking.</summary>
-internal sealed class Redelivery(RuleContext context, Dispatcher work)
+internal class Redelivery(RuleContext context, Dispatcher work)
 {
     /// <summary>With the back-off, this gives a deployment about 20 minutes to bring up a worker that accepts the item.</summary>
     public const int MaxAbandons = 30;
@@ -98,9 +98,7 @@ internal sealed class Redelivery(RuleContext context, Dispatcher work)
         var explained = Explained(item, worker.IsClosed ? WorkCause.Lost : WorkCause.TimedOut, $"its worker {cause}");
         var lost = explained with { Losses = losses, IsSuspect = losses + 1 >= most };
 
-        // Any item of a worker may have killed it, or kept it too busy for a turn.
-        var mayBeInnocent = WorkflowStore.IsRevisedIn(context) && hadCompany && (worker.IsClosed || item.Kind == WorkKind.Turn);
-        if (losses >= most && !mayBeInnocent)
+        if (losses >= most && !MayBeInnocent(item, worker, hadCompany))
         {
             work.Park(lost, $"{losses} attempts gave no result (actorcluster.workflows.max-attempts); the last worker {cause}");
         }
@@ -118,9 +116,13 @@ internal sealed class Redelivery(RuleContext context, Dispatcher work)
         }
     }
 
+    /// <summary>Any item of a worker may have killed it, or kept it too busy for a turn.</summary>
+    protected virtual bool MayBeInnocent(WorkItem item, Worker worker, bool hadCompany) =>
+        hadCompany && (worker.IsClosed || item.Kind == WorkKind.Turn);
+
     /// <summary>A blocked turn keeps the cause that an operator must fix.</summary>
-    private WorkItem Explained(WorkItem item, WorkCause cause, string error) =>
-        WorkflowStore.IsRevisedIn(context) && !item.IsBlocked ? item with { Cause = cause, LastError = error } : item;
+    protected virtual WorkItem Explained(WorkItem item, WorkCause cause, string error) =>
+        item.IsBlocked ? item : item with { Cause = cause, LastError = error };
 
     /// <summary>The lease's number spreads the items of one worker over time, so that they do not meet again.</summary>
     private long AfterBackoff(WorkItem item, long doublings)

@@ -1,6 +1,6 @@
 namespace ActorCluster.Core.Workflows.Dispatch;
 
-/// <summary>The row of a work item. It has the fields of log format 7 only if one is set, and otherwise is that of release 0.6.</summary>
+/// <summary>The row of a work item. It ends before the optional fields unless one of them is set.</summary>
 internal static class WorkItemCoding
 {
     public static WorkItem Decode(WorkKey key, byte[] row)
@@ -20,7 +20,7 @@ internal static class WorkItemCoding
             IsSuspect = reader.Flag(),
             Reason = reader.Text(),
         };
-        return reader.IsAtEnd ? item : ReadRevisedFields(item, ref reader);
+        return reader.IsAtEnd ? item : ReadOptionalFields(item, ref reader);
     }
 
     public static ReadOnlyMemory<byte> Encode(WorkItem item)
@@ -35,13 +35,13 @@ internal static class WorkItemCoding
         writer.Flag(item.IsSuspect);
         writer.Text(item.Reason);
         var length = writer.Length;
-        WriteRevisedFields(writer, item);
+        WriteOptionalFields(writer, item);
 
         // Each unset field is one zero byte.
         return writer.Written.Span[length..].ContainsAnyExcept((byte)0) ? writer.Written : writer.Written[..length];
     }
 
-    private static WorkItem ReadRevisedFields(WorkItem item, ref CompactReader reader) => item with
+    private static WorkItem ReadOptionalFields(WorkItem item, ref CompactReader reader) => item with
     {
         RunsAlone = reader.Flag(),
         IsRepeat = reader.Flag(),
@@ -62,7 +62,7 @@ internal static class WorkItemCoding
         LateAttempts = reader.List(static (ref from) => new WorkToken(from.Number(), from.Number())),
     };
 
-    private static void WriteRevisedFields(RecordWriter writer, WorkItem item)
+    private static void WriteOptionalFields(RecordWriter writer, WorkItem item)
     {
         writer.Flag(item.RunsAlone);
         writer.Flag(item.IsRepeat);

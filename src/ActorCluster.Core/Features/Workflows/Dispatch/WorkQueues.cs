@@ -6,7 +6,7 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 /// <summary>All that decides whether a worker takes an item.</summary>
 internal readonly record struct QueueName(WorkKind Kind, string Name, string Version, bool IsSuspect)
 {
-    private const byte HasRevisedParts = 2;
+    private const byte HasOptionalParts = 2;
 
     public string Hub { get; init; } = "";
 
@@ -24,13 +24,13 @@ internal readonly record struct QueueName(WorkKind Kind, string Name, string Ver
         RunsAlone = item.RunsAlone,
     };
 
-    /// <summary>No key is the prefix of another. Queues that release 0.6 could have keep its keys.</summary>
+    /// <summary>No key is the prefix of another.</summary>
     public StoreKey Encode()
     {
-        var isRevised = Hub != "" || VersionRule != VersionRule.Lenient || RunsAlone;
-        var flags = (byte)((IsSuspect ? 1 : 0) | (isRevised ? HasRevisedParts : 0));
+        var hasOptionalParts = Hub != "" || VersionRule != VersionRule.Lenient || RunsAlone;
+        var flags = (byte)((IsSuspect ? 1 : 0) | (hasOptionalParts ? HasOptionalParts : 0));
         var key = new StoreKey().Raw([(byte)Kind, flags]).Text(Name).Text(Version);
-        return isRevised ? key.Text(Hub).Raw([(byte)VersionRule, RunsAlone ? (byte)1 : (byte)0]) : key;
+        return hasOptionalParts ? key.Text(Hub).Raw([(byte)VersionRule, RunsAlone ? (byte)1 : (byte)0]) : key;
     }
 }
 

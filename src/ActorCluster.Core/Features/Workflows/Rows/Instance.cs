@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Workflows.Dispatch;
 
 namespace ActorCluster.Core.Workflows.Rows;
@@ -82,8 +83,8 @@ internal sealed class Instance(string id, string name)
 
     public History History { get; } = new(id);
 
-    /// <summary>Whether the instance was started under log format 7 or later. The properties below it are unused before that.</summary>
-    public bool IsRevised { get; set; }
+    /// <summary>See <see cref="Format6Instances"/>.</summary>
+    public bool IsFromFormat6 { get; set; }
 
     /// <summary>The task hub under which it was started; empty for none.</summary>
     public string Hub { get; set; } = "";
@@ -109,9 +110,9 @@ internal sealed class Instance(string id, string name)
     /// <summary>The history and then the inbox, as they were before a tentative rewind. No ID has a control character.</summary>
     public History BeforeRewind { get; } = new(id + '\u0001');
 
-    /// <summary>Without these fields, the row is that of release 0.6.</summary>
-    private bool HasRevisedFields => IsRevised || NextTask != 0 || Ancestor is not null || HasDescendants || Cancel != CancelStage.None
-        || TentativeRewind != RewindReach.None;
+    /// <summary>The row ends before these fields unless one of them is set.</summary>
+    private bool HasOptionalFields => !IsFromFormat6 || NextTask != 0 || Ancestor is not null || HasDescendants
+        || Cancel != CancelStage.None || TentativeRewind != RewindReach.None;
 
     public static Instance Decode(string id, byte[] row)
     {
@@ -138,16 +139,17 @@ internal sealed class Instance(string id, string name)
         };
         instance.Inbox.Read(ref reader);
         instance.History.Read(ref reader);
+        instance.IsFromFormat6 = reader.IsAtEnd;
         if (!reader.IsAtEnd)
         {
-            instance.ReadRevisedFields(ref reader);
+            instance.ReadOptionalFields(ref reader);
         }
 
         return instance;
     }
 
     /// <summary>The rule for a version that this instance's start or one of its actions has named.</summary>
-    public VersionRule RuleOf(string version) => IsRevised && version != "" ? VersionRule.Named : VersionRule.Lenient;
+    public VersionRule RuleOf(string version) => this.EnforcesVersions && version != "" ? VersionRule.Named : VersionRule.Lenient;
 
     public ReadOnlyMemory<byte> Encode()
     {
@@ -166,17 +168,17 @@ internal sealed class Instance(string id, string name)
         writer.Texts(Locks);
         Inbox.Write(writer);
         History.Write(writer);
-        if (HasRevisedFields)
+        if (HasOptionalFields)
         {
-            WriteRevisedFields(writer);
+            WriteOptionalFields(writer);
         }
 
         return writer.Written;
     }
 
-    private void ReadRevisedFields(ref CompactReader reader)
+    private void ReadOptionalFields(ref CompactReader reader)
     {
-        IsRevised = reader.Flag();
+        IsFromFormat6 = !reader.Flag();
         Hub = reader.Text();
         NextTask = reader.Number();
         Ancestor = reader.OptionalText();
@@ -188,9 +190,9 @@ internal sealed class Instance(string id, string name)
         BeforeRewind.Read(ref reader);
     }
 
-    private void WriteRevisedFields(RecordWriter writer)
+    private void WriteOptionalFields(RecordWriter writer)
     {
-        writer.Flag(IsRevised);
+        writer.Flag(!IsFromFormat6);
         writer.Text(Hub);
         writer.Number(NextTask);
         writer.OptionalText(Ancestor);

@@ -1,13 +1,12 @@
 using System.Text;
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Workflows.Rows;
 
-/// <summary>Holds the instances that one operation uses, and then writes them with their counts, indexes and feed.</summary>
-internal sealed class InstanceTable(RuleContext context, Totals totals)
+/// <summary>Holds the instances that one operation uses, and then writes them with their counts and indexes.</summary>
+internal class InstanceTable(RuleContext context, Totals totals)
 {
-    private const int PurgesInFeed = 10_000;
-
     private readonly IStore _store = context.Store;
     private readonly OrderedDictionary<string, (Instance Instance, Indexed? Stored)> _open = [];
     private readonly HashSet<string> _announced = [];
@@ -32,7 +31,7 @@ internal sealed class InstanceTable(RuleContext context, Totals totals)
         return open.Instance;
     }
 
-    public void Add(Instance instance) => _open.Add(instance.Id, (instance, null));
+    public virtual void Add(Instance instance) => _open.Add(instance.Id, (instance, null));
 
     /// <summary>Reports an instance as changed although its status stays the same.</summary>
     public void Announce(string id)
@@ -108,38 +107,10 @@ internal sealed class InstanceTable(RuleContext context, Totals totals)
         }
     }
 
-    private void NoteChange(Instance instance, byte[] id, bool isPurged)
+    protected virtual void NoteChange(Instance instance, byte[] id, bool isPurged)
     {
         context.Notify(new WorkflowChanged(instance.Id, instance.Name, isPurged ? null : instance.Status));
-        if (instance.Change != 0)
-        {
-            _store.Delete(WorkflowTables.Feed, WorkflowTables.KeyOf(instance.Change));
-            instance.Change = 0;
-        }
-
-        if (!WorkflowStore.IsRevisedIn(context))
-        {
-            AddToFeed(instance, id, isPurged);
-        }
-    }
-
-    private void AddToFeed(Instance instance, byte[] id, bool isPurged)
-    {
-        instance.Change = totals.NextNumber();
-        _store.Put(WorkflowTables.Feed, WorkflowTables.KeyOf(instance.Change), [isPurged ? (byte)1 : (byte)0, .. id]);
-        if (!isPurged)
-        {
-            return;
-        }
-
-        _store.SetCount(WorkflowTables.Totals, WorkflowTables.KeyOf(++totals.Purges), instance.Change);
-        if (totals.Purges > PurgesInFeed)
-        {
-            var oldest = WorkflowTables.KeyOf(totals.Purges - PurgesInFeed);
-            totals.LastDroppedChange = _store.Count(WorkflowTables.Totals, oldest);
-            _store.Delete(WorkflowTables.Totals, oldest);
-            _store.Delete(WorkflowTables.Feed, WorkflowTables.KeyOf(totals.LastDroppedChange));
-        }
+        instance.LeaveFeed(_store);
     }
 
     private readonly record struct Indexed(WorkflowStatus Status, long EndedUnixMs)

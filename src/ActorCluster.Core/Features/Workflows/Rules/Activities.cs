@@ -1,11 +1,12 @@
 using System.Text.Json;
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>Opens activities, and closes each with one result: the first from any attempt, or a timeout's or an operator's.</summary>
-internal sealed class Activities(WorkflowStore workflows)
+internal class Activities(WorkflowStore workflows)
 {
     private const int MaxReasonLength = 2000;
 
@@ -31,7 +32,7 @@ internal sealed class Activities(WorkflowStore workflows)
             return;
         }
 
-        var result = workflows.IsRevised ? turn.Decided.GetValueOrDefault(action.TaskId) ?? RefusalOf(instance, action) : null;
+        var result = ResultWithoutAttempt(instance, action, turn);
         var heldUntilUnixMs = result is null ? _compensations.Hold(item, turn.Holds) : null;
         if (result is not null || (action.Name == WorkflowNames.Commit && heldUntilUnixMs is null))
         {
@@ -54,12 +55,12 @@ internal sealed class Activities(WorkflowStore workflows)
     public WorkItem ItemOf(Instance instance, WorkflowEvent action)
     {
         var key = new WorkKey(instance.Id, instance.ExecutionId, action.TaskId);
-        var item = new WorkItem(key, WorkKind.Activity, action.Name!, action.Version ?? "");
-        if (!workflows.IsRevised)
-        {
-            return item;
-        }
+        return WithOptions(new WorkItem(key, WorkKind.Activity, action.Name!, action.Version ?? ""), instance, action);
+    }
 
+    /// <summary>Adds the hub, the rule for versions, the timeouts and the scope.</summary>
+    protected virtual WorkItem WithOptions(WorkItem item, Instance instance, WorkflowEvent action)
+    {
         var inherits = action.Version is null && !string.IsNullOrEmpty(instance.Version);
         return item with
         {
@@ -113,11 +114,19 @@ internal sealed class Activities(WorkflowStore workflows)
         }
     }
 
+    /// <summary>An attempt has ended with a response that is not accepted. Returns the activity's failure.</summary>
+    public virtual WorkflowFailure Refuse(WorkItem item, WorkToken attempt, WorkflowFailure reason)
+    {
+        var failure = reason with { Message = $"activity '{item.Name}': {reason.Message}" };
+        Report(item, attempt, Failed(failure));
+        return failure;
+    }
+
     /// <summary>Gives an open activity a result that no attempt has sent. An attempt that runs is told to stop when it next asks.</summary>
     public void Close(WorkItem item, WorkflowEvent result) => Finish(Work.Late.Keep(item), result, parksRepeat: false);
 
     /// <summary>Fails the activities of a worker whose time is over. Returns how many there were.</summary>
-    public int TimeOut(WorkerSlots worker)
+    public virtual int TimeOut(WorkerSlots worker)
     {
         var now = workflows.NowUnixMs;
         var overdue = worker.After(0).Where(item => item.Kind == WorkKind.Activity && worker.DeadlineOf(item) <= now).ToList();
@@ -145,6 +154,10 @@ internal sealed class Activities(WorkflowStore workflows)
 
         return count;
     }
+
+    /// <summary>The result of an activity that must not run; null for any other.</summary>
+    protected virtual WorkflowEvent? ResultWithoutAttempt(Instance instance, WorkflowEvent action, TurnState turn) =>
+        turn.Decided.GetValueOrDefault(action.TaskId) ?? RefusalOf(instance, action);
 
     /// <summary>The input is <c>{"reason": "…"}</c>, which the .NET SDK puts into an array. Any other input is shown as it is.</summary>
     private static string ReasonIn(string input)
@@ -176,10 +189,10 @@ internal sealed class Activities(WorkflowStore workflows)
             : null;
     }
 
-    /// <summary>In release 0.6, changed code could use a number twice, which may have left a payload without its item.</summary>
+    /// <summary>An insert costs less, but needs a key that has no row.</summary>
     private void StorePayload(Instance instance, WorkKey key, ReadOnlySpan<byte> action)
     {
-        if (instance.IsRevised)
+        if (instance.HasUniqueTaskNumbers)
         {
             workflows.Store.Insert(WorkflowTables.Payloads, key.Encode(), action);
         }

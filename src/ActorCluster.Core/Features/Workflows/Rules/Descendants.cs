@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -7,22 +8,19 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// Finds the descendants that have not ended, also those that no parent awaits any more. Each is listed under its parent, through all of
 /// that parent's executions. When a child ends, the instances under it move up, so a purge cannot cut them off.
 /// </summary>
-internal sealed class Descendants(WorkflowStore workflows)
+internal class Descendants(WorkflowStore workflows)
 {
-    public void Add(Instance ancestor, Instance descendant)
+    public virtual void Add(Instance ancestor, Instance descendant)
     {
-        if (workflows.IsRevised)
-        {
-            ancestor.HasDescendants = true;
-            descendant.Ancestor = ancestor.Id;
-            workflows.Store.Put(WorkflowTables.Descendants, KeyOf(ancestor.Id, descendant.Id), []);
-        }
+        ancestor.HasDescendants = true;
+        descendant.Ancestor = ancestor.Id;
+        workflows.Store.Put(WorkflowTables.Descendants, KeyOf(ancestor.Id, descendant.Id), []);
     }
 
     /// <summary>The next instances to visit below one. Histories stand in for the list where that has moved up or was never kept.</summary>
-    public IEnumerable<string> Below(Instance instance)
+    public virtual IEnumerable<string> Below(Instance instance)
     {
-        var history = instance.IsRevised && !instance.Status.IsEnded() ? [] : instance.History.Page(workflows.Store).Events;
+        var history = instance.ListsAllChildren && !instance.Status.IsEnded() ? [] : instance.History.Page(workflows.Store).Events;
         var children = history.Where(each => each.Kind == WorkflowEventKind.ChildStarted).Select(each => each.Target!);
         return [.. Listed(instance), .. children.Where(child => workflows.Instances.Find(child)?.Parent?.Id == instance.Id)];
     }

@@ -58,6 +58,6 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
         instance.OpenTasks--;
         var message = result with { TaskId = activity.Key.TaskId, AtUnixMs = workflows.NowUnixMs };
         var turn = Inboxes.TurnOf(instance) with { Worker = activity.Worker, SinceUnixMs = AtUnixMs };
-        new Turn(workflows, instance).RecordFitting(turn, [message], Response, refusal: null);
+        workflows.NewTurn(instance).RecordFitting(turn, [message], Response, refusal: null);
     }
 }

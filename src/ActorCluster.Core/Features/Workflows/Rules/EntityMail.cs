@@ -8,7 +8,7 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// Delivers messages to entities and keeps their locks. A lock request waits in an entity's inbox like an operation. At the front it
 /// locks that entity and moves to the next one; after the last, the workflow gets the grant.
 /// </summary>
-internal sealed class EntityMail(WorkflowStore workflows)
+internal class EntityMail(WorkflowStore workflows)
 {
     private const int MaxBatch = 500;
 
@@ -69,8 +69,7 @@ internal sealed class EntityMail(WorkflowStore workflows)
             var key = WorkKey.TurnOf(entity.Id);
             if (entity.Backlog > 0 && workflows.Work.Find(key) is null && HasOperations(entity))
             {
-                var hub = workflows.IsRevised ? WorkflowTags.HubOf(NextMailboxOf(entity).Peek(workflows.Store).First()) : "";
-                workflows.Work.Offer(new(key, WorkKind.Entity, WorkflowNames.EntityName(entity.Id)) { Hub = hub });
+                workflows.Work.Offer(new(key, WorkKind.Entity, WorkflowNames.EntityName(entity.Id)) { Hub = HubOfNextTurn(entity) });
             }
         }
     }
@@ -102,6 +101,8 @@ internal sealed class EntityMail(WorkflowStore workflows)
 
         _open.Clear();
     }
+
+    protected virtual string HubOfNextTurn(Entity entity) => WorkflowTags.HubOf(NextMailboxOf(entity).Peek(workflows.Store).First());
 
     private static Mailbox NextMailboxOf(Entity entity) => entity.HolderInbox.Count > 0 ? entity.HolderInbox : entity.Inbox;
 

@@ -4,7 +4,7 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>Records a batch of an entity's operations: its state, the responses to callers, and its signals and starts.</summary>
-internal sealed class EntityTurn(WorkflowStore workflows, WorkItem turn)
+internal class EntityTurn(WorkflowStore workflows, WorkItem turn)
 {
     private readonly Entity _entity = workflows.Entities.Open(turn.Key.Id);
 
@@ -49,6 +49,14 @@ internal sealed class EntityTurn(WorkflowStore workflows, WorkItem turn)
     /// <summary>Drops the first operation. Its caller, if any, gets the failure.</summary>
     public void FailFirst(WorkflowFailure failure) => Finish([new(WorkflowEventKind.EntityFailed) { Failure = failure }]);
 
+    /// <summary>The entity goes on without the signal, or its callers would wait for an operator.</summary>
+    protected virtual void ParkSignal(WorkflowFailure failure)
+    {
+        var signal = Mailbox.Peek(workflows.Store).First();
+        workflows.Work.Park(workflows.Entities.SetAside(_entity.Id, signal) with { Name = signal.Name ?? "" }, failure.Message);
+        FailFirst(failure);
+    }
+
     /// <summary>Only the operation that has caused the refusal may fail. A signal has no caller to tell, so it is parked.</summary>
     private void Refuse(WorkflowFailure failure)
     {
@@ -61,16 +69,9 @@ internal sealed class EntityTurn(WorkflowStore workflows, WorkItem turn)
         {
             FailFirst(failure);
         }
-        else if (workflows.IsRevised)
-        {
-            // The entity goes on without it, or its callers would wait for an operator.
-            var signal = Mailbox.Peek(workflows.Store).First();
-            workflows.Work.Park(workflows.Entities.SetAside(_entity.Id, signal) with { Name = signal.Name ?? "" }, failure.Message);
-            FailFirst(failure);
-        }
         else
         {
-            workflows.Work.Park(turn, failure.Message);
+            ParkSignal(failure);
         }
     }
 

@@ -4,7 +4,7 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>Starts, ends and removes instances. Trees of instances are walked with queues, because users decide their depth.</summary>
-internal sealed class Lifecycle(WorkflowStore workflows)
+internal class Lifecycle(WorkflowStore workflows)
 {
     /// <summary>Returns false if an instance with this ID exists and may not be replaced.</summary>
     public bool Start(string id, WorkflowEvent start, string hub, WorkflowStatuses replaces = WorkflowStatuses.Ended)
@@ -25,7 +25,6 @@ internal sealed class Lifecycle(WorkflowStore workflows)
             CreatedUnixMs = workflows.NowUnixMs,
             StartAtUnixMs = start.DueUnixMs,
             Parent = start.Sender,
-            IsRevised = workflows.IsRevised,
             Hub = hub,
         };
         workflows.Instances.Add(instance);
@@ -37,13 +36,7 @@ internal sealed class Lifecycle(WorkflowStore workflows)
     public void Continue(Instance instance, WorkflowEvent action, List<WorkflowEvent> handedBack)
     {
         var unread = instance.Inbox.Take(workflows.Store, instance.Inbox.Count).FindAll(each => each.Kind == WorkflowEventKind.EventRaised);
-        List<WorkflowEvent> carried = [.. handedBack, .. unread];
-        if (workflows.IsRevised && carried.Count > 1)
-        {
-            var events = new CarriedEvents(instance.Id, instance.History.Page(workflows.Store).Events);
-            carried = events.InOrder([.. handedBack.OrderBy(each => each.Kind == WorkflowEventKind.CarriedOver)], unread);
-        }
-
+        var carried = InOrderOfArrival(instance, handedBack, unread);
         var start = workflows.Store.Payload(instance.Id, PayloadSlot.Start)!;
         ReleaseLocks(instance);
         RemoveWaits(instance);
@@ -124,7 +117,7 @@ internal sealed class Lifecycle(WorkflowStore workflows)
 
             var isRunning = !instance.Status.IsEnded();
             var awaited = isRecursive && isRunning ? workflows.Work.ItemsOf(next).FindAll(item => item.Kind == WorkKind.Child) : [];
-            var others = isRecursive && workflows.IsRevised ? workflows.Descendants.Below(instance) : [];
+            var others = isRecursive ? workflows.Descendants.Below(instance) : [];
             foreach (var descendant in awaited.Select(item => item.Name).Concat(others))
             {
                 open.Enqueue(descendant);
@@ -189,6 +182,17 @@ internal sealed class Lifecycle(WorkflowStore workflows)
         }
 
         return count;
+    }
+
+    protected virtual List<WorkflowEvent> InOrderOfArrival(Instance instance, List<WorkflowEvent> handedBack, List<WorkflowEvent> unread)
+    {
+        if (handedBack.Count + unread.Count <= 1)
+        {
+            return [.. handedBack, .. unread];
+        }
+
+        var events = new CarriedEvents(instance.Id, instance.History.Page(workflows.Store).Events);
+        return events.InOrder([.. handedBack.OrderBy(each => each.Kind == WorkflowEventKind.CarriedOver)], unread);
     }
 
     private void Delete(Instance instance)

@@ -8,7 +8,7 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// Revives a failed instance by a <see cref="RewindPlan"/>. A failed activity loses its action too, so the next replay schedules it again.
 /// A failed child is rewound in turn. A tentative plan has no effect until a replay confirms it; otherwise a narrower plan replaces it.
 /// </summary>
-internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
+internal class Rewind(WorkflowStore workflows, string? reason)
 {
     private readonly Queue<Instance> _open = [];
 
@@ -18,14 +18,13 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
     public static string? Obstacle(IStoreReader store, Instance instance) =>
         ObstacleOfState(instance) ?? PlanOf(store, instance, RewindReach.Unhandled).Obstacle;
 
-    /// <summary>Like <see cref="Obstacle(IStoreReader, Instance)"/>, by the rules of the agreed log format.</summary>
-    public static string? Obstacle(RuleContext context, Instance instance) =>
-        WorkflowStore.IsRevisedIn(context) ? Obstacle(context.Store, instance) : ObstacleOfState(instance);
+    /// <inheritdoc cref="Obstacle"/>
+    public virtual string? ObstacleOf(Instance instance) => Obstacle(Store, instance);
 
     /// <summary>Returns how many instances run again.</summary>
     public int Apply(string id)
     {
-        if (workflows.Instances.Find(id) is { } root && Obstacle(workflows.Context, root) is null)
+        if (workflows.Instances.Find(id) is { } root && ObstacleOf(root) is null)
         {
             _open.Enqueue(root);
         }
@@ -73,27 +72,33 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
         workflows.Lifecycle.Fail(instance, failure with { Type = "RewindRefused", Message = $"{message}\nThe failure: {failure.Message}" });
     }
 
-    private static string? ObstacleOfState(Instance instance) =>
+    protected static string? ObstacleOfState(Instance instance) =>
         instance.Status != WorkflowStatus.Failed ? $"is {instance.Status.Text()}: only a failed instance can be rewound"
         : instance.Locks.Count > 0 ? "has failed in a critical section, whose locks are released: it cannot be rewound"
         : null;
 
-    private static RewindPlan PlanOf(IStoreReader store, Instance instance, RewindReach reach, bool knowsScopes = true) =>
-        new(instance.History.Page(store).Events, [.. instance.Inbox.Peek(store)], reach, canRenumber: instance.OpenTasks == 0, knowsScopes);
+    /// <summary>Null if the instance runs already, because two actions have named one child.</summary>
+    protected virtual RewindPlan? FirstPlanOf(Instance instance) =>
+        instance.Status == WorkflowStatus.Failed ? PlanOf(Store, instance, RewindReach.Unhandled) : null;
+
+    protected virtual NumberedActions AttemptsIn(List<WorkflowEvent> history) => new(history);
+
+    /// <summary>Whether a second action of the history has the same number, and is open.</summary>
+    protected virtual bool IsTaken(WorkKey key) => workflows.Work.Find(key) is not null;
+
+    private static RewindPlan PlanOf(IStoreReader store, Instance instance, RewindReach reach) =>
+        new(instance.History.Page(store).Events, [.. instance.Inbox.Peek(store)], reach, canRenumber: instance.OpenTasks == 0);
 
     private int ReviveAll()
     {
         var count = 0;
         for (; _open.TryDequeue(out var instance); count++)
         {
-            if (workflows.IsRevised && instance.Status != WorkflowStatus.Failed)
+            if (FirstPlanOf(instance) is { } plan)
             {
-                continue; // Two actions have named one child.
+                Revive(instance, plan, reason);
+                workflows.Descendants.AfterRewind(instance);
             }
-
-            var reach = workflows.IsRevised ? RewindReach.Unhandled : RewindReach.None;
-            Revive(instance, PlanOf(Store, instance, reach, knowsScopes: workflows.IsRevised), reason);
-            workflows.Descendants.AfterRewind(instance);
         }
 
         return count;
@@ -125,7 +130,7 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
             workflows.Inboxes.Deliver(instance, message);
         }
 
-        var numbered = new NumberedActions(workflows.IsRevised ? history : []);
+        var numbered = AttemptsIn(history);
         ReplaceHistory(instance, [.. history.Where(IsKept).Select(Renumbered)]);
 
         bool IsKept(WorkflowEvent item, int place) => item.Kind != WorkflowEventKind.Ended && (!plan.Removed.Contains(item.TaskId)
@@ -177,15 +182,14 @@ internal sealed class Rewind(WorkflowStore workflows, string? reason = null)
         var isOwn = child?.Parent is { } link && link.ExecutionId == parent.ExecutionId
             && (link.TaskId == action.TaskId || parent.TentativeRewind != RewindReach.None);
         var isLost = child is { Status: WorkflowStatus.Terminated }
-            || (child is { Status: WorkflowStatus.Failed } && Obstacle(workflows.Context, child) is not null);
+            || (child is { Status: WorkflowStatus.Failed } && ObstacleOf(child) is not null);
         return isOwn && !isLost ? child : null;
     }
 
     private bool TryAwaitAgain(Instance parent, WorkflowEvent action)
     {
-        // In a history from release 0.6, changed code may have given the number to a second action.
         var key = new WorkKey(parent.Id, parent.ExecutionId, action.TaskId);
-        if (RevivableChild(parent, action) is not { } child || (workflows.IsRevised && workflows.Work.Find(key) is not null))
+        if (RevivableChild(parent, action) is not { } child || IsTaken(key))
         {
             return false;
         }

@@ -26,10 +26,10 @@ internal sealed class RewindPlan
     /// <param name="unread">Its inbox.</param>
     /// <param name="reach">Which failures before the last action to remove.</param>
     /// <param name="canRenumber">False while activities or children are open, which would report under their old numbers.</param>
-    /// <param name="knowsScopes">False for the rules of release 0.6.</param>
-    public RewindPlan(List<WorkflowEvent> history, List<WorkflowEvent> unread, RewindReach reach, bool canRenumber, bool knowsScopes = true)
+    /// <param name="keepsUndone">Whether steps that were compensated stay in the history.</param>
+    public RewindPlan(List<WorkflowEvent> history, List<WorkflowEvent> unread, RewindReach reach, bool canRenumber, bool keepsUndone = true)
     {
-        var undone = UndoneSteps(knowsScopes ? history : []);
+        var undone = UndoneSteps(keepsUndone ? history : []);
         var turns = PastTurn.Split(history);
         var lastAction = turns.SelectMany(turn => turn.Actions).LastOrDefault();
         var tail = history.Skip(history.FindLastIndex(each => ReferenceEquals(each, lastAction)) + 1);

@@ -5,7 +5,7 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>Records one turn of an instance: the events that its worker has read, and the actions that the code has asked for.</summary>
-internal sealed class Turn(WorkflowStore workflows, Instance instance)
+internal class Turn(WorkflowStore workflows, Instance instance)
 {
     private readonly List<WorkflowEvent> _carriedOver = [];
 
@@ -16,7 +16,7 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
     /// <param name="refusal">Why the response is not accepted, if that is known already.</param>
     public void Record(WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
     {
-        if (!workflows.IsRevised || FitsHistory(lease, response))
+        if (FitsHistory(lease, response))
         {
             RecordFitting(lease, instance.Inbox.Take(workflows.Store, lease.Messages), response, refusal);
         }
@@ -38,11 +38,7 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
             return;
         }
 
-        if (workflows.IsRevised && actions.Count > 0)
-        {
-            instance.NextTask = Math.Max(ChangedCode.NextTaskOf(instance, store), actions.Max(each => each.TaskId) + 1L);
-        }
-
+        RaiseNextTask(actions);
         var state = new TurnState(new(workflows.Context), RetryDecisions.Match(messages, actions, instance, store));
 
         // The lease stays until the actions are done, so that their results schedule no turn.
@@ -75,17 +71,17 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
     };
 
     /// <summary>Returns false if the response is from changed code. It then has no effect, and its events stay in the inbox.</summary>
-    private bool FitsHistory(WorkItem lease, IReadOnlyList<WorkflowEvent> response)
+    protected virtual bool FitsHistory(WorkItem lease, IReadOnlyList<WorkflowEvent> response)
     {
         var error = ChangedCode.ErrorIn(response, instance, workflows.Store);
         var isTentative = instance.TentativeRewind != RewindReach.None;
         if (error is null && isTentative)
         {
-            new Rewind(workflows).Confirm(instance);
+            workflows.NewRewind().Confirm(instance);
         }
         else if (isTentative)
         {
-            new Rewind(workflows).Retreat(instance, error!);
+            workflows.NewRewind().Retreat(instance, error!);
         }
         else if (error is not null)
         {
@@ -94,6 +90,16 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
 
         return error is null;
     }
+
+    protected virtual void RaiseNextTask(List<WorkflowEvent> actions)
+    {
+        if (actions.Count > 0)
+        {
+            instance.NextTask = Math.Max(ChangedCode.NextTaskOf(instance, workflows.Store), actions.Max(each => each.TaskId) + 1L);
+        }
+    }
+
+    protected virtual bool IsCompensationMark(WorkflowEvent sent) => sent.Name is WorkflowNames.Compensating or WorkflowNames.Compensated;
 
     private void Conclude(WorkflowEvent? end, List<WorkflowEvent> actions)
     {
@@ -182,8 +188,7 @@ internal sealed class Turn(WorkflowStore workflows, Instance instance)
                 instance.HasWaits = true;
                 workflows.Work.Delay(new(KeyOf(action), WorkKind.Timer), action.DueUnixMs);
                 break;
-            case WorkflowEventKind.EventSent when workflows.IsRevised
-                && action.Name is WorkflowNames.Compensating or WorkflowNames.Compensated:
+            case WorkflowEventKind.EventSent when IsCompensationMark(action):
                 break; // Cancellation finds them in the history.
             case WorkflowEventKind.EventSent when isContinuing && action.Target == instance.Id:
                 _carriedOver.Add(action); // The .NET SDK keeps unread events in this way. They are older than those in the inbox.

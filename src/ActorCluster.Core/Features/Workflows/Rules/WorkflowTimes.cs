@@ -19,7 +19,7 @@ internal static class WorkflowTimes
     /// <summary>Returns how many timers, leases, blocked turns and ended instances were due.</summary>
     public static int Advance(WorkflowStore workflows, long keepEndedMs)
     {
-        var count = workflows.IsRevised ? workflows.Work.Workers.Sum(workflows.Activities.TimeOut) : 0;
+        var count = workflows.Work.Workers.Sum(workflows.Activities.TimeOut);
         count += workflows.Work.Workers.Sum(workflows.Redelivery.TakeBackOverdue) + workflows.Blocked.ContinueWaking();
         var commits = new TurnCommits(workflows.Context);
         foreach (var due in workflows.Work.Due(TimersPerEntry))

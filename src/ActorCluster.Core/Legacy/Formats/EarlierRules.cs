@@ -1,0 +1,38 @@
+using ActorCluster.Core.Formats;
+
+namespace ActorCluster.Core.Legacy;
+
+/// <summary>
+/// Decides which rules of earlier releases apply to an entry. No other rule compares formats. An old entry must leave the same rows as it
+/// did in its release. All properties are false once the log has recorded the agreement on <see cref="LogFormat.Known"/>.
+/// </summary>
+/// <param name="agreedFormat">The format of the last agreement before the entry, or 0.</param>
+internal readonly struct EarlierRules(int agreedFormat)
+{
+    /// <summary>A repeated message ID is not compared with its first command.</summary>
+    public bool SkipsRepeatCheck => agreedFormat < LogFormat.CheckedOutcomes;
+
+    /// <summary>The deletion of a topic writes no erasure, and no layout unless Kafka clients have used the topic.</summary>
+    public bool DeletesWithoutRows => agreedFormat < LogFormat.CheckedOutcomes;
+
+    /// <summary>Deleted topics stay in the heap and in snapshots.</summary>
+    public bool KeepsDeletedTopics => agreedFormat < LogFormat.SafeDeployments;
+
+    /// <summary>Files have no batches as they were published, so each event is encoded anew.</summary>
+    public bool RecodesBatches => agreedFormat < LogFormat.SafeDeployments;
+
+    /// <summary>A partition has no size, and no retention of its own.</summary>
+    public bool HasJointPartitions => agreedFormat < LogFormat.SafeDeployments;
+
+    /// <summary>Kafka's groups and offsets are stored without times.</summary>
+    public bool OmitsKafkaTimes => agreedFormat < LogFormat.SafeDeployments;
+
+    /// <summary>An unknown Kafka producer can continue at any sequence.</summary>
+    public bool TrustsUnknownProducers => agreedFormat < LogFormat.SafeDeployments;
+
+    /// <summary>A space does not record that its name was used before.</summary>
+    public bool OmitsTenants => agreedFormat < LogFormat.SafeDeployments;
+
+    /// <summary>Workflows follow <see cref="Format6Workflows"/>.</summary>
+    public bool HasFormat6Workflows => agreedFormat < LogFormat.SafeDeployments;
+}
