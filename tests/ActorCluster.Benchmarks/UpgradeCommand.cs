@@ -11,7 +11,7 @@ internal static class UpgradeCommand
 {
     public static Command Create()
     {
-        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of the release before" }.AcceptExistingOnly();
+        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.7.0 (f4bffb4b)" }.AcceptExistingOnly();
         var command = new Command("upgrade", "Upgrades a cluster node by node under load and checks every promise") { from };
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(from)!.FullName));
         return command;

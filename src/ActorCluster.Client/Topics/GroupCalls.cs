@@ -59,16 +59,7 @@ internal sealed class GroupCalls(ClusterCalls calls, string topic, string group,
             return await CompleteAsync(settle, cancellation).ConfigureAwait(false);
         }
 
-        try
-        {
-            return NotHeldIn(await calls.SendAsync(Post(settle), Repetition.Idempotent, cancellation).ConfigureAwait(false));
-        }
-        catch (ActorClusterException failure) when (settle.Deliveries is not null
-            && failure.Code == ErrorCodes.Invalid && failure.Message.Contains("\"deliveries\"", StringComparison.Ordinal))
-        {
-            // A node of an earlier release rejects this field, and names it.
-            return await SettleAsync(settle with { Deliveries = null }, cancellation).ConfigureAwait(false);
-        }
+        return NotHeldIn(await calls.SendAsync(Post(settle), Repetition.Idempotent, cancellation).ConfigureAwait(false));
     }
 
     public Task LeaveAsync(CancellationToken cancellation) =>

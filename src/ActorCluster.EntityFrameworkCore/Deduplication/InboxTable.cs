@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore.Legacy;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Logging;
@@ -45,18 +46,8 @@ internal sealed class InboxTable(Func<ITopicsClient> topics, TimeProvider time, 
             return [key.RowFor(found)];
         }
 
-        // A record under the alias is this handler's own from release 0.6.0, unless a group has that name.
         WarnOnce(received);
-        var aliasKey = received.KeyFor(alias);
-        var underAlias = await aliasKey.ReadAsync(db, cancellation).ConfigureAwait(false);
-        if (underAlias.IsHandled && await topics().GetGroupAsync(received.Topic, alias, cancellation).ConfigureAwait(false) is null)
-        {
-            return [];
-        }
-
-        // A collation may give the copy the same primary key as the record.
-        var isOtherCase = alias.Equals(received.Group, StringComparison.OrdinalIgnoreCase);
-        return [key.RowFor(isOtherCase ? found with { IsKeyTaken = true } : found), .. aliasKey.CopyFor(underAlias)];
+        return await AliasRecords.RowsForAsync(db, received, alias, found, topics, cancellation).ConfigureAwait(false);
     }
 
     /// <exception cref="DbUpdateException">A concurrent delivery has taken a key.</exception>

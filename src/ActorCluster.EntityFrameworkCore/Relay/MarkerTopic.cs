@@ -54,16 +54,7 @@ internal sealed class MarkerTopic(IActorCluster cluster, Guid outbox)
     {
         var marker = BatchMarker.Of(batch);
         var marking = new EventBatch(_topic, [new NewEvent("batch", "", marker.ToBytes())], ExpectedLastOffset: Offset);
-        CommitResult result;
-        try
-        {
-            result = await cluster.CommitAsync(OutboxMessages.CommitOf(batch, tracesStarts: true).Publish(marking), cancellation);
-        }
-        catch (ActorClusterException refusal) when (refusal.Code == ErrorCodes.Invalid && batch.Any(OutboxMessages.IsTracedStart))
-        {
-            // A node of release 0.6.0 refuses a start that names its own trace.
-            result = await cluster.CommitAsync(OutboxMessages.CommitOf(batch, tracesStarts: false).Publish(marking), cancellation);
-        }
+        var result = await cluster.CommitAsync(OutboxMessages.CommitOf(batch).Publish(marking), cancellation);
 
         // A repeat means that another relay has sent the same rows. Its offset is unknown, so the next batch gets a conflict.
         Offset = result.IsRepeat ? Offset : result.Batches[^1].LastOffset;

@@ -31,8 +31,6 @@ internal static class OutboxMessages
     public static long? LaneOf(string? space, string topic, string? key) =>
         string.IsNullOrEmpty(key) ? null : HashOf($"{(space is null ? "" : $"/{space}/")}{topic}/{key}");
 
-    public static bool IsTracedStart(OutboxRow row) => row is { Kind: MessageKind.Saga or MessageKind.Workflow, Headers: not null };
-
     /// <summary>The first rows that fit into one commit; at least one.</summary>
     public static List<OutboxRow> TakeBatch(List<OutboxRow> rows)
     {
@@ -48,7 +46,7 @@ internal static class OutboxMessages
         ];
     }
 
-    public static AtomicCommit CommitOf(IEnumerable<OutboxRow> batch, bool tracesStarts)
+    public static AtomicCommit CommitOf(IEnumerable<OutboxRow> batch)
     {
         var commit = new AtomicCommit();
         var rows = batch.Where(row => row.State != MessageState.Discarded).ToList();
@@ -61,12 +59,12 @@ internal static class OutboxMessages
 
         foreach (var row in rows.Where(row => row.Kind == MessageKind.Saga))
         {
-            commit.StartSaga(row.Target, InputOf(row), row.Key, tracesStarts ? StoredHeaders.TraceIn(row.Headers) : default);
+            commit.StartSaga(row.Target, InputOf(row), row.Key, StoredHeaders.TraceIn(row.Headers));
         }
 
         foreach (var row in rows.Where(row => row.Kind == MessageKind.Workflow))
         {
-            commit.StartWorkflow(row.Target, InputOf(row), row.Key, row.Type, tracesStarts ? StoredHeaders.TraceIn(row.Headers) : default);
+            commit.StartWorkflow(row.Target, InputOf(row), row.Key, row.Type, StoredHeaders.TraceIn(row.Headers));
         }
 
         return commit;

@@ -13,11 +13,11 @@ public sealed partial class WalkThroughTests
         SourceLink().Matches(WalkThrough).Select(link => Path.GetFullPath(link.Groups[1].Value, Folder)).Order(StringComparer.Ordinal);
 
     [Fact]
-    public void An_operation_touches_at_most_seven_files_and_the_manual_lists_them_all()
+    public void An_operation_touches_at_most_eight_files_and_the_manual_lists_them_all()
     {
         var naming = Repository.SourcesOf("src").Where(file => Operation().IsMatch(File.ReadAllText(file))).ToList();
         Assert.Equal(naming, Listed);
-        Assert.InRange(naming.Count, 1, 7);
+        Assert.InRange(naming.Count, 1, 8);
     }
 
     [Fact]

@@ -47,16 +47,9 @@ internal static class SpaceCommand
 
         async Task<string> DescribeRolesAsync()
         {
-            try
-            {
-                return await spaces.DeleteInDetailAsync(name, isDryRun: true, cancellation) is { Roles: [_, ..] roles }
-                    ? $"These roles lose their access to it: {string.Join(", ", roles)}"
-                    : "No role has permissions for it alone.";
-            }
-            catch (ActorClusterException older) when (older.Code == ErrorCodes.Invalid && older.Message.Contains("dryRun"))
-            {
-                return "The node runs an earlier release, which leaves the roles as they are.";
-            }
+            return await spaces.DeleteInDetailAsync(name, isDryRun: true, cancellation) is { Roles: [_, ..] roles }
+                ? $"These roles lose their access to it: {string.Join(", ", roles)}"
+                : "No role has permissions for it alone.";
         }
     }
 

@@ -25,7 +25,7 @@ internal sealed record SharedPull(long Request, string Key) : ISharedWire;
 /// <param name="State">To a pull: the copy. To a push: the copy if there is more in it. Otherwise null.</param>
 internal sealed record SharedReply(long Request, NodeId By, SharedState? State) : ISharedWire;
 
-/// <summary>Asks for a <see cref="SharedCopy"/>. A node that cannot use shared data is silent, as is one of an earlier release.</summary>
+/// <summary>Asks for a <see cref="SharedCopy"/>. A node that cannot use shared data is silent.</summary>
 internal sealed record SharedProbe : ISharedWire;
 
 /// <summary>Whether a node has a copy, and whether it counts for reads at a majority.</summary>

@@ -22,7 +22,7 @@ internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fau
 
     public void Start(BackgroundRunner runner) => runner.Add(new("the survey of the members' releases", TaskRole.ServingReplica, RunAsync));
 
-    private async Task<NextRun> RunAsync(CancellationToken cancellation)
+    public async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
         if (gate.IsUpToDate)
         {

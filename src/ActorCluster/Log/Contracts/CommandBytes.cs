@@ -30,10 +30,7 @@ public static class CommandBytes
     /// <summary>One transaction, from the wire bytes of etcd's TxnRequest.</summary>
     public static ReadOnlyMemory<byte> Txn(ReadOnlySpan<byte> txnRequest) => Of(Wire.Operation.TxnFieldNumber, txnRequest);
 
-    /// <summary>
-    /// One compaction. It carries no time: a member of an earlier release skips the command, and the state's clock must stay the same on
-    /// all members.
-    /// </summary>
+    /// <summary>One compaction. It carries no time, so it does not move the state's clock.</summary>
     internal static ReadOnlyMemory<byte> Compact(long revision) =>
         Of(DateTimeOffset.UnixEpoch, new Wire.Operation { Compact = new Kv.Wire.CompactionRequest { Revision = revision } });
 

@@ -5,7 +5,7 @@ namespace ActorCluster.Snapshots;
 
 /// <summary>
 /// Computes the name of an <see cref="EventFile"/>: the beginning of its SHA-256, or a mark and the beginning of its XXH128. SHA-256 took
-/// an eighth of the processor time of bulk publishing, but earlier releases can check no other name.
+/// an eighth of the processor time of bulk publishing, so new files of events use XXH128.
 /// </summary>
 internal sealed class ContentHash(bool isQuick) : IDisposable
 {

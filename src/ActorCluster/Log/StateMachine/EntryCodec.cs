@@ -1,9 +1,9 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Legacy;
 using ActorCluster.Machine;
 using Answer = ActorCluster.Machine.Wire.Answer;
 
@@ -17,8 +17,6 @@ internal static class EntryCodec
 {
     /// <summary>The error message for a client that proposed bytes that are not a command.</summary>
     public const string NotACommand = "the bytes are not a command of a version that this node knows; nothing was applied";
-
-    private const int LastReservedKind = 1999;
 
     /// <summary>Returns false if the bytes are not a command of this version. The result is the same on every node.</summary>
     public static bool TryDecode(
@@ -44,7 +42,8 @@ internal static class EntryCodec
     /// release let into the log, which every member skips.
     /// </summary>
     public static string? WhyNotSkipped(this OperationCatalog operations, ReadOnlyMemory<byte> entry) =>
-        (CommandBytes.IsStrict(entry.Span) || HasLaterKind(operations, entry)) && !operations.TryDecode(entry, out _, out var error)
+        (CommandBytes.IsStrict(entry.Span) || UnmarkedEntries.HasLaterKind(operations, entry))
+        && !operations.TryDecode(entry, out _, out var error)
             ? error
             : null;
 
@@ -126,32 +125,5 @@ internal static class EntryCodec
         return reader.Unknown is { } unknown
             ? throw new FormatException(unknown)
             : new Command(reader.AtUnixMs, all ?? (IReadOnlyList<Operation>)[first], reader.Request);
-    }
-
-    private static bool HasLaterKind(OperationCatalog operations, ReadOnlyMemory<byte> entry)
-    {
-        try
-        {
-            var found = false;
-            for (var fields = new WireReader(entry); fields.Next();)
-            {
-                if (fields.Field != Machine.Wire.Command.OperationsFieldNumber)
-                {
-                    fields.Skip();
-                    continue;
-                }
-
-                for (var kinds = new WireReader(fields.Bytes()); kinds.Next(); kinds.Skip())
-                {
-                    found |= kinds.Field is >= LogKind.LongTxn and <= LastReservedKind && operations.Find(kinds.Field) is null;
-                }
-            }
-
-            return found;
-        }
-        catch (FormatException)
-        {
-            return false; // No release applies bytes that are not protobuf.
-        }
     }
 }

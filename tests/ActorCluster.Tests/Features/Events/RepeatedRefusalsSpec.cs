@@ -67,26 +67,6 @@ public sealed class RepeatedRefusalsSpec(EventNode node) : IClassFixture<EventNo
     public async Task Deliveries_that_do_not_fit_are_told_their_cause(string verb, string fields, string cause) => Assert.Contains(
         cause, $"{await node.CallAsync(400, $"POST wrong/groups/g/{verb}", $$"""{"member": "m", "generation": 1, {{fields}}}""")}");
 
-    [Fact]
-    public async Task A_client_refuses_without_deliveries_at_a_node_of_an_earlier_release()
-    {
-        await using var older = await ScriptedNode.StartAsync(
-            ScriptedNode.Json(200, """
-                {"generation": 1, "redeliverAfterMs": 30000,
-                 "events": [{"offset": 1, "at": "2030-01-31T12:00:00Z", "type": "", "key": "", "data": 1, "delivery": 1}]}
-                """),
-            ScriptedNode.Json(400, """{"code": "invalid", "error": "the body has \"deliveries\", which is not known; there are member"}"""),
-            ScriptedNode.Json(200, "{}"));
-        using var client = new ActorClusterClient(older.Address);
-
-        await foreach (var each in client.Topics.ReceiveAsync("t", "g").Take(1))
-        {
-            await each.RefuseAsync("no");
-        }
-
-        Assert.Equal([true, false], older.Calls.Where(call => call.Contains("/refuse")).Select(call => call.Contains("deliveries")));
-    }
-
     private async Task PrepareAsync(string topic)
     {
         await node.Node.Topics.ConfigureGroupAsync(topic, "g", new() { MaxAttempts = 2, BackoffMs = 0, SessionTimeoutMs = 600_000 });

@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Legacy;
 using ActorCluster.Peers;
 using Akka.Event;
 
@@ -123,7 +124,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, I
             }
 
             // The donor may have lacked the disk space to add them.
-            TablesCopy.AddChecksums(scratch, log);
+            UncheckedTables.AddChecksums(scratch, log);
 
             // A write-ahead log of the lost file must not be applied to this one.
             SqliteDatabase.DeleteFiles(databaseFile);

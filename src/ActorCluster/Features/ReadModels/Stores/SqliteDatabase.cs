@@ -1,4 +1,4 @@
-using System.Text.RegularExpressions;
+using ActorCluster.Legacy;
 using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -152,10 +152,6 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         tables.ForEach(table => Execute($"DROP {table.Kind} IF EXISTS main.{Quote(table.Name)}"));
     }
 
-    /// <summary>How the first release made a declared table. Tables that were made by hand look otherwise, and stay.</summary>
-    [GeneratedRegex("""^CREATE TABLE "[^"]+" \(("[^"]+" (TEXT|INTEGER|REAL)( NOT NULL PRIMARY KEY)?(, )?)+\)$""")]
-    private static partial Regex TableOfProjection();
-
     private ProjectionTables Tables => new(this, _connection!, _transaction!);
 
     private void WriteOnce(Action work)
@@ -257,14 +253,10 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
         Transact(() =>
         {
             ModelRecord.CreateTables(this);
-            if (Ask("SELECT 1 FROM pragma_table_info('_projections') WHERE name = 'build'") is null)
-            {
-                Array.ForEach(ModelRecord.LaterColumns, column => Execute($"ALTER TABLE _projections ADD {column}"));
-            }
-
+            FirstReleaseTables.AddColumns(this);
             ChecksumMark.Set(this);
             hasDropped = DropUndeclared();
-            Adopt();
+            FirstReleaseTables.Adopt(this, declared);
         });
         if (hasDropped && declared.Count == 0)
         {
@@ -293,28 +285,8 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
             DeleteFiles(NextFile(file, name));
         }
 
-        var tables = Rows("SELECT name, sql FROM sqlite_master WHERE type = 'table'")
-            .Where(row => TableOfProjection().IsMatch((string)row[1]!)).Select(row => (string)row[0]!)
-            .Except(declared.OfType<ReadModelSettings>().Select(model => model.Table), StringComparer.OrdinalIgnoreCase)
-            .Except(Names("SELECT name FROM _tables"))
-            .ToList();
-        tables.ForEach(table => Execute($"DROP TABLE \"{table}\""));
+        FirstReleaseTables.DropUndeclared(this, declared);
         return AllTables().Count < before;
-    }
-
-    /// <summary>The first release noted neither the table of a declaration nor its text.</summary>
-    private void Adopt()
-    {
-        foreach (var model in declared.OfType<ReadModelSettings>().Where(model => ModelRecord.Find(this, model.Name) is { Tables: [] }))
-        {
-            const string Own = "INSERT OR IGNORE INTO _tables SELECT name, $0 FROM sqlite_master WHERE name = $1 COLLATE NOCASE";
-            var (hash, json) = Declaration.Of(model);
-            Execute("UPDATE _projections SET definition = $0 WHERE name = $1 AND declaration = $2", json, model.Name, hash);
-            if (Execute(Own, model.Name, model.Table) == 0)
-            {
-                Drop(model.Name);
-            }
-        }
     }
 
     private void AttachLive()

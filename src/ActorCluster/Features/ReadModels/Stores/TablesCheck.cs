@@ -1,3 +1,4 @@
+using ActorCluster.Legacy;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.ReadModels;

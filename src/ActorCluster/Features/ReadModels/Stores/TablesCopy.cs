@@ -1,4 +1,3 @@
-using Akka.Event;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.ReadModels;
@@ -28,53 +27,8 @@ internal static class TablesCopy
         return true;
     }
 
-    /// <summary>Rewrites a file of an earlier release, whose pages have no room for checksums. No connection may have it open.</summary>
-    public static void AddChecksums(string file, ILoggingAdapter log)
-    {
-        var part = $"{file}.part";
-        try
-        {
-            if (ChecksumVfs.Name is null)
-            {
-                log.Warning("{0} has no checksums, because the application has replaced the SQLite library", file);
-            }
-            else if (File.Exists(file) && !PageChecksums.AreReservedIn(file))
-            {
-                log.Info("{0} is rewritten once, to add checksums", file);
-                Rewrite(file, part);
-            }
-        }
-        catch (Exception cause) when (cause is SqliteException or IOException or UnauthorizedAccessException)
-        {
-            log.Warning("{0} stays without checksums until the next start: {1}", file, cause.Message);
-            SqliteDatabase.DeleteFiles(part);
-        }
-    }
-
-    private static void Rewrite(string file, string part)
-    {
-        SqliteDatabase.DeleteFiles(part);
-        RequireRoom(file);
-        using (var connection = SqliteDatabase.Connect(file, SqliteOpenMode.ReadWrite))
-        {
-            // Unlike a plain VACUUM, this keeps row IDs.
-            ChecksumVfs.Reserve(connection);
-            using var copy = new SqliteCommand("VACUUM INTO $part", connection);
-            copy.Parameters.AddWithValue("$part", part);
-            copy.ExecuteNonQuery();
-        }
-
-        PageChecksums.WriteAll(part);
-        if (File.Exists($"{file}-wal"))
-        {
-            throw new IOException("another program has it open");
-        }
-
-        File.Move(part, file, overwrite: true);
-    }
-
     /// <summary>A copy that fills the disk would stop the journal.</summary>
-    private static void RequireRoom(string database)
+    public static void RequireRoom(string database)
     {
         var source = new FileInfo(database);
         var (needed, free) = (source.Length + (source.Length / 10), new DriveInfo(source.DirectoryName!).AvailableFreeSpace);

@@ -1,3 +1,4 @@
+using ActorCluster.Legacy;
 using Akka.Event;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
@@ -27,7 +28,7 @@ internal static class TablesFile
 
         if (isAnyDeclared)
         {
-            TablesCopy.AddChecksums(file, log);
+            UncheckedTables.AddChecksums(file, log);
         }
 
         if (File.Exists(aside))

@@ -19,6 +19,6 @@ internal static class ActionsQuestion
     ];
 
     /// <param name="Term">The member's term before it listed the actions.</param>
-    /// <param name="SagaActions">Their IDs; null from releases that do not tell.</param>
+    /// <param name="SagaActions">Their IDs.</param>
     private sealed record Running(long Term, IReadOnlyCollection<ulong>? SagaActions);
 }

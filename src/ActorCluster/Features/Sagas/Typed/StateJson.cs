@@ -45,7 +45,7 @@ internal sealed class StateJson<TState>(string definition, JsonSerializerOptions
     }
 
     /// <summary>The output of an action.</summary>
-    /// <param name="mayListRemoved">False if a node of an earlier release may read it, which would take the list for a key.</param>
+    /// <param name="mayListRemoved">False for a saga without a baseline, whose outputs have no such list.</param>
     /// <inheritdoc cref="WriteResult" path="/exception"/>
     public string OutputOf(JsonObject before, TState result, bool mayListRemoved)
     {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Legacy;
 
 namespace ActorCluster.Sagas;
 
@@ -8,15 +9,11 @@ namespace ActorCluster.Sagas;
 /// <param name="LostProperty">The path of a stored property that the type no longer has. It may have been removed on purpose.</param>
 internal readonly record struct StoredState(string? Problem, string? LostProperty)
 {
-    /// <summary>Earlier releases began with this the note on a step whose own type could not read its changes.</summary>
-    private const string Unreadable = "the state cannot be read back from JSON";
-
     private static readonly TimeSpan WarnFor = TimeSpan.FromMinutes(10);
 
     public static StoredState Of(SagaState saga, SagaDefinition definition)
     {
-        if (definition.CheckStored is not { } check
-            || saga.History.Any(entry => entry.Error.StartsWith(Unreadable, StringComparison.Ordinal)))
+        if (definition.CheckStored is not { } check || UnreadableStates.WasStoredBy(saga))
         {
             return default;
         }

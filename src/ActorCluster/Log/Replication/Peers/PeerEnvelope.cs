@@ -18,10 +18,10 @@ internal sealed record PeerEnvelope(
     ForwardedCommands? Commands = null,
     RefusedCommands? Refused = null) : IRaftWire
 {
-    /// <summary>The sender's time of day, for <see cref="ClusterClock"/>; earlier releases do not send it.</summary>
+    /// <summary>The sender's time of day, for <see cref="ClusterClock"/>.</summary>
     public long? UnixMs { get; init; }
 
-    /// <summary>The length of the sender's tick; earlier releases do not send it.</summary>
+    /// <summary>The length of the sender's tick.</summary>
     public TimeSpan? Tick { get; init; }
 
     /// <summary>A part of a large envelope. See <see cref="BulkLane"/>.</summary>
@@ -74,7 +74,7 @@ internal sealed record EnvelopePiece(long Number, int Offset, int TotalBytes, IR
 /// <summary>Commands of a node's clients for the leader of a term. They may be appended only in that term.</summary>
 internal sealed record ForwardedCommands(Term Term, IReadOnlyList<ForwardedCommand> Commands)
 {
-    /// <summary>Whether later commands that are not bulk may overtake these. Earlier releases ignore it.</summary>
+    /// <summary>Whether later commands that are not bulk may overtake these.</summary>
     public bool IsBulk { get; init; }
 }
 

@@ -1,9 +1,10 @@
+using ActorCluster.ReadModels;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.Legacy;
 
 /// <summary>
-/// Shows that a file's checksums are current. During an upgrade, 0.6.0 can get such a file, and changes rows without their checksums.
+/// Shows that a file's checksums are current. Release 0.6.0 may have got such a file, and changed rows without their checksums.
 /// The mark looks like the controls of an undeclared read model, so that release deletes it first.
 /// </summary>
 internal static class ChecksumMark
