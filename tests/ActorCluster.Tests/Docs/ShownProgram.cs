@@ -17,13 +17,14 @@ internal sealed class ShownProgram : IAsyncDisposable
         "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
     ];
 
-    /// <summary>
-    /// Each example has a class Program. A project sees System.Linq.Async through a reference assembly that hides its copy of LINQ.
-    /// </summary>
+    /// <summary>Each example has a class Program. The packages hide the other libraries from a project's compiler.</summary>
+    private static readonly string[] Hidden =
+        ["ActorCluster.Shop", "ActorCluster.Wallet", "LanguageExt.Core", "System.Interactive.Async", "System.Linq.Async"];
+
     private static readonly MetadataReference[] Libraries =
     [
         .. from library in ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-           where Path.GetFileName(library) is not ("ActorCluster.Shop.dll" or "ActorCluster.Wallet.dll" or "System.Linq.Async.dll")
+           where !Hidden.Contains(Path.GetFileNameWithoutExtension(library))
            select MetadataReference.CreateFromFile(library),
     ];
 

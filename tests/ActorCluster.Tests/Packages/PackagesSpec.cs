@@ -91,6 +91,37 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
         Assert.Equal("2\r\n", await node.RunAsync("publish", "orders", "43"));
     }
 
+    [TheoryNeeding("git")]
+    [InlineData("ActorCluster", "", "System.Linq")]
+    [InlineData("ActorCluster.AkkaPlugins", "", "System.Linq")]
+    [InlineData("ActorCluster", """<PackageReference Include="LanguageExt.Core" Version="4.4.9" />""", "LanguageExt.Core")]
+    [InlineData("ActorCluster", """<PackageReference Include="Akka.Persistence.Sql" Version="1.5.73" />""", "LanguageExt.Core")]
+    public async Task An_application_on_the_SQL_journal_sees_LanguageExt_only_if_it_asks(string package, string other, string ownerOfZip)
+    {
+        await packed.PackOnceAsync();
+        var name = $"linq{Guid.NewGuid():N}";
+        var app = packed.WriteProject(name, "Microsoft.NET.Sdk.Web", """
+            using System.Linq.Expressions;
+            using ActorCluster.Client;
+            using ActorCluster.Hosting;
+
+            var builder = Host.CreateApplicationBuilder(args);
+            builder.Services.AddActorCluster(options => options.Hocon = "actorcluster.journal.provider = \"SQLite.MS\"");
+            using var host = builder.Build();
+            await host.StartAsync();
+            await host.Services.GetRequiredService<IActorCluster>().Keys.PutAsync("a", "b");
+            await host.StopAsync();
+
+            Expression<Func<int[], object>> zip = numbers => numbers.Zip(numbers);
+            Console.WriteLine($"Zip is from {((MethodCallExpression)zip.Body).Method.Module.Name}");
+            """, packed.ReferenceTo(package), other);
+        await PackedClone.CompileAsync(app, "build", "--nologo", "-v", "quiet");
+
+        var output = await PackedClone.RunAsync(app, "dotnet", [$"bin/Debug/net10.0/{name}.dll", .. Docs.ShownProgram.OneNodeOnFreePorts]);
+
+        Assert.Contains($"Zip is from {ownerOfZip}.dll", output, StringComparison.Ordinal);
+    }
+
     [FactNeeding("git")]
     public async Task A_debugger_finds_the_sources_where_they_are_hosted_or_in_the_symbols()
     {
