@@ -16,20 +16,39 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Formats;
 
-/// <summary>The data folder and the backup that 0.6.0 has written: see record-platform in ActorCluster.Tests/Formats.</summary>
-public sealed class EarlierPlatformTests
+/// <summary>The data folders and backups that 0.6.0 and 0.7.0 have written: see record-platform in ActorCluster.Tests/Formats.</summary>
+public sealed class EarlierPlatformTests : IDisposable
 {
+    /// <summary>The first recording with blocked workflows, transactions, compressed batches and further tenants.</summary>
+    private const int Release07 = 9;
+
     private static readonly string[] Places = ["snapshot", "log"];
 
+    private readonly string _recorded = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
+
+    public enum Source
+    {
+        Folder,
+        Backup,
+        ScheduledBackup,
+    }
+
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task The_data_of_all_spaces_is_there_and_its_work_goes_on(bool fromBackup) => await RunAsync(fromBackup, "");
+    [InlineData(8, Source.Folder)]
+    [InlineData(8, Source.Backup)]
+    [InlineData(9, Source.Folder)]
+    [InlineData(9, Source.Backup)]
+    [InlineData(9, Source.ScheduledBackup)]
+    public Task The_data_of_all_spaces_is_there_and_its_work_goes_on(int recording, Source source) => RunAsync(recording, source, "");
 
-    [Fact, Long]
-    public Task The_same_holds_on_Akka_Persistence_Sql() => RunAsync(fromBackup: false, Faults.FaultCluster.SqlJournal);
+    [Theory, Long]
+    [InlineData(8)]
+    [InlineData(9)]
+    public Task The_same_holds_on_Akka_Persistence_Sql(int recording) => RunAsync(recording, Source.Folder, Faults.FaultCluster.SqlJournal);
 
-    private static async Task RunAsync(bool fromBackup, string settings)
+    public void Dispose() => Directory.Delete(_recorded, recursive: true);
+
+    private async Task RunAsync(int recording, Source source, string settings)
     {
         var kafka = $"127.0.0.1:{FreePorts.Take(1)[0]}";
         await using var node = new ServedNode("n1", $$"""
@@ -37,39 +56,72 @@ public sealed class EarlierPlatformTests
             {{settings}}
             actorcluster { cluster-name = spec, members.n1.kafka = "{{kafka}}", workflows.worker-timeout = 3s }
             """);
-        var answers = await UnpackAsync(node.Folder, fromBackup);
-        await node.StartAsync();
+        await UnpackAsync(recording, source, node.Folder);
+        var answers = File.ReadLines(Path.Combine(_recorded, "answers")).Select(line => line.Split(' ', 3)).ToLookup(answer => answer[0]);
+        var workflow = JsonNode.Parse(answers["tenant"].Single(answer => answer[1] == "workflows/log-done")[2])!;
+        await node.StartAsync(time: new RecordedTime((DateTimeOffset)workflow["createdAt"]! + TimeSpan.FromMinutes(2)));
         await node.Node.WhenServing.WaitAsync(ServedNode.Patience);
         await using var listener = await KafkaListener.StartAsync(node.Node);
-        await Task.WhenAll(GoOnAsync(node, "default", answers), GoOnAsync(node, "tenant", answers), ReadOnAsync(kafka));
+
+        await Task.WhenAll(answers.Select(space => CompareAsync(node, space.Key, space)));
+        await Task.WhenAll(GoOnAsync(node, "default", recording), GoOnAsync(node, "tenant", recording), ReadOnAsync(kafka));
+        if (recording >= Release07)
+        {
+            await Task.WhenAll(Places.Select(place => new RecordedProducers(node.Node, kafka, place).GoOnAsync()));
+        }
     }
 
-    /// <returns>The recorded responses.</returns>
-    private static async Task<string[]> UnpackAsync(string data, bool fromBackup)
+    private async Task UnpackAsync(int recording, Source source, string data)
     {
-        var recorded = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
-        ZipFile.ExtractToDirectory(Path.Combine(AppContext.BaseDirectory, "Formats", "platform.zip"), recorded);
-        if (fromBackup)
+        ZipFile.ExtractToDirectory(Path.Combine(AppContext.BaseDirectory, "Formats", $"{recording}", "platform.zip"), _recorded);
+        if (source == Source.Folder)
         {
-            var restore = await CommandLine.RunAsync("snapshot", "restore", Path.Combine(recorded, "platform.backup"), "--data", data);
-            Assert.True(restore.ExitCode == 0, $"{restore}");
-        }
-        else
-        {
-            Directory.Move(Path.Combine(recorded, "n1"), Path.Combine(data, "n1"));
+            Directory.Move(Path.Combine(_recorded, "n1"), Path.Combine(data, "n1"));
+            return;
         }
 
-        var answers = File.ReadAllLines(Path.Combine(recorded, "answers"));
-        Directory.Delete(recorded, recursive: true);
-        return answers;
+        var backup = source == Source.Backup
+            ? Path.Combine(_recorded, "platform.backup")
+            : Directory.GetFiles(Path.Combine(_recorded, "scheduled", "n1"), "*.manifest").Order().Last();
+        var restore = await CommandLine.RunAsync("snapshot", "restore", backup, "--data", data);
+        Assert.True(restore.ExitCode == 0, $"{restore}");
     }
 
-    private static async Task GoOnAsync(ServedNode node, string space, string[] answers)
+    private static async Task CompareAsync(ServedNode node, string space, IEnumerable<string[]> answers)
+    {
+        // This client waits until the space serves.
+        await using var client = new ActorClusterClient(OptionsOf(node, space));
+        await client.Keys.GetAsync("any");
+
+        using var http = HttpOf(node, space);
+        foreach (var answer in answers)
+        {
+            var recorded = JsonNode.Parse(answer[2])!.AsObject();
+            if (answer[1].EndsWith("-hang", StringComparison.Ordinal))
+            {
+                // The wait names the recording's worker until that expires.
+                recorded.Remove("waits");
+            }
+
+            AssertKept($"{space} {answer[1]}", recorded, JsonNode.Parse(await http.GetStringAsync(answer[1])));
+        }
+    }
+
+    private static ActorClusterClientOptions OptionsOf(ServedNode node, string space) =>
+        new() { Endpoints = node.Client, Space = space, RetryFor = ServedNode.Patience };
+
+    private static HttpClient HttpOf(ServedNode node, string space) => new(new SocketsHttpHandler { UseProxy = false })
+    {
+        BaseAddress = new($"http://{node.Http}/v1/"),
+        DefaultRequestHeaders = { { "Accept", "application/json" }, { "actorcluster-space", space } },
+    };
+
+    private static async Task GoOnAsync(ServedNode node, string space, int recording)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services
-            .AddActorClusterClient(new ActorClusterClientOptions { Endpoints = node.Client, Space = space, RetryFor = ServedNode.Patience })
-            .AddWorkflows(tasks => RecordedWorkflows.AddTo(tasks, isRecording: false));
+            .AddActorClusterClient(OptionsOf(node, space))
+            .AddWorkflows(tasks => RecordedWorkflows.AddTo(tasks, isRecording: false, isChanged: _ => false));
         using var host = builder.Build();
         var cluster = host.Services.GetRequiredService<IActorCluster>();
         foreach (var place in Places)
@@ -77,19 +129,17 @@ public sealed class EarlierPlatformTests
             Assert.Equal(space, $"{(await cluster.Keys.GetAsync(place))?.Value}".Trim('"'));
         }
 
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { BaseAddress = new($"http://{node.Http}/v1/") };
-        http.DefaultRequestHeaders.Accept.ParseAdd("application/json");
-        http.DefaultRequestHeaders.Add("actorcluster-space", space);
-        foreach (var answer in answers.Select(line => line.Split(' ', 3)).Where(answer => answer[0] == space))
-        {
-            AssertKept($"{space} {answer[1]}", JsonNode.Parse(answer[2]), JsonNode.Parse(await http.GetStringAsync(answer[1])));
-        }
-
+        using var http = HttpOf(node, space);
         await host.StartAsync();
         var client = host.Services.GetRequiredService<DurableTaskClient>();
         foreach (var place in Places)
         {
             await FinishWorkflowsAsync(client, http, place);
+            if (recording >= Release07)
+            {
+                Assert.Equal("ab", await client.OutputOfAsync<string>($"{place}-blocked"));
+                await CompactOnAsync(cluster, $"compacted-{place}");
+            }
         }
 
         Assert.Equal("a3", await client.RunAsync<string>("flow", "count"));
@@ -113,6 +163,15 @@ public sealed class EarlierPlatformTests
 
         Assert.Equal("aab", await client.OutputOfAsync<string>($"{place}-parent"));
         Assert.Equal("aretry", await client.OutputOfAsync<string>($"{place}-stuck"));
+    }
+
+    /// <summary>The topic has "cake" at offset 2, "tea" at 4 and a tombstone at 5.</summary>
+    private static async Task CompactOnAsync(IActorCluster cluster, string topic)
+    {
+        await cluster.Topics.PublishAsync(topic, NewEvent.Of("", "tea", 6));
+        await Eventually.HoldsAsync(
+            "the new event replaces the recorded one",
+            async () => await cluster.Topics.ReadAsync(topic).Select(each => each.Offset).ToListAsync() is [2, 5, 6]);
     }
 
     /// <summary>The group has read the first record of each partition.</summary>
@@ -151,5 +210,13 @@ public sealed class EarlierPlatformTests
         {
             Assert.True(JsonNode.DeepEquals(recorded, current), $"{path} was {recorded?.ToJsonString()}, and is {current?.ToJsonString()}");
         }
+    }
+
+    /// <summary>Starts soon after the recording. By today's date, its timers, transactions and tombstones would have expired.</summary>
+    private sealed class RecordedTime(DateTimeOffset start) : TimeProvider
+    {
+        private readonly long _startTimestamp = System.GetTimestamp();
+
+        public override DateTimeOffset GetUtcNow() => start + GetElapsedTime(_startTimestamp);
     }
 }

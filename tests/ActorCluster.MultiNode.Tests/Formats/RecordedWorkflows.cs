@@ -10,9 +10,11 @@ internal static class RecordedWorkflows
 
     /// <param name="tasks">The worker's registry.</param>
     /// <param name="isRecording">Whether the activity "hang" never ends, "break" throws, and "absent" has no worker.</param>
-    public static void AddTo(DurableTaskRegistry tasks, bool isRecording)
+    /// <param name="isChanged">Whether the instance with this ID gets code that does not match its history.</param>
+    public static void AddTo(DurableTaskRegistry tasks, bool isRecording, Func<string, bool> isChanged)
     {
-        tasks.AddOrchestratorFunc<string, string>("flow", RunAsync);
+        tasks.AddOrchestratorFunc<string, string>("flow", (context, step) =>
+            isChanged(context.InstanceId) ? context.CallActivityAsync<string>("other") : RunAsync(context, step));
         tasks.AddActivityFunc("first", _ => "a");
         tasks.AddActivityFunc("hang", _ => isRecording ? new TaskCompletionSource<string>().Task : Task.FromResult("b"));
         tasks.AddActivityFunc<string>("break", _ => isRecording ? throw new IOException("broken") : Task.FromResult("b"));
@@ -29,7 +31,7 @@ internal static class RecordedWorkflows
         return first + step switch
         {
             "done" => "b",
-            "event" => await context.WaitForExternalEvent<string>("go"),
+            "event" or "blocked" => await context.WaitForExternalEvent<string>("go"),
             "timer" => await context.WaitForExternalEvent<string>("go", TimeSpan.FromDays(36_500)),
             "parent" => await context.CallSubOrchestratorAsync<string>(
                 "flow", "event", new SubOrchestrationOptions { InstanceId = $"{context.InstanceId}-child" }),
