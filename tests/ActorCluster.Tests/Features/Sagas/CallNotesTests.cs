@@ -26,6 +26,19 @@ public sealed class CallNotesTests : IDisposable
     }
 
     [Fact]
+    public void A_call_that_ends_after_the_stop_removes_its_note_and_leaves_the_file_closed()
+    {
+        var notes = Open();
+        var slot = notes.Add(1);
+        notes.Close();
+
+        notes.Remove(slot);
+
+        using var exclusive = File.Open(_file, FileMode.Open, FileAccess.Read, FileShare.None);
+        Assert.Equal(0, exclusive.ReadByte());
+    }
+
+    [Fact]
     public void A_note_expires_after_a_day()
     {
         var slot = Open().Add(1);

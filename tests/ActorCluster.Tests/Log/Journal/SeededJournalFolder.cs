@@ -20,6 +20,9 @@ internal sealed class SeededJournalFolder(string path) : IJournalFolder
     /// <summary>A planted bug: flushes of segments do nothing.</summary>
     public bool SkipsFlushes { get; set; }
 
+    /// <summary>The file that another program has open, on Windows.</summary>
+    public string? Held { get; set; }
+
     public long BytesWritten { get; private set; }
 
     public int Flushes { get; private set; }
@@ -47,12 +50,14 @@ internal sealed class SeededJournalFolder(string path) : IJournalFolder
     public bool Rename(string from, string to)
     {
         Count();
+        SharingViolation.ThrowIf(from == Held);
         return _files.Remove(from, out var file) && _files.TryAdd(to, file);
     }
 
     public void Delete(string name)
     {
         Count();
+        SharingViolation.ThrowIf(name == Held);
         _files.Remove(name);
     }
 

@@ -235,6 +235,7 @@ public sealed class SegmentLogTests
         var (confirmed, deleted) = (0, 0);
         for (var life = 0; life < 20; life++)
         {
+            folder.Held = null;
             folder.ChangesUntilFailure = random.Next(random.Next(80));
             try
             {
@@ -271,6 +272,11 @@ public sealed class SegmentLogTests
                     break;
                 case 1:
                     log.Seal(log.Find(confirmed)?.Segment ?? 0);
+                    break;
+                case 2:
+                    folder.Held = folder.Names().LastOrDefault();
+                    log.Seal(log.Find(confirmed)?.Segment ?? 0);
+                    folder.Held = null;
                     break;
                 default:
                     byte[][] messages = [.. Enumerable.Range(0, random.Next(1, 4)).Select(_ => new byte[random.Next(random.Next(5000))])];

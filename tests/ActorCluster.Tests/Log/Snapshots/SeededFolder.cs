@@ -19,6 +19,9 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
     /// <summary>Reads a journal's file by its path; null if those files are in this folder.</summary>
     public Func<string, byte[]>? ReadSegment { get; set; }
 
+    /// <summary>The file that another program has open, on Windows.</summary>
+    public string? Held { get; set; }
+
     public bool IsFull { get; set; }
 
     public ISnapshotFolder Beside(string path, ActorCluster.Storage.StoreFolder? stores) =>
@@ -63,7 +66,11 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
         _files[file] = link;
     }
 
-    public void Delete(string file) => _files.Remove(file);
+    public void Delete(string file)
+    {
+        SharingViolation.ThrowIf(file == Held);
+        _files.Remove(file);
+    }
 
     /// <summary>Flips a bit of a file, makes a sector unreadable, truncates it or deletes it, and says which.</summary>
     public string Damage(string file, Random random)
