@@ -59,7 +59,7 @@ internal sealed class OrdersDemo(int orders, ClusterProcesses cluster, ClusterCa
         finally
         {
             foreach (var service in services) await service.DisposeAsync();
-            Directory.Delete(folder, recursive: true);
+            DiskNames.DeleteFolder(folder);
         }
     }
 

@@ -152,7 +152,7 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
             OwnerOnly.CreateFolder(DataDirectory);
             var probe = Path.Combine(DataDirectory, $".probe-{Environment.ProcessId}");
             File.WriteAllBytes(probe, []);
-            File.Delete(probe);
+            DiskNames.Delete(probe);
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -127,10 +127,10 @@ public sealed class ClusterProcesses : IAsyncDisposable
             throw new StartRefusedException([.. used.Select(folder => $"{folder} cannot be deleted: another process runs this node; stop it first")]);
         }
 
-        folders.ForEach(folder => Directory.Delete(folder.Path, recursive: true));
+        folders.ForEach(folder => DiskNames.DeleteFolder(folder.Path));
         var backup = Path.Combine(layout.DataDirectory, Backups.BackupFile.RestoreName);
-        File.Delete(backup);
-        File.Delete(backup + Backups.BackupFile.PartSuffix);
+        DiskNames.Delete(backup);
+        DiskNames.Delete(backup + Backups.BackupFile.PartSuffix);
     }
 
     private NodeChild StartChild(RunningNode node)

@@ -62,7 +62,7 @@ public static class NodesFile
             json.WriteEndObject();
         }
 
-        File.Move(temporary, path, overwrite: true);
+        DiskNames.Move(temporary, path, overwrite: true);
     }
 
     private static string Text(JsonElement node, string property) => node.GetProperty(property).GetString() ?? throw new JsonException($"A node has no {property}.");

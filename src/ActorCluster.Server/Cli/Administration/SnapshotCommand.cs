@@ -56,7 +56,7 @@ internal static class SnapshotCommand
         if (replacing.Missing.Count > 0 && File.Exists(path) && MayHoldMissingSpace())
         {
             var kept = $"{path}.{File.GetLastWriteTimeUtc(path):yyyyMMdd'T'HHmmssfff'Z'}";
-            File.Move(path, kept);
+            DiskNames.Move(path, kept);
             Stdio.Error.WriteLine($"warning: the earlier backup may have a space that this one lacks, and is kept as {kept}");
         }
 
@@ -217,13 +217,13 @@ internal static class SnapshotCommand
 
             var backup = RestoreSource.Of(new BackupFile(part));
             KeepIfLastCopy(path, backup.Spaces);
-            File.Move(part, path, overwrite: true);
+            DiskNames.Move(part, path, overwrite: true);
             FlushName(path);
             return backup;
         }
         finally
         {
-            File.Delete(part);
+            DiskNames.Delete(part);
         }
     }
 

@@ -53,7 +53,7 @@ internal sealed class CapDemo(ClusterProcesses cluster, IReadOnlyDictionary<stri
                 client.Dispose();
             }
 
-            Directory.Delete(folder, recursive: true);
+            DiskNames.DeleteFolder(folder);
         }
     }
 

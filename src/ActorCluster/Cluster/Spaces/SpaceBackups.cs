@@ -54,7 +54,7 @@ internal sealed class SpaceBackups(NodeSettings settings, SeedFiles seeds)
         var path = BackupRestore.PathOf(replica);
         if (space.Layout.Stage != SpaceStage.Restoring)
         {
-            File.Delete(path);
+            DiskNames.Delete(path);
         }
         else if (!File.Exists(path))
         {
@@ -123,8 +123,8 @@ internal sealed class SpaceBackups(NodeSettings settings, SeedFiles seeds)
             file.FlushToDisk();
         }
 
-        File.Move(bump > 0 ? bumped : plain, path);
-        File.Delete(plain);
+        DiskNames.Move(bump > 0 ? bumped : plain, path);
+        DiskNames.Delete(plain);
     }
 
     /// <summary>Checks the node's backup and finds the pieces in it, once for all spaces.</summary>

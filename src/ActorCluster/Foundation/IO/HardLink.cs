@@ -16,17 +16,18 @@ internal static class HardLink
         var part = $"{name}.part";
         try
         {
-            using (FileStream source = File.Open(existing, FileMode.Open, FileAccess.Read, FileShare.ReadWrite), copy = File.Create(part))
+            using (var source = File.Open(existing, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete))
+            using (var copy = File.Create(part))
             {
                 source.CopyTo(copy);
                 copy.FlushToDisk();
             }
 
-            File.Move(part, name, overwrite: true);
+            DiskNames.Move(part, name, overwrite: true);
         }
         finally
         {
-            File.Delete(part);
+            DiskNames.Delete(part);
         }
     }
 

@@ -59,7 +59,7 @@ public sealed class OfflineDataDirectory : IDisposable
         }
 
         OwnerOnly.CreateFolder(aside);
-        entries.ForEach(entry => Directory.Move(entry, Path.Combine(aside, Path.GetFileName(entry))));
+        entries.ForEach(entry => DiskNames.MoveFolder(entry, Path.Combine(aside, Path.GetFileName(entry))));
         return aside;
     }
 

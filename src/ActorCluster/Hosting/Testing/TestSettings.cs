@@ -31,5 +31,5 @@ internal sealed class TestSettings : IDisposable
         return confined;
     }
 
-    public void Dispose() => _folder.Delete(recursive: true);
+    public void Dispose() => DiskNames.DeleteFolder(_folder.FullName);
 }

@@ -53,7 +53,7 @@ internal sealed class RestoredRegisters(string folder)
         }
     }
 
-    public void Delete() => File.Delete(_path);
+    public void Delete() => DiskNames.Delete(_path);
 
     private static void Write(BinaryWriter writer, PaxosEvent journalEvent)
     {

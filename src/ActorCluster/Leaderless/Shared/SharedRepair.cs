@@ -14,13 +14,13 @@ internal static class SharedRepair
         }
 
         // SQLite discards a write-ahead log that has no database, so a crash between the two moves is harmless.
-        File.Move(parts.File, parts.DamagedFile, overwrite: true);
+        DiskNames.Move(parts.File, parts.DamagedFile, overwrite: true);
         if (DiskPath.Exists($"{parts.File}-wal"))
         {
-            File.Move($"{parts.File}-wal", $"{parts.DamagedFile}-wal", overwrite: true);
+            DiskNames.Move($"{parts.File}-wal", $"{parts.DamagedFile}-wal", overwrite: true);
         }
 
-        File.Delete($"{parts.File}-shm");
+        DiskNames.Delete($"{parts.File}-shm");
         DiskFlush.FlushFolder(parts.Settings.DataDirectory);
         return true;
     }

@@ -29,7 +29,7 @@ internal sealed class DiskFolder(string path) : ISnapshotFolder
     public void Rename(string from, string to)
     {
         var isNew = !DiskPath.Exists(At(to));
-        File.Move(At(from), At(to), overwrite: true);
+        FileReplacement.Run(At(from), At(to));
         try
         {
             FlushFolder(path);

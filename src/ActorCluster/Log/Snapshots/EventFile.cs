@@ -90,8 +90,10 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
             using var own = folder.Open(Name);
             return Fill(bytes, position, own);
         }
-        catch (IOException cause) when (cause is FileNotFoundException or DirectoryNotFoundException)
+        catch (Exception cause) when (
+            cause is FileNotFoundException or DirectoryNotFoundException || (DiskNames.IsInUse(cause) && _open is not null))
         {
+            // On some of Windows' file systems, a deleted file keeps its name until it is closed, but cannot be opened again.
             lock (_gate)
             {
                 return Fill(bytes, position, _open ?? throw Damaged("is missing"));

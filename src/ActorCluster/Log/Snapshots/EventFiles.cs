@@ -62,10 +62,7 @@ internal sealed class EventFiles(ISnapshotFolder folder)
             unused.ExceptWith((EventManifest.Read(snapshot, folder) ?? []).Select(file => file.Name));
         }
 
-        foreach (var name in unused)
-        {
-            folder.Delete(name);
-        }
+        folder.DeleteAll(unused);
     }
 
     private IEnumerable<string> Names(string suffix) => folder.Names().Where(name => name.EndsWith(suffix, StringComparison.Ordinal));

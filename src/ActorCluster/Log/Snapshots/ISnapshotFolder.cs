@@ -35,4 +35,26 @@ internal interface ISnapshotFolder
 
     /// <summary>Deletes a file, if it is there.</summary>
     void Delete(string name);
+
+    /// <summary>Deletes files. If another program holds one, the others are deleted before the failure is thrown.</summary>
+    void DeleteAll(IEnumerable<string> names)
+    {
+        Exception? held = null;
+        foreach (var name in names)
+        {
+            try
+            {
+                Delete(name);
+            }
+            catch (Exception cause) when (DiskNames.IsInUse(cause))
+            {
+                held ??= cause;
+            }
+        }
+
+        if (held is not null)
+        {
+            throw new IOException(held.Message, held);
+        }
+    }
 }

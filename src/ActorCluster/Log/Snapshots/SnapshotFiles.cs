@@ -138,24 +138,17 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         }
 
         var oldest = Math.Min(whole[^Kept].Last.Index.Value, held.Last.Index.Value);
-        foreach (var name in folder.Names().Where(name => name.Contains(Suffix, StringComparison.Ordinal)))
+        folder.DeleteAll(folder.Names().Where(name => name.Contains(Suffix, StringComparison.Ordinal) && IsOld(name)));
+
+        bool IsOld(string name)
         {
             var named = name.EndsWith(PartSuffix, StringComparison.Ordinal) ? name[..name.IndexOf(Suffix, StringComparison.Ordinal)] + Suffix : name;
-            if (Parse(named) is { } id && id.Last.Index.Value < oldest)
-            {
-                folder.Delete(name);
-            }
+            return Parse(named) is { } id && id.Last.Index.Value < oldest;
         }
     }
 
     /// <summary>Deletes the parts that an earlier process has left.</summary>
-    public void ForgetParts()
-    {
-        foreach (var name in folder.Names().Where(name => name.EndsWith(PartSuffix, StringComparison.Ordinal)))
-        {
-            folder.Delete(name);
-        }
-    }
+    public void ForgetParts() => folder.DeleteAll(folder.Names().Where(name => name.EndsWith(PartSuffix, StringComparison.Ordinal)));
 
     private static string NameOf(SnapshotId id) => $"{id.Last.Index}-{id.Last.Term}{Suffix}";
 

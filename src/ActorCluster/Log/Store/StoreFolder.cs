@@ -129,7 +129,7 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         {
             if (Directory.Exists(folder))
             {
-                Directory.Delete(folder, recursive: true);
+                DiskNames.DeleteFolder(folder);
             }
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)

@@ -33,15 +33,12 @@ public sealed class HeldSegmentTests : IDisposable
     }
 
     [Fact]
-    public void The_segment_is_shared_only_once_it_has_its_final_name()
+    public void The_segment_is_not_shared_because_a_restart_could_append_to_it()
     {
-        var id = _log.Find(1)!.Value.Segment;
-        Assert.Null(_log.Seal(id));
+        Assert.Null(_log.Seal(_log.Find(1)!.Value.Segment));
         Append(3, "three");
 
-        _folder.Held = null;
-
-        Assert.Equal(Segment.SealedSuffix, _log.Seal(id)?.Suffix);
+        Assert.NotNull(_log.Seal(_log.Find(3)!.Value.Segment));
     }
 
     [Theory]

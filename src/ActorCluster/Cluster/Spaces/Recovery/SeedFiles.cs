@@ -56,7 +56,7 @@ internal sealed class SeedFiles
                     await write(piece);
                 }
             });
-            File.Move(part, path);
+            DiskNames.Move(part, path);
         }
         catch (RelayException cause)
         {
@@ -65,7 +65,7 @@ internal sealed class SeedFiles
         }
         finally
         {
-            File.Delete(part);
+            DiskNames.Delete(part);
         }
     }
 
@@ -109,7 +109,7 @@ internal sealed class SeedFiles
             var needed = plan.Spaces.Select(space => space.Seed).OfType<SpaceSeed>().Select(seed => FolderOf(seed.Id));
             foreach (var folder in folders.Except(needed))
             {
-                Directory.Delete(folder, recursive: true);
+                DiskNames.DeleteFolder(folder);
             }
         }
 
@@ -131,7 +131,7 @@ internal sealed class SeedFiles
         public async Task ReplaceAsync(Func<Func<ReadOnlyMemory<byte>, Task>, Task> produce)
         {
             await files.WriteAsync(FilePath + BackupFile.PartSuffix, produce);
-            File.Move(FilePath + BackupFile.PartSuffix, FilePath, overwrite: true);
+            DiskNames.Move(FilePath + BackupFile.PartSuffix, FilePath, overwrite: true);
         }
 
         /// <summary>Checks the file, raises its revision, and makes it survive a power cut.</summary>

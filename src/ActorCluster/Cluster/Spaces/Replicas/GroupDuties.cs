@@ -56,7 +56,7 @@ internal sealed class GroupDuties(NodeSpaces spaces, HostedSpace hosted, Replica
         if (_hasBackup && hosted.Space.Layout.Stage != SpaceStage.Restoring)
         {
             // An erasure would not reach this copy.
-            File.Delete(Backups.BackupRestore.PathOf(replica.Settings));
+            DiskNames.Delete(Backups.BackupRestore.PathOf(replica.Settings));
             _hasBackup = false;
         }
 

@@ -56,7 +56,7 @@ internal sealed class ReplicaDisposal(Replica root)
         }
         else if (folder != folder.AsDeleted && await MayBeLastCopyAsync(folder, plan))
         {
-            Directory.Move(folder.Path, folder.AsPutAside.Path);
+            DiskNames.MoveFolder(folder.Path, folder.AsPutAside.Path);
             await CompleteAsync(folder.AsPutAside);
         }
         else
@@ -102,7 +102,7 @@ internal sealed class ReplicaDisposal(Replica root)
     {
         if (folder != folder.AsDeleted)
         {
-            Directory.Move(folder.Path, folder.AsDeleted.Path);
+            DiskNames.MoveFolder(folder.Path, folder.AsDeleted.Path);
         }
 
         await ReplicaJournal.EraseAsync(root.System, folder);
@@ -113,7 +113,7 @@ internal sealed class ReplicaDisposal(Replica root)
             throw new IOException($"the journal cannot drop the events of {folder.PersistenceId} now");
         }
 
-        Directory.Delete(folder.AsDeleted.Path, recursive: true);
+        DiskNames.DeleteFolder(folder.AsDeleted.Path);
         root.System.Log.Info("{0} is deleted: this node no longer holds that replica.", folder.Path);
     }
 }

@@ -76,7 +76,7 @@ internal sealed record ReplicaFolder(string Path)
     {
         if (IsAsleep)
         {
-            File.Delete(SleepMark);
+            DiskNames.Delete(SleepMark);
         }
     }
 

@@ -55,7 +55,7 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
             });
         var path = DataDirectory.JournalFile(folder.Path);
         var part = $"{path}.part";
-        File.Delete($"{part}-wal");
+        DiskNames.Delete($"{part}-wal");
         OwnerOnly.OpenFile(part, FileMode.Create).Dispose();
         var settings = new Microsoft.Data.Sqlite.SqliteConnectionStringBuilder { DataSource = part };
         using (var file = new SqliteJournalFile(settings.ConnectionString, flush: null))
@@ -69,7 +69,7 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
             throw new IOException($"{part} could not be completed: is its disk full?");
         }
 
-        File.Move(part, path);
+        DiskNames.Move(part, path);
     }
 
     private sealed class Reader(string persistenceId, TaskCompletionSource<ReplicaJournal> read) : UntypedPersistentActor

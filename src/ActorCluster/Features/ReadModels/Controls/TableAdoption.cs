@@ -128,7 +128,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, I
 
             // A write-ahead log of the lost file must not be applied to this one.
             SqliteDatabase.DeleteFiles(databaseFile);
-            File.Move(scratch, databaseFile);
+            DiskNames.Move(scratch, databaseFile);
             return null;
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
@@ -137,7 +137,7 @@ internal sealed class TableAdoption(ReadModelParts parts, string databaseFile, I
         }
         finally
         {
-            File.Delete(scratch);
+            DiskNames.Delete(scratch);
         }
     }
 

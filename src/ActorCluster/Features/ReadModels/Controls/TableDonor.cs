@@ -27,10 +27,9 @@ internal sealed class TableDonor : IDisposable
     {
         _databaseFile = databaseFile;
         _copies = new(time);
-        SqliteDatabase.DeleteFiles(Scratch);
+        var leftOver = Directory.GetFiles(Path.GetDirectoryName(databaseFile)!, $"{Path.GetFileName(databaseFile)}*.outgoing*");
+        Array.ForEach(leftOver, DiskNames.Delete);
     }
-
-    private string Scratch => $"{_databaseFile}.outgoing";
 
     /// <exception cref="IOException">The transfer has failed.</exception>
     public byte[] Read(PieceRequest request)
@@ -62,14 +61,16 @@ internal sealed class TableDonor : IDisposable
             return new(null, "it has no tables yet");
         }
 
+        // On some of Windows' file systems, an earlier copy keeps its name until it is closed.
+        var scratch = $"{_databaseFile}.{Guid.NewGuid():N}.outgoing";
         try
         {
-            if (!TablesCopy.Make(_databaseFile, Scratch) || SqliteDamage.IsConfirmed(Scratch))
+            if (!TablesCopy.Make(_databaseFile, scratch) || SqliteDamage.IsConfirmed(scratch))
             {
                 return new(null, $"its {Path.GetFileName(_databaseFile)} is damaged");
             }
 
-            return new(new FileStream(Scratch, FileMode.Open, FileAccess.Read, FileShare.Delete), null);
+            return new(new FileStream(scratch, FileMode.Open, FileAccess.Read, FileShare.Delete), null);
         }
         catch (Exception cause) when (cause is SqliteException or IOException or UnauthorizedAccessException)
         {
@@ -77,7 +78,7 @@ internal sealed class TableDonor : IDisposable
         }
         finally
         {
-            SqliteDatabase.DeleteFiles(Scratch);
+            SqliteDatabase.DeleteFiles(scratch);
         }
     }
 

@@ -135,7 +135,7 @@ internal sealed partial class SqliteDatabase(string file, IReadOnlyList<IReadMod
     /// <summary>The file in which a read model is rebuilt.</summary>
     public static string NextFile(string live, string model) => $"{live}.{Digest.Short(model)}.next";
 
-    public static void DeleteFiles(string database) => Array.ForEach([$"{database}-wal", $"{database}-shm", database], File.Delete);
+    public static void DeleteFiles(string database) => Array.ForEach([$"{database}-wal", $"{database}-shm", database], DiskNames.Delete);
 
     public override void Dispose()
     {

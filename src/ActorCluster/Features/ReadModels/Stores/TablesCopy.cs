@@ -31,7 +31,8 @@ internal static class TablesCopy
     public static void RequireRoom(string database)
     {
         var source = new FileInfo(database);
-        var (needed, free) = (source.Length + (source.Length / 10), new DriveInfo(source.DirectoryName!).AvailableFreeSpace);
+        var needed = source.Length + (source.Length / 10);
+        var free = DiskSpace.Of(source.DirectoryName!)?.FreeBytes;
         if (free < needed)
         {
             throw new IOException($"it has no room for a copy: it needs {needed} bytes, and {free} are free");

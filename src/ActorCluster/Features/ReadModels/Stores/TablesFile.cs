@@ -75,7 +75,7 @@ internal static class TablesFile
         {
             SqliteDatabase.DeleteFiles(part); // That of a killed node takes room.
             TablesCopy.Make(file, part);
-            File.Move(part, copy);
+            DiskNames.Move(part, copy);
         }
         finally
         {
@@ -99,10 +99,10 @@ internal static class TablesFile
         SqliteDatabase.DeleteFiles(to);
         foreach (var suffix in new[] { "-wal", "" }.Where(suffix => File.Exists(from + suffix)))
         {
-            File.Move(from + suffix, to + suffix);
+            DiskNames.Move(from + suffix, to + suffix);
         }
 
-        File.Delete($"{from}-shm");
+        DiskNames.Delete($"{from}-shm");
     }
 
     /// <summary>Takes the file away if it is empty or damaged.</summary>

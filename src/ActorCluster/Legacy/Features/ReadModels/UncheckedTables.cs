@@ -49,6 +49,6 @@ internal static class UncheckedTables
             throw new IOException("another program has it open");
         }
 
-        File.Move(part, file, overwrite: true);
+        DiskNames.Move(part, file, overwrite: true);
     }
 }

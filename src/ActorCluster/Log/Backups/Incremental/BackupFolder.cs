@@ -58,8 +58,8 @@ internal sealed class BackupFolder(string path)
             var lastCopies = lacked.Select(space => older.Find(each => !MissingIn(each).Contains(space))).ToList();
             foreach (var expired in older.Skip(keep - 1).Where(each => !lastCopies.Contains(each)))
             {
-                File.Delete(expired);
-                File.Delete(MissingListOf(expired));
+                DiskNames.Delete(expired);
+                DiskNames.Delete(MissingListOf(expired));
             }
         }
         finally
@@ -76,7 +76,7 @@ internal sealed class BackupFolder(string path)
 
     private static void NoteMissing(string manifest, string[] spaces)
     {
-        File.Delete(MissingListOf(manifest));
+        DiskNames.Delete(MissingListOf(manifest));
         if (spaces.Length > 0)
         {
             using var list = OwnerOnly.OpenFile(MissingListOf(manifest), FileMode.Create);

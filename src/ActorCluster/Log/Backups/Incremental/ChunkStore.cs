@@ -16,7 +16,7 @@ internal sealed class ChunkStore(string backupFolder)
             file.FlushToDisk();
         }
 
-        File.Move(path + BackupFile.PartSuffix, path, overwrite: true);
+        DiskNames.Move(path + BackupFile.PartSuffix, path, overwrite: true);
     }
 
     /// <summary>Returns the chunk's name. An existing chunk is compared, so damage does not pass into a new backup.</summary>
@@ -46,7 +46,7 @@ internal sealed class ChunkStore(string backupFolder)
     {
         foreach (var path in Directory.GetFiles(Folder).Where(path => !names.Contains(Path.GetFileName(path))))
         {
-            File.Delete(path);
+            DiskNames.Delete(path);
         }
     }
 

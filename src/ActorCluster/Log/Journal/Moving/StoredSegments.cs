@@ -55,7 +55,7 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
                 log.FlushMark();
             }
 
-            Directory.Move(part.Path, folder.Path);
+            DiskNames.MoveFolder(part.Path, folder.Path);
             DiskFlush.FlushFolder(folder.Parent);
             PlaceMark(folder);
         }
@@ -79,7 +79,7 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
             folder.Delete(JournalMark.Name);
             if (DiskPath.Exists(folder.Path))
             {
-                Directory.Move(folder.Path, ClearPart(folder));
+                DiskNames.MoveFolder(folder.Path, ClearPart(folder));
                 DiskFlush.FlushFolder(folder.Parent);
             }
 
@@ -139,7 +139,7 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
         var inside = Path.Combine(folder.Path, JournalMark.Name);
         if (File.Exists(inside) && !DiskPath.Exists(folder.MarkPath))
         {
-            File.Move(inside, folder.MarkPath);
+            DiskNames.Move(inside, folder.MarkPath);
             DiskFlush.FlushFolder(folder.Parent);
         }
     }
@@ -149,7 +149,7 @@ internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal
         var part = folder.Path + Segment.PartSuffix;
         if (Directory.Exists(part))
         {
-            Directory.Delete(part, recursive: true);
+            DiskNames.DeleteFolder(part);
         }
 
         return part;

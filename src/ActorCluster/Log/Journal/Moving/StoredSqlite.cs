@@ -30,7 +30,7 @@ internal sealed class StoredSqlite(string file, SqliteOpenMode mode = SqliteOpen
 
         // The database goes first. Without its write-ahead log, it would be an outdated journal.
         Dispose();
-        File.Move(Place, Place + MovedSuffix, overwrite: true);
+        DiskNames.Move(Place, Place + MovedSuffix, overwrite: true);
         DiskFlush.FlushFolder(Path.GetDirectoryName(Place)!);
         ClearRemains();
     }
@@ -66,7 +66,7 @@ internal sealed class StoredSqlite(string file, SqliteOpenMode mode = SqliteOpen
         if (DiskPath.Exists(file + MovedSuffix))
         {
             string[] suffixes = DiskPath.Exists(file) ? [MovedSuffix] : ["-wal", "-shm", MovedSuffix];
-            Array.ForEach(suffixes, suffix => File.Delete(file + suffix));
+            Array.ForEach(suffixes, suffix => DiskNames.Delete(file + suffix));
             DiskFlush.FlushFolder(Path.GetDirectoryName(file)!);
         }
     }

@@ -46,11 +46,8 @@ internal sealed record DiskJournalFolder(string Path, string MarkPath) : IJourna
             OwnerOnly.CreateFolder(Path);
         }
 
-        if (!DiskPath.Exists(At(name)))
-        {
-            OwnerOnly.OpenFile(At(name), FileMode.CreateNew, Shared).Dispose();
-        }
-
+        // A new file stays open until its writer has it. Otherwise a reader on Windows could take it first, and forbid writes.
+        using var created = DiskPath.Exists(At(name)) ? null : OwnerOnly.OpenFile(At(name), FileMode.CreateNew, Shared);
         DiskFlush.FlushFolder(System.IO.Path.GetDirectoryName(At(name))!);
         if (isSegment)
         {

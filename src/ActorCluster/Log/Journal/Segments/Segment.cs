@@ -138,25 +138,48 @@ internal sealed class Segment(long id, string suffix) : IDisposable
 
     public void Flush() => _file!.Flush();
 
-    /// <summary>The file has its final name and length on the disk when this returns.</summary>
+    /// <summary>
+    /// Puts the file's final length and name on the disk. On Windows, a program that reads the file can prevent the rename. An open
+    /// segment then keeps its name: it is read like any other, but is not linked.
+    /// </summary>
     public void Seal(IJournalFolder folder)
     {
         _file?.Truncate(Length);
         _file?.Flush();
         Dispose();
-        if (Suffix != SealedSuffix && !folder.Rename(Name, $"{id:x16}{SealedSuffix}"))
+        if (Suffix == PartSuffix)
         {
-            // The file was deleted under the running node, whose memory may have the last copy. The node goes on, and warns.
-            ForgetHash();
+            // The next start deletes a part, so its rename cannot wait.
+            DiskNames.RetryWhileInUse(() => Rename(folder));
         }
-
-        Suffix = SealedSuffix;
+        else if (Suffix == OpenSuffix)
+        {
+            try
+            {
+                Rename(folder);
+            }
+            catch (Exception cause) when (DiskNames.IsInUse(cause))
+            {
+                // The suffix tells the caller. Waiting here would delay the log's writes.
+            }
+        }
     }
 
     public void Dispose()
     {
         _file?.Dispose();
         _file = null;
+    }
+
+    private void Rename(IJournalFolder folder)
+    {
+        if (!folder.Rename(Name, $"{id:x16}{SealedSuffix}"))
+        {
+            // The file was deleted under the running node, whose memory may have the last copy. The node goes on, and warns.
+            ForgetHash();
+        }
+
+        Suffix = SealedSuffix;
     }
 
     /// <summary>

@@ -164,7 +164,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     }
 
     /// <summary>Ends the writing of a segment, so that its file can be shared.</summary>
-    /// <returns>Null if the segment is deleted or damaged.</returns>
+    /// <returns>Null if the segment is deleted or damaged, or if another program has it open.</returns>
     public Segment? Seal(long id)
     {
         using var turn = _gate.EnterScope();
@@ -245,6 +245,11 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     /// <summary>Replaces the oldest segment with a copy that lacks its deleted events.</summary>
     private void Rewrite(Segment oldest)
     {
+        if (oldest.Suffix != Segment.SealedSuffix)
+        {
+            throw new IOException($"{oldest.Name} in {folder.Path} cannot be rewritten while another program has it open");
+        }
+
         using var copy = Segment.New(oldest.Number, random, Segment.PartSuffix);
         try
         {
