@@ -13,8 +13,17 @@ public sealed record StateCopy : Query
     /// <summary>A call may give up while the piece of a call that has timed out is still being read.</summary>
     private readonly Lock _gate = new();
     private StateCursor? _cursor;
+    private bool _isAborted;
 
     public bool IsGivenUp { get; set; }
+
+    /// <summary>Releases the files when the replica stops. A further piece fails, because an empty one would mean success.</summary>
+    internal void Abort()
+    {
+        using var reading = _gate.EnterScope();
+        _isAborted = true;
+        _cursor?.Dispose();
+    }
 
     internal DeferredResult Begin(ReplicatedState state)
     {
@@ -25,6 +34,7 @@ public sealed record StateCopy : Query
     private StatePiece Next()
     {
         using var reading = _gate.EnterScope();
+        ObjectDisposedException.ThrowIf(_isAborted, this);
         List<ReadOnlyMemory<byte>> blocks = [];
         for (var bytes = 0; !IsGivenUp && bytes < PieceBytes && _cursor?.Next() is { } block;)
         {

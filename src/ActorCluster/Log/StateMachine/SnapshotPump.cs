@@ -185,6 +185,13 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         IsBusy = false;
     }
 
+    /// <summary>Releases the snapshot's view of the store, which keeps the store open.</summary>
+    public void Close()
+    {
+        _cursor?.Dispose();
+        _cursor = null;
+    }
+
     /// <summary>No snapshot after this entry is on disk, so a request may begin one even if no further entry is applied.</summary>
     public void Rewind(LogIndex written) => _lastBegun = written;
 
@@ -249,12 +256,6 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
             (_isSliceDue, _sliceAskedAt) = (true, clock.HighResMonotonicClock);
             self.Tell(Slice.Instance, self);
         }
-    }
-
-    private void Close()
-    {
-        _cursor?.Dispose();
-        _cursor = null;
     }
 
     /// <summary>It is time for the next slice.</summary>

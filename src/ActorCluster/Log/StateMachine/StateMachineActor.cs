@@ -64,6 +64,12 @@ internal sealed class StateMachineActor(
         }
     }
 
+    protected override void PostStop()
+    {
+        _pump.Close();
+        _reads.AbortCopies();
+    }
+
     private void Handle(object message)
     {
         switch (message)

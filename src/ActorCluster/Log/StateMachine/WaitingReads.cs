@@ -19,6 +19,9 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
 
     private readonly List<(ReadRequest Read, MachineMessage.AnswerReads Why)> _waiting = [];
 
+    /// <summary>The copies that may hold files. The garbage collector still releases one that its caller has dropped.</summary>
+    private readonly ConditionalWeakTable<StateCopy, object?> _copies = [];
+
     /// <summary>For other results. Earlier releases returned any range, of keys that took up to 40 % of the heap.</summary>
     private readonly long _maxRangeBytes = Math.Max(maxAnswerBytes, HeapLimit.Bytes / 2);
     private int _cleanAt = CleanAtLeast;
@@ -64,6 +67,15 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
         }
 
         _waiting.RemoveAll(one => IsDue(one.Read, one.Why, state));
+    }
+
+    /// <summary>Releases the files of unfinished backups, which cannot do that once the state machine has stopped.</summary>
+    public void AbortCopies()
+    {
+        foreach (var (copy, _) in _copies)
+        {
+            copy.Abort();
+        }
     }
 
     /// <summary>
@@ -180,6 +192,11 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
     /// <summary>Null if the read has failed. A query changes no state, so the node can go on.</summary>
     private (QueryResult? Result, Rejection? Rejection)? Ask(ReadRequest read, ReplicatedState state)
     {
+        if (read.Query is StateCopy copy)
+        {
+            _copies.TryAdd(copy, null);
+        }
+
         try
         {
             var maxKeyBytes = read.Query is Core.Kv.TxnQuery ? maxAnswerBytes : _maxRangeBytes;

@@ -16,6 +16,8 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
 {
     private const long OfflineMemoryBytes = 64 << 20;
 
+    private static readonly TimeSpan ReadersTimeout = TimeSpan.FromSeconds(5);
+
     private readonly ConcurrentDictionary<string, RocksStore> _open = [];
     private readonly Lazy<BlockCache> _cache = cacheOwner?._cache ?? new(() => new BlockCache(memoryBytes / 2));
 
@@ -24,7 +26,8 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
     /// <summary>Whether the stores keep their <see cref="RocksStore.Bytes"/>. Only a named space has a quota.</summary>
     public bool IsMeasured { get; init; }
 
-    public long FileBytes => _open.Values.Sum(store => store.Database.Sum(RocksDatabase.FileBytes));
+    public long FileBytes =>
+        _open.Values.Select(store => store.Database).Where(each => !each.IsClosed).Sum(each => each.Sum(RocksDatabase.FileBytes));
 
     /// <summary>Empties the folder of the node's stores. Returns null if the node keeps its state in memory.</summary>
     /// <param name="settings">Those of the node, or of a replica.</param>
@@ -83,11 +86,17 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         }
     }
 
+    /// <summary>Closes the stores. A read or a compaction on another thread keeps its store open, so this waits for those.</summary>
     public void Dispose()
     {
         foreach (var store in _open.Values)
         {
             store.Dispose();
+        }
+
+        if (!SpinWait.SpinUntil(() => _open.IsEmpty, ReadersTimeout))
+        {
+            warn($"the store in {path} stays open until a long read has ended");
         }
 
         if (cacheOwner is null && _cache.IsValueCreated)
@@ -124,7 +133,6 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
 
     private void Delete(string folder)
     {
-        _open.TryRemove(folder, out _);
         try
         {
             if (Directory.Exists(folder))
@@ -136,5 +144,7 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         {
             warn($"{folder} is no longer needed, but cannot be deleted: {cause.Message}");
         }
+
+        _open.TryRemove(folder, out _);
     }
 }

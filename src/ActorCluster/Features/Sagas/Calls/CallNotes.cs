@@ -19,6 +19,7 @@ internal sealed class CallNotes
     private readonly Stack<int> _freeSlots = [];
     private Stream? _file;
     private int _slots;
+    private bool _isClosed;
 
     /// <param name="open">Opens or creates the file, which is read now.</param>
     /// <param name="time">A note stays behind if another leader finishes its call, so notes expire.</param>
@@ -59,11 +60,12 @@ internal sealed class CallNotes
         }
     }
 
-    /// <summary>A call that ends later opens the file again.</summary>
+    /// <summary>A call that ends later opens the file for that one write.</summary>
     public void Close()
     {
         lock (_gate)
         {
+            _isClosed = true;
             _file?.Dispose();
             _file = null;
         }
@@ -102,6 +104,11 @@ internal sealed class CallNotes
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
             _failed(cause);
+        }
+
+        if (_isClosed)
+        {
+            Close();
         }
     }
 
