@@ -36,7 +36,7 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
 
     /// <summary>The time of day. A <see cref="TimeSetup"/> replaces it before the node's actors start.</summary>
-    public ClusterClock Clock { get; set; } = new(new Runtime.SteadyTime(TimeProvider.System));
+    public ClusterClock Clock { get; set; } = new(new Runtime.SteadyTime(Runtime.BootTime.OfMachine));
 
     protected override DateTimeOffset TimeNow => Clock.Now;
 

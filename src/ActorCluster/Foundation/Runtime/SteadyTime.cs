@@ -6,6 +6,7 @@ namespace ActorCluster.Runtime;
 /// A machine's time of day, checked against its monotonic clock. A jump ahead would expire events and fire timers, which cannot be undone.
 /// So it is ignored until it has lasted as long as it is large, or an hour. A jump back expires nothing, and counts at once.
 /// </summary>
+/// <param name="machine">Its timestamps must count a sleep, as those of <see cref="BootTime"/> do.</param>
 internal sealed class SteadyTime(TimeProvider machine) : TimeProvider
 {
     private const long ToleranceMs = AgreedTime.ToleranceMs;
