@@ -16,7 +16,6 @@ internal static class LockCommand
     public const string ProgramArgument = "command";
 
     private const int SigPipe = 13;
-    private const UnixFileMode Executable = UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     /// <summary>After a signal the program has so long to end by itself.</summary>
     private static readonly TimeSpan EndsWithin = TimeSpan.FromSeconds(5);
@@ -101,7 +100,7 @@ internal static class LockCommand
     /// <returns>The program's exit code; null if the lock was lost first.</returns>
     private static async Task<int?> RunAsync(string[] program, HeldLock held, Task lost, StopSignal stop)
     {
-        using var process = Start(new ProcessStartInfo(PathOf(program[0]), program[1..])
+        using var process = Start(new ProcessStartInfo(ProgramSearch.OfEnvironment().PathOf(program[0]), program[1..])
         {
             Environment = { ["ACTORCLUSTER_LOCK_KEY"] = $"{held.Key}", ["ACTORCLUSTER_LOCK_TOKEN"] = $"{held.Token}" },
         });
@@ -123,18 +122,6 @@ internal static class LockCommand
         await ended;
         return first == lost ? null : process.ExitCode;
     }
-
-    /// <summary>Finds a program as a shell does. .NET would first look beside this program, and then in the working directory.</summary>
-    /// <returns>The name itself if a shell would not find it.</returns>
-    private static string PathOf(string name)
-    {
-        var folders = name.Contains('/') ? [""] : Environment.GetEnvironmentVariable("PATH")?.Split(Path.PathSeparator) ?? [];
-        return folders.Select(folder => Path.Combine(folder, name)).FirstOrDefault(IsProgram) is { } found ? Path.GetFullPath(found) : name;
-    }
-
-    private static bool IsProgram(string file) =>
-        !OperatingSystem.IsWindows() && File.Exists(file) && (File.ResolveLinkTarget(Path.GetFullPath(file), true)?.Exists ?? true)
-        && (File.GetUnixFileMode(file) & Executable) != 0;
 
     private static Process Start(ProcessStartInfo start)
     {
