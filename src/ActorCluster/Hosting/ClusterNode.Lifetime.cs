@@ -90,6 +90,11 @@ public sealed partial class ClusterNode
             }
 
             var system = AkkaConfiguration.Create(settings, config, setups);
+            if (NetworkShare.WarningFor(settings.DataDirectory) is { } warning)
+            {
+                system.Log.Warning("{0}", warning);
+            }
+
             settings = settings with { RemotingProtocol = ((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol };
             var node = new LocalNode(settings, system, environment, features);
             var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = StoreFolder.Of(settings, system.Log) };

@@ -68,10 +68,7 @@ public sealed class MachineSleepTests : IAsyncLifetime
 
     private async Task StartAsync(int nodes)
     {
-        var library = Path.Combine(_folder.FullName, "clocks.so");
-        var compiler = ForeignProgram.Command("cc", "-shared", "-fPIC", $"-DFOLDER=\"{_folder.FullName}\"", "-o", library, "-xc", "-");
-        var compiled = await Tool.RunAsync(compiler, Clocks);
-        Assert.True(compiled.ExitCode == 0, compiled.Error);
+        var clocks = await PreloadedLibrary.CompileAsync(_folder.FullName, Clocks);
         foreach (var name in Enumerable.Range(1, nodes).Select(number => $"n{number}"))
         {
             var node = new MemberProcess(_folder.CreateSubdirectory(name).FullName, name);
@@ -83,7 +80,7 @@ public sealed class MachineSleepTests : IAsyncLifetime
                 await ToolAsync(0, ["member", "add", name, .. addresses, "--endpoints", founder]);
             }
 
-            node.Start(founder, ("LD_PRELOAD", library));
+            node.Start(founder, clocks);
             await VotesAsync(node.Client, name);
         }
     }

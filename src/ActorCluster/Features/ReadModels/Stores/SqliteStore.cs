@@ -28,8 +28,8 @@ internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models)
     /// <summary>SQLite flushes the main file at each checkpoint, so only the write-ahead log can lag.</summary>
     public void Flush(string model, long position)
     {
-        using var log = File.OpenHandle($"{file}-wal", FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
-        RandomAccess.FlushToDisk(log);
+        using var log = File.Open($"{file}-wal", FileMode.Open, FileAccess.Write, FileShare.ReadWrite | FileShare.Delete);
+        log.FlushToDisk();
     }
 
     public void Swap(ModelDatabase next, ModelRecord built)

@@ -54,7 +54,7 @@ internal static class PageChecksums
             }
         }
 
-        RandomAccess.FlushToDisk(handle);
+        file.FlushToDisk();
     }
 
     /// <summary>The hash covers the number, so a page that was written to the wrong place is found too.</summary>
