@@ -2,7 +2,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
 
-/// <summary>Replaces functions of the C library in a node's process. A test that uses it needs "cc" and "linux".</summary>
+/// <summary>Replaces functions of the C library in a node's process. A test that uses it needs "cc".</summary>
 internal static class PreloadedLibrary
 {
     /// <summary>Compiles C code into a folder, whose path the code has as <c>FOLDER</c>.</summary>

@@ -35,8 +35,8 @@ internal sealed class SleepingScheduler : SchedulerBase, IDateTimeOffsetNowTimeP
 
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
 
-    /// <summary>The time of day. A <see cref="TimeSetup"/> replaces it before the node's actors start.</summary>
-    public ClusterClock Clock { get; set; } = new(new Runtime.SteadyTime(Runtime.BootTime.OfMachine));
+    /// <summary>The time of day. A node replaces it before its actors start.</summary>
+    public ClusterClock Clock { get; set; } = new(TimeProvider.System);
 
     protected override DateTimeOffset TimeNow => Clock.Now;
 

@@ -4,10 +4,14 @@ namespace ActorCluster.Runtime;
 
 /// <summary>
 /// A machine's time of day, checked against its monotonic clock. A jump ahead would expire events and fire timers, which cannot be undone.
-/// So it is ignored until it has lasted as long as it is large, or an hour. A jump back expires nothing, and counts at once.
+/// So a large one is ignored until it has lasted as long as it is large, or an hour. A jump back expires nothing, and counts at once.
 /// </summary>
 /// <param name="machine">Its timestamps must count a sleep, as those of <see cref="BootTime"/> do.</param>
-internal sealed class SteadyTime(TimeProvider machine) : TimeProvider
+/// <param name="trustedJump">
+/// A jump of up to this size counts at once, because a paused virtual machine has no other sign of the time that has passed.
+/// <see cref="ClusterClock"/> still overrules a member whose peers disagree.
+/// </param>
+internal sealed class SteadyTime(TimeProvider machine, TimeSpan trustedJump = default) : TimeProvider
 {
     private const long ToleranceMs = AgreedTime.ToleranceMs;
     private const long LongestDoubtMs = 3_600_000;
@@ -44,7 +48,7 @@ internal sealed class SteadyTime(TimeProvider machine) : TimeProvider
 
         lock (_gate)
         {
-            return _trust = _trust.After(OffsetOf(machine, out wall, out nowMs), nowMs);
+            return _trust = _trust.After(OffsetOf(machine, out wall, out nowMs), nowMs, (long)trustedJump.TotalMilliseconds);
         }
     }
 
@@ -58,11 +62,12 @@ internal sealed class SteadyTime(TimeProvider machine) : TimeProvider
     /// <param name="Former">The time before a jump back, to which the clock may return for a while.</param>
     private sealed record Trust(long OffsetMs, Reading? Jump = null, Reading? Former = null)
     {
-        public Trust After(long offsetMs, long nowMs) => (offsetMs - OffsetMs) switch
+        public Trust After(long offsetMs, long nowMs, long trustedMs) => (offsetMs - OffsetMs) switch
         {
             < -ToleranceMs => new(offsetMs, Former: new(OffsetMs, nowMs + LongestDoubtMs)),
             <= ToleranceMs => new(offsetMs, Former: Former),
             _ when Former is { } former && former.IsNear(offsetMs) && nowMs < former.UntilMs => new(offsetMs),
+            var aheadMs when aheadMs <= trustedMs => new(offsetMs, Former: Former),
             _ when Jump is { } jump && jump.IsNear(offsetMs) => nowMs < jump.UntilMs ? this : new(offsetMs),
             var aheadMs => this with { Jump = new(offsetMs, nowMs + Math.Min(aheadMs, LongestDoubtMs)) },
         };

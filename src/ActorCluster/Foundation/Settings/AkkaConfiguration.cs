@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using ActorCluster.Hocon;
 using ActorCluster.Remoting;
+using ActorCluster.Runtime;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -58,9 +59,9 @@ internal static class AkkaConfiguration
                 [BootstrapSetup.Create().WithConfig(Of(settings, deployment)), new LogFilterSetup([new LostPeerLogFilter()]), .. setups]);
             setup = settings.Journal.IsFileOfSqlPlugin ? SqlPluginSetup.AddTo(setup, settings.Journal) : setup;
             var system = ActorSystem.Create(settings.ClusterName, settings.Tls.Peers is { } tls ? setup.And(tls) : setup);
-            if (TimeSetup.Find(system) is { } time)
+            if (system.Scheduler is SleepingScheduler scheduler)
             {
-                ((SleepingScheduler)system.Scheduler).Clock = new ClusterClock(time);
+                scheduler.Clock = new(TimeSetup.Find(system) ?? new SteadyTime(BootTime.OfMachine, settings.TrustedClockJump));
             }
 
             if (settings.Journal.IsFileOfSqlPlugin)

@@ -49,6 +49,8 @@ public sealed record NodeSettings(
     /// <summary>SQL queries. The defaults of reference.conf, for programs that make these settings themselves.</summary>
     internal QuerySettings Queries { get; init; } = new(10_000, null);
 
+    internal TimeSpan TrustedClockJump { get; init; }
+
     internal StoreSettings Store { get; init; } = StoreSettings.InMemory;
 
     internal RepairSettings Repair { get; init; } = RepairSettings.Off;

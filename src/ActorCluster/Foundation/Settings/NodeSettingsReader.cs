@@ -54,6 +54,7 @@ internal static partial class NodeSettingsReader
             reader.Section("log", ReadLog))
         {
             ListenHost = ReadListenHost(reader),
+            TrustedClockJump = reader.Duration("trusted-clock-jump", TimeSpan.FromSeconds(10), TimeSpan.FromDays(365)),
             Memory = reader.Section("memory", MemorySettings.Read),
             Keys = reader.Section("keys", ReadKeys),
             Shared = reader.Section("shared", ReadShared),

@@ -17,10 +17,10 @@ public sealed class NetworkShareTests
     [Fact]
     public void A_local_disk_gets_no_warning() => Assert.Null(NetworkShare.WarningFor(Path.GetTempPath()));
 
-    [FactNeeding("cc", "linux"), Long]
+    [FactNeeding("cc"), Long]
     public Task A_node_on_NFS_warns_and_serves() => AssertWarnsOnAsync("nfs4");
 
-    [FactNeeding("cc", "linux"), Long]
+    [FactNeeding("cc"), Long]
     public Task A_node_on_SMB_warns_and_serves() => AssertWarnsOnAsync("cifs");
 
     private static async Task AssertWarnsOnAsync(string fileSystem)

@@ -37,6 +37,33 @@ public sealed class SteadyTimeTests
     public void Small_corrections_a_jump_back_and_its_return_count_at_once() =>
         Assert.Equal((5_000, -Year, 0), (ErrorAt(0, 5_000), ErrorAt(1, -Year), ErrorAt(6_000, 0)));
 
+    [Theory]
+    [InlineData(8 * Hour, 8 * Hour)]
+    [InlineData((8 * Hour) + 1, 0)]
+    public void A_jump_of_up_to_the_trusted_size_counts_at_once(long jumpMs, long followedMs)
+    {
+        var time = new SteadyTime(_machine, TimeSpan.FromHours(8));
+
+        _machine.OffMs = jumpMs;
+
+        Assert.Equal(_machine.TrueUnixMs + followedMs, time.GetUtcNow().ToUnixTimeMilliseconds());
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(Hour)]
+    public void The_other_voters_decide_whether_a_leader_follows_a_trusted_jump(long theirJumpMs)
+    {
+        var clock = new ClusterClock(new SteadyTime(_machine, TimeSpan.FromHours(8)));
+        Core.NodeId[] others = [new("n2"), new("n3")];
+
+        _machine.OffMs = Hour;
+        Array.ForEach(others, voter => clock.Hear(voter, _machine.TrueUnixMs + theirJumpMs));
+        clock.Lead(others, logUnixMs: 0);
+
+        Assert.Equal(_machine.TrueUnixMs + theirJumpMs, clock.Now.ToUnixTimeMilliseconds());
+    }
+
     private long ErrorAt(long passedMs, long offMs)
     {
         (_machine.PassedMs, _machine.OffMs) = (passedMs, offMs);
