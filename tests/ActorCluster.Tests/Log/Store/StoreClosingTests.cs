@@ -15,9 +15,9 @@ public sealed class StoreClosingTests
     public Task A_stop_during_a_snapshot_closes_the_store() => AssertClosedAfterAsync(async node =>
     {
         var log = node.Replica.Log;
-        var files = (IInternalActorRef)await log.SnapshotActor.ResolveOne(LocalCluster.Patience);
+        var files = (IInternalActorRef)await log.Actors.Snapshots.ResolveOne(LocalCluster.Patience);
         files.Suspend();
-        log.RequestSnapshot(log.View.Machine.Applied.Index);
+        node.Replica.Maintenance.RequestSnapshot(log.View.Machine.Applied.Index);
         await Eventually.HoldsAsync("the snapshot has begun", () => log.View.SnapshotInProgress > 0);
     });
 
