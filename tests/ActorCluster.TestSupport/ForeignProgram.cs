@@ -35,6 +35,7 @@ public static class ForeignProgram
     /// <summary>Why a program cannot be used here; null where it can.</summary>
     public static string? WhyUnusable(string program) => Reasons.GetOrAdd(program, name => name switch
     {
+        "cc" => WhyMissing(name, "gcc") ?? WhyMissing("/usr/include/errno.h", "libc6-dev"),
         "git" => WhyMissing(name, "git"),
         "unix" => OperatingSystem.IsWindows() ? "this test needs Linux or macOS" : null,
         _ when !OperatingSystem.IsLinux() => "this test needs Linux",
