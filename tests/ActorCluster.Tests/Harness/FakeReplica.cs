@@ -18,6 +18,9 @@ internal sealed class FakeReplica(ActorSystem system) : IReplica
     private readonly ReplicatedState state = new();
     private readonly Queue<(Failure.Types.Code Code, bool IsApplied)> failures = new();
 
+    /// <summary>Raised after each command, before a read can find it.</summary>
+    public event Action<ReplicatedState>? Applied;
+
     public NodeId Name => new("n1");
 
     /// <summary>How many commands came in.</summary>
@@ -72,6 +75,7 @@ internal sealed class FakeReplica(ActorSystem system) : IReplica
             throw new InvalidOperationException(error);
         var id = new EntryId(new Term(1), state.Applied.Index.Next);
         var result = state.Apply(id, command);
+        Applied?.Invoke(state);
         return (AnswerTranslation.ToWire(id, state.Revision, result), result.Changes);
     }
 }

@@ -41,7 +41,7 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         ? key
         : throw new BadRequestException("give the query parameter key, once");
 
-    private async Task ReadAsync(HttpContext context)
+    public async Task ReadAsync(HttpContext context)
     {
         var name = context.Request.Query["snapshot"].ToString();
         var max = (int)Math.Min(context.QueryNumber("max") ?? limits.MaxFetchEvents, limits.MaxFetchEvents);
@@ -64,13 +64,13 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         await HttpReads.WriteAsync(context, answer, new StreamReply(page.Version, events, page.NextVersion, snapshot));
     }
 
-    private async Task EraseAsync(HttpContext context)
+    public async Task EraseAsync(HttpContext context)
     {
         var erased = await topics.ChangeAsync(new EraseStream(context.Topic(), KeyOf(context)), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ErasedReply(erased));
     }
 
-    private async Task SaveAsync(HttpContext context)
+    public async Task SaveAsync(HttpContext context)
     {
         var body = await context.BodyAsync<SnapshotBody>();
         var snapshot = new StreamSnapshot(body.Name, body.Version, body.Tag, body.Data);
