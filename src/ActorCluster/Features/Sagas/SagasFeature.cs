@@ -54,8 +54,7 @@ internal sealed class SagasFeature : ServedFeature
             ? sagas.StartsInCommands.TryExecute(command.Bytes, cancellation)
             : null);
         scope.OnStop(signals.Close);
-        var actor = scope.ActorOf(
-            SagasActor.Props(replica.Log, registry, replica.Settings.Sagas, signals, sagas, replica.Breakers), SagasActor.Name);
+        var actor = scope.ActorOf(SagasActor.Props(replica.Log, sagas, replica.Settings.Sagas, signals, replica.Breakers), SagasActor.Name);
         scope.Events.Subscribe(actor, typeof(LeadershipChanged));
         scope.Events.Subscribe(actor, typeof(SagaTouched));
         AddTasks(replica, time);

@@ -34,7 +34,7 @@ public sealed class HttpSagaSpec : PatientTestKit
         var rule = new BreakerRule(1, TimeSpan.FromSeconds(30), TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(50));
         _breakers.Start(Sys, new BreakerSettings(rule, new Dictionary<string, BreakerRule>()), new(), new HeapBudget(1 << 30));
         _sagas = new(_replica, new SagaRegistry(new HttpSteps(ServiceClient.Create(), _breakers)), signals, TimeProvider.System);
-        Sys.ActorOf(SagasActor.Props(_replica, _sagas.Registry, settings, signals), SagasActor.Name).Tell(new Identify(null), TestActor);
+        Sys.ActorOf(SagasActor.Props(_replica, _sagas, settings, signals, new()), SagasActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();
         Sys.EventStream.Publish(new LeadershipChanged(_replica.Name, new Term(1), IsSelf: true));
     }

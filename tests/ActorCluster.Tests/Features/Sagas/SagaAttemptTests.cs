@@ -1,6 +1,7 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
+using Akka.Event;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas;
@@ -31,7 +32,8 @@ public class SagaAttemptTests
             var (begun, attempts) = (_now, 0);
             for (; _saga.Status == SagaStatus.Compensating && attempts <= most; attempts++)
             {
-                var attempt = new SagaAttempt(_saga, definition, settings, compensating: true, isRepeated: false, TimeProvider.System);
+                var attempt = new SagaAttempt(
+                    _saga, definition, settings, compensating: true, isRepeated: false, TimeProvider.System, new(NoLogger.Instance));
                 Do(attempt.OutcomeOf(new IOException("down"), _now));
                 _now = DateTimeOffset.FromUnixTimeMilliseconds(Math.Max(_saga.DueUnixMs, _now.ToUnixTimeMilliseconds()));
             }
@@ -51,7 +53,8 @@ public class SagaAttemptTests
             .Retrying(new SagaRetries { MaxAttempts = 2, Backoff = (second, second), Jitter = 0.5 });
         var settings = new SagaSettings([], 1, s_day, s_day, s_day);
         var waits = Enumerable.Range(0, 100)
-            .Select(i => new SagaAttempt(_saga with { Id = $"o-{i}" }, definition, settings, false, false, TimeProvider.System))
+            .Select(i => new SagaAttempt(
+                _saga with { Id = $"o-{i}" }, definition, settings, false, false, TimeProvider.System, new(NoLogger.Instance)))
             .Select(attempt => ((StepOutcome.Retry)attempt.OutcomeOf(new IOException(), _now)).DueUnixMs - _now.ToUnixTimeMilliseconds());
         Assert.Equal([5, 6, 7, 8, 9], waits.Select(wait => (int)Math.Min(wait, 999) / 100).Distinct().Order());
         Assert.InRange(waits.Max(), 900, 1000);

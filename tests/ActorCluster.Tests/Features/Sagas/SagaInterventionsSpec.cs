@@ -30,7 +30,7 @@ public class SagaInterventionsSpec : PatientTestKit
         var hour = TimeSpan.FromHours(1);
         var settings = new SagaSettings([], 5, hour, hour, s_soon) { CompensateFor = TimeSpan.FromDays(1) };
         _sagas = new(_replica, new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance)), signals, TimeProvider.System);
-        Sys.ActorOf(SagasActor.Props(_replica, _sagas.Registry, settings, signals), SagasActor.Name).Tell(new Identify(null), TestActor);
+        Sys.ActorOf(SagasActor.Props(_replica, _sagas, settings, signals, new()), SagasActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();
         Sys.EventStream.Publish(new LeadershipChanged(_replica.Name, new Term(1), IsSelf: true));
     }

@@ -100,7 +100,7 @@ public class SagaKeepingTests : FolderTestKit
         var settings = new SagaSettings([], 1, s_hour, s_hour, s_hour);
         var sagas = new SagaService(replica, registry, signals, TimeProvider.System);
         await sagas.StartAsync("o-1", "order", "{}");
-        Sys.ActorOf(SagasActor.Props(replica, registry, settings, signals), SagasActor.Name)
+        Sys.ActorOf(SagasActor.Props(replica, sagas, settings, signals, new()), SagasActor.Name)
             .Tell(new LeadershipChanged(replica.Name, new Term(1), IsSelf: true));
         await ExpectMsgAsync("o-1/0/action");
         return sagas;

@@ -31,7 +31,7 @@ public class SagaSpec : PatientTestKit
             CompensateFor = TimeSpan.FromMilliseconds(100),
         };
         sagas = new SagaService(replica, new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance)), signals, TimeProvider.System);
-        Sys.ActorOf(SagasActor.Props(replica, sagas.Registry, settings, signals), SagasActor.Name).Tell(new Identify(null), TestActor);
+        Sys.ActorOf(SagasActor.Props(replica, sagas, settings, signals, new()), SagasActor.Name).Tell(new Identify(null), TestActor);
         ExpectMsg<ActorIdentity>();
     }
 

@@ -19,7 +19,8 @@ public sealed class SagaTakeoverTests
         var second = TimeSpan.FromSeconds(1);
         var registry = new SagaRegistry(new HttpSteps(new HttpClient(), NoGuard.Instance));
         registry.Register(SagaDefinition.Named("order").Step("pay", Nothing, Nothing));
-        _leader = new(registry, new SagaSettings([], 3, second, second, TimeSpan.FromMilliseconds(TimeoutMs)), _time, Term: 2);
+        var service = new SagaService(replica: null!, registry, new Signals(), _time);
+        _leader = new(service, new SagaSettings([], 3, second, second, TimeSpan.FromMilliseconds(TimeoutMs)), _time, Term: 2);
 
         static Task<string> Nothing(SagaStepContext context, CancellationToken token) => Task.FromResult("");
     }

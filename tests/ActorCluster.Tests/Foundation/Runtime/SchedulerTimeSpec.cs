@@ -7,6 +7,7 @@ using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Actor;
+using Akka.Event;
 using Xunit;
 
 namespace ActorCluster.Tests.Runtime;
@@ -58,7 +59,8 @@ public class SchedulerTimeSpec : PatientTestKit
         var definition = SagaDefinition.Named("order").Step("reserve", (_, _) => new TaskCompletionSource<string>().Task).WithStepTimeout(TimeSpan.FromMinutes(1));
         var saga = new SagaState("o-1", "order", default, "{}"u8.ToArray(), ["reserve"], SagaStatus.Running, 0, 1, 0, [], [], 0, 0);
         var settings = new SagaSettings([], 3, TimeSpan.FromMilliseconds(1), TimeSpan.FromMilliseconds(5), Soon);
-        var attempt = new SagaAttempt(saga, definition, settings, compensating: false, isRepeated: false, time).RunAsync(CancellationToken.None);
+        var attempt = new SagaAttempt(
+            saga, definition, settings, compensating: false, isRepeated: false, time, new(NoLogger.Instance)).RunAsync(CancellationToken.None);
         Clock.Advance(TimeSpan.FromSeconds(59));
         Assert.False(attempt.IsCompleted);
         Clock.Advance(TimeSpan.FromSeconds(1));

@@ -5,6 +5,7 @@ using ActorCluster.Hosting;
 using ActorCluster.Sagas;
 using ActorCluster.Telemetry;
 using Akka.Actor.Setup;
+using Akka.Event;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging;
 using Xunit;
@@ -52,7 +53,8 @@ public sealed class FailingObserversSpec() : TestKit(ActorSystemSetup.Create(new
         var saga = new SagaState("s", "observed", default, default, ["pay"], SagaStatus.Running, 0, 1, 0, [], [], 0, 0) { Trace = trace };
         var day = TimeSpan.FromDays(1);
 
-        var attempt = new SagaAttempt(saga, definition, new([], 1, day, day, day), false, false, TimeProvider.System);
+        var attempt = new SagaAttempt(
+            saga, definition, new([], 1, day, day, day), false, false, TimeProvider.System, new(NoLogger.Instance));
 
         Assert.IsType<StepOutcome.Succeeded>(await attempt.RunAsync(CancellationToken.None));
 

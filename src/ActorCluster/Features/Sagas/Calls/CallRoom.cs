@@ -27,8 +27,8 @@ internal sealed class CallRoom(SagaLeader leader, IActorRef self, CancellationTo
     public bool TryReserve(SagaState saga, bool isHttp)
     {
         var bytes = Copies * (saga.Input.Length + saga.Outputs.Sum(output => (long)output.Length));
-        var memory = bytes > SmallBytes ? leader.Service?.Memory : null;
-        var connections = isHttp ? leader.Service?.Connections : null;
+        var memory = bytes > SmallBytes ? leader.Service.Memory : null;
+        var connections = isHttp ? leader.Service.Connections : null;
         if (_next is not null || (memory is null && connections is null))
         {
             return true;

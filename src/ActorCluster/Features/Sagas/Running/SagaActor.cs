@@ -135,7 +135,7 @@ internal sealed class SagaActor(
         try
         {
             using var mark = found?.Saga is { DefinitionJson.IsEmpty: true } saga && saga.ChangedUnixMs < leader.SinceUnixMs
-                ? leader.Service?.Calls.Fatal?.BeginDecision(saga, _stopping.Token)
+                ? leader.Service.Calls.Fatal?.BeginDecision(saga, _stopping.Token)
                 : null;
             Decide(found);
         }

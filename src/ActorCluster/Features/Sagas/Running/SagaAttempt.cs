@@ -16,10 +16,10 @@ namespace ActorCluster.Sagas;
 /// <param name="compensating">It is the step's compensation.</param>
 /// <param name="isRepeated">The same attempt may have been made before, and nobody knows how it ended.</param>
 /// <param name="time">The clock.</param>
-/// <param name="calls">Runs steps in C#; null calls them directly.</param>
+/// <param name="calls">Runs steps in C#.</param>
 internal sealed class SagaAttempt(
     SagaState saga, SagaDefinition definition, SagaSettings settings, bool compensating, bool isRepeated, TimeProvider time,
-    CodeCalls? calls = null)
+    CodeCalls calls)
 {
     public const int MaxErrorText = 1000;
 
@@ -57,7 +57,7 @@ internal sealed class SagaAttempt(
         if (action is null)
             return new StepOutcome.Succeeded(default) { IsSkipped = true };
 
-        if (definition.Json.IsEmpty && calls?.Application is { } application)
+        if (definition.Json.IsEmpty && calls.Application is { } application)
         {
             await application.WhenReadyForAsync(saga.StartedUnixMs, cancellationToken);
         }
@@ -113,7 +113,7 @@ internal sealed class SagaAttempt(
 
         try
         {
-            var call = calls is not null && definition.Json.IsEmpty
+            var call = definition.Json.IsEmpty
                 ? CallAsync(calls, action, StoredContext(report), limit.Token)
                 : action(Context(report), limit.Token);
             var output = await call.WaitAsync(limit.Token);
@@ -252,8 +252,8 @@ internal sealed class SagaAttempt(
 
     private SagaStepContext StoredContext(SagaStepReport? report) => ContextOf(saga, compensating) with
     {
-        IdempotencyKey = calls?.KeyPrefix + SagaRules.IdempotencyKey(saga.Id, saga.Step, compensating),
-        Space = calls?.Space,
+        IdempotencyKey = calls.KeyPrefix + SagaRules.IdempotencyKey(saga.Id, saga.Step, compensating),
+        Space = calls.Space,
         Definition = definition,
         Report = report,
         IsRepeated = IsInDoubt,

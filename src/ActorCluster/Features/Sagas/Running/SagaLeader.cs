@@ -5,25 +5,24 @@ using ActorCluster.Settings;
 namespace ActorCluster.Sagas;
 
 /// <summary>What all sagas of one leader are run with.</summary>
-/// <param name="Registry">The definitions that this node knows.</param>
+/// <param name="Service">The node's definitions, calls, limits and warnings.</param>
 /// <param name="Settings">Attempts and times.</param>
 /// <param name="Time">The leader's clock.</param>
 /// <param name="Term">The term in which it leads.</param>
-internal sealed record SagaLeader(SagaRegistry Registry, SagaSettings Settings, TimeProvider Time, long Term)
+internal sealed record SagaLeader(SagaService Service, SagaSettings Settings, TimeProvider Time, long Term)
 {
-    /// <summary>The node's calls, limits and warnings. Null in simulations, where steps run on the actor's thread.</summary>
-    public SagaService? Service { get; init; }
+    public SagaRegistry Registry => Service.Registry;
 
     /// <summary>When it began to lead.</summary>
     public long SinceUnixMs { get; init; }
 
-    /// <summary>Null without <see cref="Service"/>.</summary>
+    /// <summary>Null before the first term.</summary>
     public LateActions? Late { get; init; }
 
     /// <summary>Null before the first term.</summary>
     public EarlyEvents? Early { get; init; }
 
-    public Core.Auth.AuthState Auth => Service?.Auth() ?? Core.Auth.AuthState.Empty;
+    public Core.Auth.AuthState Auth => Service.Auth();
 
     public long NowUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds();
 }

@@ -69,7 +69,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
         _definition = definition!;
         if (problem is not null)
         {
-            leader.Service?.Stranded.Add(leader.Term, Saga.Id, problem, StrandedSagas.NameOf(Saga.Definition, Saga.Version));
+            leader.Service.Stranded.Add(leader.Term, Saga.Id, problem, StrandedSagas.NameOf(Saga.Definition, Saga.Version));
         }
 
         return problem;
@@ -234,7 +234,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
     private string? CheckState(SagaDefinition definition)
     {
         var stored = StoredState.Of(Saga, definition);
-        stored.Warn(leader.Service?.Warnings, definition);
+        stored.Warn(leader.Service.Warnings, definition);
         return stored.Problem;
     }
 
@@ -317,7 +317,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
         }
 
         var isRepeated = _doubts.Exists(doubt => (doubt.Step, doubt.Compensating) == (step.Step, step.Compensating));
-        var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time, leader.Service?.Calls)
+        var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time, leader.Service.Calls)
         {
             Late = leader.Late,
         };

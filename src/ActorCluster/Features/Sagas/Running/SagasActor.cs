@@ -17,11 +17,10 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     private SagaLeader _leader;
     private IActorRef? _running;
 
-    public SagasActor(
-        IReplica replica, SagaRegistry registry, SagaSettings settings, Signals signals, SagaService? client, CircuitBreakers? breakers)
+    public SagasActor(IReplica replica, SagaService service, SagaSettings settings, Signals signals, CircuitBreakers breakers)
     {
         _replica = replica;
-        _leader = new SagaLeader(registry, settings, TimeSetup.TimeOf(Context.System), Term: 0) { Service = client };
+        _leader = new SagaLeader(service, settings, TimeSetup.TimeOf(Context.System), Term: 0);
         Receive<SagaTouched>(touched =>
         {
             if (touched.IsOver)
@@ -29,7 +28,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
                 signals.Raise(touched.Id);
             }
 
-            client?.Stranded.Remove(touched.Id);
+            service.Stranded.Remove(touched.Id);
             _running?.Tell(touched);
         });
         Receive<LeadershipChanged>(changed =>
@@ -39,7 +38,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
                 Lead(term);
                 if (term == 0)
                 {
-                    breakers?.ResetAfterLeading();
+                    breakers.ResetAfterLeading();
                 }
             }
         });
@@ -61,19 +60,12 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     /// <param name="replica">The replicated state.</param>
-    /// <param name="registry">The definitions that this node knows.</param>
+    /// <param name="service">Has the definitions, and shows running calls and stranded sagas to the node.</param>
     /// <param name="settings">Attempts and times.</param>
     /// <param name="signals">What <see cref="SagaService"/> waits on.</param>
-    /// <param name="client">Shows running calls and stranded sagas to the node; null without a node.</param>
     /// <param name="breakers">The node's.</param>
-    public static Props Props(
-        IReplica replica,
-        SagaRegistry registry,
-        SagaSettings settings,
-        Signals signals,
-        SagaService? client = null,
-        CircuitBreakers? breakers = null) =>
-        Akka.Actor.Props.Create(() => new SagasActor(replica, registry, settings, signals, client, breakers));
+    public static Props Props(IReplica replica, SagaService service, SagaSettings settings, Signals signals, CircuitBreakers breakers) =>
+        Akka.Actor.Props.Create(() => new SagasActor(replica, service, settings, signals, breakers));
 
     protected override void PreStart()
     {
@@ -98,8 +90,8 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     {
         Timers.CancelAll();
         var service = _leader.Service;
-        service?.Stranded.Begin(term);
-        _leader.Late?.EndTerm(new OvertakenActions(_replica, service!.Calls.Actions, service.Warnings, _leader.Time, _stopping.Token));
+        service.Stranded.Begin(term);
+        _leader.Late?.EndTerm(new OvertakenActions(_replica, service.Calls.Actions, service.Warnings, _leader.Time, _stopping.Token));
         foreach (var child in Context.GetChildren())
         {
             Context.Stop(Context.Unwatch(child));
@@ -109,8 +101,8 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         {
             Term = term,
             SinceUnixMs = _leader.NowUnixMs,
-            Late = service?.Calls is { } calls ? new LateActions(calls.Actions, calls.AskMembers, term, _leader.Time) : null,
-            Early = new EarlyEvents(_replica, service?.Warnings),
+            Late = new LateActions(service.Calls.Actions, service.Calls.AskMembers, term, _leader.Time),
+            Early = new EarlyEvents(_replica, service.Warnings),
         };
         var (replica, leader) = (_replica, _leader);
         _running = term == 0 ? null : Context.Watch(Context.ActorOf(Akka.Actor.Props.Create(() => new SagaTermActor(replica, leader))));

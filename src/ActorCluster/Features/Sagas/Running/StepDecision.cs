@@ -176,12 +176,12 @@ internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition,
         if (its is null)
         {
             // The node that started the saga had this definition. So the saga is healthy, and waits for another leader.
-            leader.Service?.Stranded.Add(leader.Term, saga.Id, refusal!.Failure.Message, wanted.Definition);
+            leader.Service.Stranded.Add(leader.Term, saga.Id, refusal!.Failure.Message, wanted.Definition);
             return new SagaTask.Wait();
         }
 
         // Other children are started at any limit: their definitions bound their number.
-        if (wanted.Inline is null && leader.Service?.CapacityProblem() is { } full && leader.Registry.Multiplies(its))
+        if (wanted.Inline is null && leader.Service.CapacityProblem() is { } full && leader.Registry.Multiplies(its))
         {
             // To fail after the pivot is to be stuck. But those that wait may be the ones that take the room.
             var givesUpAt = saga.ChangedUnixMs + (long)leader.Settings.StepTimeout.TotalMilliseconds;

@@ -59,6 +59,13 @@ public sealed class SagaSimulation
 
     private static TimeSpan Ms(int milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
 
+    private Props PropsOfLeader()
+    {
+        var log = _log.For(_log.Term);
+        var signals = new Signals();
+        return SagasActor.Props(log, new SagaService(log, _registry, signals, new Clock(_loop)), _settings, signals, new());
+    }
+
     private IReadOnlyList<SagaState> Play()
     {
         Elect();
@@ -128,7 +135,7 @@ public sealed class SagaSimulation
         _log.NextTerm();
         _leader = new SeededProcess(_loop, $"leader {_log.Term}", _random, new SeededDisk("unused"));
         var sagas = _leader.Start(() => ActorSystem.Create("sagas", SeededNode.Setup)
-            .ActorOf(SagasActor.Props(_log.For(_log.Term), _registry, _settings, new Signals()), SagasActor.Name));
+            .ActorOf(PropsOfLeader(), SagasActor.Name));
         sagas.Tell(new LeadershipChanged(new NodeId("n1"), _log.Term, IsSelf: true));
         _log.Touched = touched =>
         {
