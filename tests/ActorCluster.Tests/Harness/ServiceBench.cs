@@ -1,9 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Auth;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Grpc;
 using ActorCluster.Hosting;
 using ActorCluster.Http.Routing;
+using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
@@ -29,6 +31,8 @@ internal sealed class ServiceBench : IClientCommands
             Gate, View, LogScope.Of(system), new NodeMetrics(Name, null, () => []), new Uploads(Memory), Settings.Requests.MaxBytes,
             _ => throw new InvalidOperationException("a service has asked for the replica"));
         _target = new RequestTarget(served, CancellationToken.None);
+        var agreement = WireOperations.Of(LogFormat.AgreementOn(LogFormat.Known), new ActorCluster.Events.Wire.Nothing());
+        _state.ExecuteAsync(CommandBytes.Of(agreement), CancellationToken.None).Result.EnsureSuccess();
         _state.Applied += state =>
         {
             View.KeyFeed.Publish(state.Keys.Recent);
