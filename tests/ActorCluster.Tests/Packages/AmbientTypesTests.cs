@@ -13,17 +13,20 @@ public sealed class AmbientTypesTests
     private static readonly string[] AmbientNamespaces =
         ["", "System", "System.Collections.Generic", "System.IO", "System.Linq", "System.Threading", "System.Threading.Tasks"];
 
-    /// <summary>Together these projects reference all libraries that a service can use, directly or through another one.</summary>
+    /// <summary>
+    /// Together these projects reference all libraries that a service can use, directly or through another one. The wallet also uses the
+    /// Durable Task SDK and EF Core's SQLite provider. Each of those brings one such assembly to all of its users.
+    /// </summary>
     [Theory]
-    [InlineData("src/examples/ActorCluster.Wallet")]
+    [InlineData("src/examples/ActorCluster.Wallet", "System.Reactive.dll", "Microsoft.Extensions.DependencyModel.dll")]
     [InlineData("src/ActorCluster.AkkaPlugins")]
     [InlineData("src/ActorCluster.Server")]
-    public void A_reference_to_our_libraries_brings_no_static_class_into_an_implicit_namespace(string project)
+    public void A_reference_to_our_libraries_brings_no_static_class_into_an_implicit_namespace(string project, params string[] accepted)
     {
         var assemblies = CompileAssetsOf(project).ToList();
 
         Assert.Contains("Akka.dll", assemblies.Select(Path.GetFileName));
-        Assert.Empty(assemblies.Where(HasAmbientStaticClass).Select(Path.GetFileName));
+        Assert.Empty(assemblies.Where(HasAmbientStaticClass).Select(Path.GetFileName).Except(accepted));
     }
 
     /// <summary>The assemblies that NuGet has chosen for a project's compiler.</summary>
