@@ -1,9 +1,7 @@
 using System.Net;
 using System.Security.Authentication;
 using ActorCluster.Hosting;
-using ActorCluster.Kafka.Apis;
 using ActorCluster.Kafka.Protocol;
-using ActorCluster.Kafka.Serving;
 using ActorCluster.Spaces;
 using Akka.Event;
 using Microsoft.AspNetCore.Connections;
@@ -15,11 +13,22 @@ namespace ActorCluster.Kafka;
 /// <summary>Serves a node's topics to Kafka clients, at the address that its settings call <c>kafka</c>.</summary>
 public sealed class KafkaListener : IAsyncDisposable
 {
-    private readonly Cluster _cluster;
+    private readonly SpaceBroker _broker;
+    private readonly SpaceConnections _spaces;
+    private readonly RelayServer _relays;
+    private readonly KafkaAddress _advertised;
+    private readonly ILoggingAdapter _log;
     private ClientListener? _server;
     private long _warnedAtSecond;
 
-    private KafkaListener(Cluster cluster) => _cluster = cluster;
+    internal KafkaListener(SpaceBroker broker, SpaceConnections spaces, RelayServer relays, KafkaAddress advertised, ILoggingAdapter log)
+    {
+        _broker = broker;
+        _spaces = spaces;
+        _relays = relays;
+        _advertised = advertised;
+        _log = log;
+    }
 
     /// <summary>Begins to listen.</summary>
     /// <param name="node">Answers the clients. It may still be starting.</param>
@@ -31,10 +40,10 @@ public sealed class KafkaListener : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(node);
         var address = node.Settings.Self.Kafka ?? throw new InvalidOperationException(
             $"set actorcluster.members.{node.Name}.kafka to the address for Kafka clients, such as \"127.0.0.1:9092\"");
-        var listener = new KafkaListener(Cluster.Of(node.Replica));
+        var listener = KafkaDeclaration.ListenerOf(node);
         listener._server = await ClientListener.StartForAsync(node, address, listener.ServeAsync);
-        node.Replica.Node.Spaces.Access.Offer(RelayProtocol.Kafka, SpaceConnections.ServeRelayedAsync);
-        node.Replica.View.KafkaAddress = $"{node.Settings.Self.KafkaAdvertised}";
+        listener._relays.Offer(RelayProtocol.Kafka, listener._spaces.ServeRelayedAsync);
+        listener._advertised.Current = $"{node.Settings.Self.KafkaAdvertised}";
         node.System.Log.Info("{0} serves Kafka clients at {1}", node.Name, node.Settings.Self.KafkaAdvertised);
         return listener;
     }
@@ -44,7 +53,7 @@ public sealed class KafkaListener : IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _server, null) is { } server)
         {
-            _cluster.Replica.View.KafkaAddress = null;
+            _advertised.Current = null;
             await server.StopAsync();
             await server.DisposeAsync();
         }
@@ -54,29 +63,29 @@ public sealed class KafkaListener : IAsyncDisposable
     {
         var stopping = transport.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(stopping, transport.ConnectionClosed);
-        using var session = new Session(_cluster, $"/{(transport.RemoteEndPoint as IPEndPoint)?.Address}", transport.Abort, closed.Token);
+        using var session = _broker.NewSession(new($"/{(transport.RemoteEndPoint as IPEndPoint)?.Address}", transport.Abort, closed.Token));
         try
         {
-            await new Connection(transport.Transport, transport.Abort, session).ServeAsync(stopping);
+            await _broker.NewConnection(session, transport.Transport).ServeAsync(stopping);
             if (session.OtherSpace is not null)
             {
-                await SpaceConnections.ContinueAsync(session, transport.Transport, transport.Abort, stopping);
+                await _spaces.ContinueAsync(session, transport.Transport, stopping);
             }
         }
         catch (Exception cause) when (cause is OperationCanceledException or IOException)
         {
-            _cluster.Replica.System.Log.Debug("Kafka client {0} has gone: {1}", transport.RemoteEndPoint, cause.Message);
+            _log.Debug("Kafka client {0} has gone: {1}", transport.RemoteEndPoint, cause.Message);
         }
         catch (Exception cause) when (cause is FormatException or AuthenticationException or KafkaException or ReadUnavailableException)
         {
             // The protocol has no response for these, so the log is the only place for the cause. Clients reconnect in a loop.
             var second = Environment.TickCount64 / 1000;
             var level = Interlocked.Exchange(ref _warnedAtSecond, second) == second ? LogLevel.DebugLevel : LogLevel.WarningLevel;
-            _cluster.Replica.System.Log.Log(level, null, "Kafka client {0} is disconnected: {1}", transport.RemoteEndPoint, cause.Message);
+            _log.Log(level, null, "Kafka client {0} is disconnected: {1}", transport.RemoteEndPoint, cause.Message);
         }
         catch (Exception cause)
         {
-            _cluster.Replica.System.Log.Error(cause, "Serving Kafka client {0} has failed", transport.RemoteEndPoint);
+            _log.Error(cause, "Serving Kafka client {0} has failed", transport.RemoteEndPoint);
         }
     }
 }

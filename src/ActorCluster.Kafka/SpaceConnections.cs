@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Security.Authentication;
 using ActorCluster.Core;
 using ActorCluster.Hosting;
-using ActorCluster.Kafka.Apis;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kafka.Serving;
 using ActorCluster.Spaces;
 
@@ -13,22 +13,21 @@ namespace ActorCluster.Kafka;
 /// Serves a connection in its user's default space, after the login. A node that does not hold the space relays the connection's bytes,
 /// which is mostly brief: the metadata then sends the client to the space's own nodes.
 /// </summary>
-internal static class SpaceConnections
+internal sealed class SpaceConnections(PlanView plans, SpaceAccess access, Func<ServedReplica, SpaceBroker> brokerOf)
 {
-    public static async Task ContinueAsync(Session login, IDuplexPipe transport, Action abort, CancellationToken stopping)
+    public async Task ContinueAsync(Session login, IDuplexPipe transport, CancellationToken stopping)
     {
-        var spaces = login.Cluster.Replica.Node.Spaces;
-        var space = await spaces.Plan.FindServedAsync(login.OtherSpace!, login.Closed)
+        var space = await plans.FindServedAsync(login.OtherSpace!, login.Closed)
             ?? throw new AuthenticationException($"there is no space '{login.OtherSpace}', which is the user's default space");
-        if (spaces.Access.LocalOf(space) is { } replica)
+        if (access.LocalOf(space) is { } replica)
         {
-            using var use = await replica.UseAsync();
-            var session = new Session(Cluster.Of(use.Replica), login.Host, abort, login.Closed) { Credentials = login.Credentials };
-            await ServeAsync(use.Replica, session, transport, abort, stopping);
+            using var use = await access.UseAsync(replica);
+            var client = new ClientLink(login.Host, login.Abort, login.Closed);
+            await ServeAsync(brokerOf(use.Served), client, login.Credentials, transport, stopping);
             return;
         }
 
-        using var call = spaces.Access.Open(space, RelayProtocol.Kafka);
+        using var call = access.Open(space, RelayProtocol.Kafka);
         var head = new RecordWriter();
         Array.ForEach([login.Host, login.Credentials!.Value.User, login.Credentials.Value.Password], head.Text);
         await call.SendAsync(head.Written);
@@ -36,16 +35,17 @@ internal static class SpaceConnections
     }
 
     /// <summary>Answers <see cref="RelayProtocol.Kafka"/>.</summary>
-    public static async Task ServeRelayedAsync(Replica replica, RelayCall call)
+    public async Task ServeRelayedAsync(ServedReplica replica, RelayCall call)
     {
         var head = new CompactReader(await call.RequireAsync());
         var (requests, responses) = (new Pipe(), new Pipe());
         Action abort = () => call.Abort(new("the connection is closed"));
-        var session = new Session(Cluster.Of(replica), head.Text(), abort, call.Aborted) { Credentials = (head.Text(), head.Text()) };
+        var client = new ClientLink(head.Text(), abort, call.Aborted);
+        var credentials = (head.Text(), head.Text());
         var pumping = PumpAsync(call, new DuplexPipe(responses.Reader, requests.Writer), call.Aborted);
         try
         {
-            await ServeAsync(replica, session, new DuplexPipe(requests.Reader, responses.Writer), abort, call.Aborted);
+            await ServeAsync(brokerOf(replica), client, credentials, new DuplexPipe(requests.Reader, responses.Writer), call.Aborted);
         }
         catch (Exception cause) when (cause is FormatException or AuthenticationException or Protocol.KafkaException)
         {
@@ -59,18 +59,18 @@ internal static class SpaceConnections
     }
 
     /// <summary>Ends the connection when the replica stops, so that the client finds the space's new nodes.</summary>
-    private static async Task ServeAsync(Replica replica, Session session, IDuplexPipe transport, Action abort, CancellationToken stop)
+    private static async Task ServeAsync(
+        SpaceBroker broker, ClientLink client, (string, string)? credentials, IDuplexPipe transport, CancellationToken stop)
     {
-        using (session)
+        using var session = broker.NewSession(client);
+        session.Credentials = credentials;
+        var serving = broker.NewConnection(session, transport).ServeAsync(stop);
+        if (await Task.WhenAny(serving, broker.WhenStopped) != serving)
         {
-            var serving = new Connection(transport, abort, session).ServeAsync(stop);
-            if (await Task.WhenAny(serving, replica.Scope.WhenStopped) != serving)
-            {
-                abort();
-            }
-
-            await serving;
+            client.Abort();
         }
+
+        await serving;
     }
 
     /// <summary>Copies in both directions until the other node ends the call.</summary>

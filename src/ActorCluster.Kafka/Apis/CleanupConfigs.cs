@@ -1,10 +1,7 @@
 using System.Globalization;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
-using ActorCluster.Kafka.Serving;
-using ActorCluster.Machine;
 
 namespace ActorCluster.Kafka.Apis;
 
@@ -49,10 +46,6 @@ internal static class CleanupConfigs
         Time(MaxLag, options.MaxCompactionLagMs, long.MaxValue),
         Time(Tombstones, options.TombstoneRetentionMs, Compactor.DefaultTombstoneRetentionMs),
     ];
-
-    public static Task<Outcome> ExecuteAsync(Session session, ShapeTopic shape) => shape.Cleanup != default || shape.PartitionBytes > 0
-        ? session.Cluster.ExecuteAsync<Outcome>(LogKind.KafkaCleanup, [CleanupChange.Encode(shape)], session.Closed)
-        : session.Cluster.ExecuteAsync<Outcome>(shape, session.Closed);
 
     private static DescribedConfig Given(string name, string value) =>
         TopicConfigs.Default(name, value) with { IsDefault = false, Source = 1 };

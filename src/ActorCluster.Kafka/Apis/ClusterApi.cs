@@ -1,17 +1,16 @@
 using ActorCluster.Core.Kafka;
-using ActorCluster.Core.Spaces;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
 
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>Describes the brokers. A node without a majority does not answer, so clients leave it.</summary>
-internal static class ClusterApi
+internal sealed class ClusterApi(KafkaLog log, BrokerDirectory directory, string space)
 {
     /// <summary>A client looks for a coordinator just after its old one has died, and must not be sent back there.</summary>
     private const long MaxAgeMs = 50;
 
-    public static async Task<DescribeClusterResponse> DescribeAsync(Session session, DescribeClusterRequest request)
+    public async Task<DescribeClusterResponse> DescribeAsync(Session session, DescribeClusterRequest request)
     {
         if (request.Endpoints != DescribeClusterRequest.OfBrokers)
         {
@@ -20,23 +19,23 @@ internal static class ClusterApi
 
         var brokers = await FindBrokersAsync(session);
         var described = Array.ConvertAll(brokers.All, each => new DescribedBroker(each.Id, each.Host, each.Port));
-        return new(KafkaError.None, null, request.Endpoints, session.Cluster.Id, brokers.Controller, described);
+        return new(KafkaError.None, null, request.Endpoints, directory.ClusterId, brokers.Controller, described);
     }
 
     /// <summary>The one directory has the space's name, because users need not know the node's paths.</summary>
-    public static async Task<DescribeLogDirsResponse> DescribeLogDirsAsync(Session session, DescribeLogDirsRequest request)
+    public async Task<DescribeLogDirsResponse> DescribeLogDirsAsync(Session session, DescribeLogDirsRequest request)
     {
         var wanted = request.Topics?.Map((topic, index) => new PartitionName(topic, index)).Flat().ToHashSet();
-        var sizes = await session.Cluster.ReadAsync(new SizesQuery(wanted?.Select(each => each.Topic).Distinct().ToList()), session.Closed);
+        var sizes = await log.ReadAsync(new SizesQuery(wanted?.Select(each => each.Topic).Distinct().ToList()), session.Closed);
         var topics = from each in sizes
                      where session.MaySee(each.Topic)
                      let all = each.Bytes.Select((bytes, index) => new PartitionSize(index, bytes))
                      let shown = all.Where(size => wanted?.Contains(new(each.Topic, size.Index)) != false)
                      select new OfTopic<PartitionSize>(each.Topic, [.. shown]);
-        return new(KafkaError.None, [new(KafkaError.None, $"/{session.Cluster.Replica.Scope.Space ?? Space.Default}", [.. topics])]);
+        return new(KafkaError.None, [new(KafkaError.None, $"/{space}", [.. topics])]);
     }
 
-    public static async Task<FindCoordinatorResponse> FindCoordinatorAsync(Session session, FindCoordinatorRequest request)
+    public async Task<FindCoordinatorResponse> FindCoordinatorAsync(Session session, FindCoordinatorRequest request)
     {
         var brokers = await FindBrokersAsync(session);
         var only = Find(request.Key);
@@ -60,9 +59,9 @@ internal static class ClusterApi
         }
     }
 
-    private static async Task<Brokers> FindBrokersAsync(Session session)
+    private async Task<Brokers> FindBrokersAsync(Session session)
     {
-        await session.Cluster.ReadAsync(new ShapesQuery([]), session.Closed);
-        return await session.Cluster.Brokers.FindAsync(MaxAgeMs);
+        await log.ReadAsync(new ShapesQuery([]), session.Closed);
+        return await directory.FindAsync(MaxAgeMs);
     }
 }

@@ -10,7 +10,8 @@ namespace ActorCluster.Kafka.Apis;
 /// Serves one client. Requests take effect and are answered in their order. Only produce requests are read ahead, so that several can
 /// share a commit; any other request waits for all before it.
 /// </summary>
-internal sealed class Connection(IDuplexPipe transport, Action abort, Session session)
+internal sealed class Connection(
+    IDuplexPipe transport, Session session, Handlers handlers, ProduceApi produce, Uploads uploads, KafkaLimits limits)
 {
     /// <summary>A request may have batches for several partitions, and a batch that is too large deserves its error code.</summary>
     private const int BatchesInFrame = 8;
@@ -18,10 +19,6 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
 
     private readonly Channel<(Task<FrameWriter?> Response, TaskCompletionSource Sent)> _pending =
         Channel.CreateBounded<(Task<FrameWriter?>, TaskCompletionSource)>(MaxReadAhead);
-
-    private readonly ProduceApi _produce = new(session);
-
-    private Replica Replica => session.Cluster.Replica;
 
     /// <summary>Ends when the client does or has logged in to another space, or with the reason for closing the connection.</summary>
     public async Task ServeAsync(CancellationToken stopping)
@@ -53,14 +50,14 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
         return writer;
     }
 
-    private int MaxFrameBytes() => Replica.Gate.IsOpen || session.HasLogin || !Replica.View.Auth.Current.State.IsEnabled
-        ? (int)Math.Min(1L << 30, (long)BatchesInFrame * Replica.Settings.Requests.MaxBytes)
+    private int MaxFrameBytes() => session.MaySendLargeFrames
+        ? (int)Math.Min(1L << 30, (long)BatchesInFrame * limits.MaxRequestBytes)
         : MemoryBudget.SmallBytes;
 
     /// <summary>Reads are not canceled when the client closes: with acks=0, its last requests may still be in the buffer.</summary>
     private async Task ReceiveAllAsync(CancellationToken stopping)
     {
-        var input = new FrameInput(transport.Input, Replica.Node.Uploads, abort);
+        var input = new FrameInput(transport.Input, uploads, session.Abort);
         session.Seen = new(input);
         for (var before = Task.CompletedTask; await input.ReadAsync(MaxFrameBytes, stopping) is { } frame;)
         {
@@ -98,7 +95,7 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
         {
             await session.AdmitAsync();
             var batches = (ProduceRequest)Layout.Read(typeof(ProduceRequest), reader, header.Version);
-            var producing = _produce.HandleAsync(batches, header.Version);
+            var producing = produce.HandleAsync(batches, header.Version);
             begun.SetResult();
             return await producing is { } produced ? Respond(header, produced, header.Version) : null;
         }
@@ -115,7 +112,7 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
         await before;
         await (api.NeedsLogin ? session.AdmitAsync() : Task.CompletedTask);
         session.Request = header;
-        return Respond(header, await api.HandleAsync(session, request), header.Version);
+        return Respond(header, await api.HandleAsync(handlers, session, request), header.Version);
     }
 
     /// <summary>After a failure nothing more is sent.</summary>
@@ -129,7 +126,7 @@ internal sealed class Connection(IDuplexPipe transport, Action abort, Session se
             if (failed is null && !sending.IsCompletedSuccessfully)
             {
                 failed = sending;
-                abort();
+                session.Abort();
             }
 
             session.EndResponse();

@@ -1,5 +1,4 @@
 using ActorCluster.Core.Kafka;
-using ActorCluster.Events;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
 using ActorCluster.Kafka.Serving;
@@ -7,16 +6,14 @@ using ActorCluster.Kafka.Serving;
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>Reads partitions from this node's own state, which has only records that a majority has stored.</summary>
-internal static class FetchApi
+internal sealed class FetchApi(KafkaLog log, SpacePartitions home, TopicIds topicIds, TimeProvider time)
 {
     /// <summary>Bounds the memory of one fetch, and its time on a reader's thread.</summary>
     private const int MaxBytes = 2 << 20;
     private const int FirstVersionWithZstd = 10;
     private const int MaxWaitMs = 60_000;
 
-    private static readonly TimeSpan CutOffAfter = TimeSpan.FromSeconds(3);
-
-    public static async Task<FetchResponse> FetchAsync(Session session, FetchRequest request)
+    public async Task<FetchResponse> FetchAsync(Session session, FetchRequest request)
     {
         if (session.TakeBrokerFailure())
         {
@@ -26,7 +23,7 @@ internal static class FetchApi
             return new(KafkaError.None, 0, moved);
         }
 
-        var topics = await TopicIds.WithNamesAsync(session, request.Topics);
+        var topics = await topicIds.WithNamesAsync(session, request.Topics);
         var allowed = topics.Where(topic => session.MayRead(topic.Name)).ToArray();
         var readsCommitted = request.Isolation != 0;
         var wanted = allowed.Map((topic, each) => new PartitionFetch(topic, each.Index, each.Offset, each.MaxBytes, readsCommitted)).Flat();
@@ -43,19 +40,19 @@ internal static class FetchApi
         return new(KafkaError.None, 0, [.. fetched.Zip(request.Topics, (each, asked) => each with { Name = asked.Name })]);
     }
 
-    public static async Task<ListOffsetsResponse> ListOffsetsAsync(Session session, ListOffsetsRequest request)
+    public async Task<ListOffsetsResponse> ListOffsetsAsync(Session session, ListOffsetsRequest request)
     {
-        await session.Cluster.ReadAsync(new ShapesQuery([]), session.Closed);
+        await log.ReadAsync(new ShapesQuery([]), session.Closed);
         return new(await request.Topics.MapAsync(async (topic, each) =>
         {
-            var (space, partition) = session.Cluster.PlaceOf(topic, each.Index);
+            var (space, partition) = home.PlaceOf(topic, each.Index);
             var search = session.MaySee(topic) ? new OffsetSearch(topic, partition, each.UnixMs, request.Isolation != 0) : null;
             var found = new FoundOffset(search is null ? KafkaError.TopicAuthorizationFailed : KafkaError.None);
             try
             {
                 for (var level = space is null ? Consistency.Local : Consistency.Lease; search is not null; level = Consistency.Local)
                 {
-                    var step = await (await session.Parts.OfAsync(space)).ReadAsync(search, level, session.Closed);
+                    var step = await (await session.Parts.OfAsync(space)).Log.ReadAsync(search, level, session.Closed);
                     found = step is { Error: KafkaError.None, Offset: < 0 } ? found : step;
                     search = step.Rest;
                 }
@@ -69,10 +66,10 @@ internal static class FetchApi
         }));
     }
 
-    private static async Task<FetchedPartition[]> WaitAsync(Session session, PartitionFetch[] wanted, FetchRequest request)
+    private async Task<FetchedPartition[]> WaitAsync(Session session, PartitionFetch[] wanted, FetchRequest request)
     {
-        var (cluster, endMs) = (session.Cluster, session.Cluster.NowUnixMs + Math.Clamp(request.WaitMs, 0, MaxWaitMs));
-        var bySpace = wanted.Select((fetch, index) => (Place: cluster.PlaceOf(fetch.Topic, fetch.Partition), Index: index))
+        var endMs = log.NowUnixMs + Math.Clamp(request.WaitMs, 0, MaxWaitMs);
+        var bySpace = wanted.Select((fetch, index) => (Place: home.PlaceOf(fetch.Topic, fetch.Partition), Index: index))
             .ToLookup(each => each.Place.Space, each => (each.Index, Fetch: wanted[each.Index] with { Partition = each.Place.Partition }));
         while (true)
         {
@@ -89,14 +86,14 @@ internal static class FetchApi
                 }
 
                 var isCutShort = found.Any(read => read.IsCutShort);
-                var left = TimeSpan.FromMilliseconds(Math.Min(endMs - cluster.NowUnixMs, MaxWaitMs));
+                var left = TimeSpan.FromMilliseconds(Math.Min(endMs - log.NowUnixMs, MaxWaitMs));
                 if (isCutShort || found.Any(read => read.Error != KafkaError.None) || found.Sum(read => read.Bytes) >= request.MinBytes
-                    || left <= TimeSpan.Zero || news.Count == 0 || cluster.Replica.TopicService.IsStopped)
+                    || left <= TimeSpan.Zero || news.Count == 0 || home.IsStopped)
                 {
                     return found;
                 }
 
-                await await Task.WhenAny(news.Select(each => each.WaitAsync(left, cluster.Time, session.Closed)));
+                await await Task.WhenAny(news.Select(each => each.WaitAsync(left, time, session.Closed)));
             }
             finally
             {
@@ -114,11 +111,11 @@ internal static class FetchApi
     {
         try
         {
-            var cluster = await session.Parts.OfAsync(space);
-            news.AddRange(query.Partitions.Select(each => each.Topic).Distinct().Select(cluster.Replica.TopicService.NewsOf));
-            var found = await cluster.ReadAsync(query, Consistency.Local, session.Closed);
-            return found.Any(read => read.Error != KafkaError.None) || cluster.Replica.View.WithoutLeader > CutOffAfter
-                ? await cluster.ReadAsync(query, session.Closed)
+            var part = await session.Parts.OfAsync(space);
+            news.AddRange(query.Partitions.Select(each => each.Topic).Distinct().Select(part.NewsOf));
+            var found = await part.Log.ReadAsync(query, Consistency.Local, session.Closed);
+            return found.Any(read => read.Error != KafkaError.None) || part.IsCutOff
+                ? await part.Log.ReadAsync(query, session.Closed)
                 : found;
         }
         catch (KafkaException refusal) when (space is not null)

@@ -10,7 +10,7 @@ namespace ActorCluster.Kafka.Apis;
 /// The requests of a group's members. A node keeps nothing about them: a request that waits watches the replicated group, and writes an
 /// entry when one of its timeouts is due.
 /// </summary>
-internal static class MembersApi
+internal sealed class MembersApi(KafkaLog log, Signals groupChanges, TimeProvider time)
 {
     private const int MinSessionMs = 1000;
     private const int MaxSessionMs = 30 * 60 * 1000;
@@ -33,7 +33,7 @@ internal static class MembersApi
         }
     }
 
-    public static async Task<JoinGroupResponse> JoinAsync(Session session, JoinGroupRequest request)
+    public async Task<JoinGroupResponse> JoinAsync(Session session, JoinGroupRequest request)
     {
         var member = MemberOf(session, request);
         if (request is { SessionMs: < MinSessionMs or > MaxSessionMs })
@@ -49,7 +49,7 @@ internal static class MembersApi
             return JoinGroupResponse.Of(KafkaError.MemberIdRequired, member.Id);
         }
 
-        var isRecent = session.Cluster.NowUnixMs - IssuedAt(member.Id) < member.SessionMs;
+        var isRecent = log.NowUnixMs - IssuedAt(member.Id) < member.SessionMs;
         var mayBeNew = request.Member == "" || (member.Instance is null && isRecent);
         for (var join = new JoinMember(request.Group, request.ProtocolType, member, mayBeNew); ; join = join with { MayBeNew = false })
         {
@@ -66,7 +66,7 @@ internal static class MembersApi
         }
     }
 
-    public static async Task<SyncGroupResponse> SyncAsync(Session session, SyncGroupRequest request)
+    public async Task<SyncGroupResponse> SyncAsync(Session session, SyncGroupRequest request)
     {
         var sender = new MemberName(request.Member, request.Instance, request.Generation);
         var view = await ReadAsync(session, request.Group);
@@ -91,7 +91,7 @@ internal static class MembersApi
             : new(KafkaError.RebalanceInProgress);
     }
 
-    public static async Task<HeartbeatResponse> HeartbeatAsync(Session session, HeartbeatRequest request)
+    public async Task<HeartbeatResponse> HeartbeatAsync(Session session, HeartbeatRequest request)
     {
         var sender = new MemberName(request.Member, request.Instance, request.Generation);
         var view = await ReadAsync(session, request.Group);
@@ -100,23 +100,23 @@ internal static class MembersApi
         return new(error == KafkaError.None && group.State == PreparingRebalance ? KafkaError.RebalanceInProgress : error);
     }
 
-    public static async Task<LeaveGroupResponse> LeaveAsync(Session session, LeaveGroupRequest request)
+    public async Task<LeaveGroupResponse> LeaveAsync(Session session, LeaveGroupRequest request)
     {
         var members = request.Member is { } only ? [new(only, null)] : request.Members;
         await ReadAsync(session, request.Group);
         var remove = new RemoveMembers(request.Group, Array.ConvertAll(members, each => new MemberName(each.Id, each.Instance, -1)));
-        var errors = (await session.Cluster.ExecuteAsync<GroupOutcome>(remove, CancellationToken.None)).Parts!;
+        var errors = (await log.ExecuteAsync<GroupOutcome>(remove, CancellationToken.None)).Parts!;
         return new(
             request.Member is null ? KafkaError.None : errors[0],
             [.. members.Zip(errors, (each, error) => new LeftMember(each.Id, each.Instance, error))]);
     }
 
-    private static KafkaMember MemberOf(Session session, JoinGroupRequest request)
+    private KafkaMember MemberOf(Session session, JoinGroupRequest request)
     {
         var (client, instance) = (session.Request.ClientId, request.Instance is "" ? null : request.Instance);
         var shown = string.Concat((instance ?? client).EnumerateRunes().Take(MaxNameLength));
         return new(
-            request.Member == "" ? $"{shown}-{Guid.NewGuid():N}-{session.Cluster.NowUnixMs:x}" : request.Member,
+            request.Member == "" ? $"{shown}-{Guid.NewGuid():N}-{log.NowUnixMs:x}" : request.Member,
             instance, client, session.Host, request.SessionMs + (request.SessionMs / SessionParts),
             request.RebalanceMs > 0 ? request.RebalanceMs : request.SessionMs,
             Array.ConvertAll(request.Protocols, each => new MemberProtocol(each.Name, each.Bytes.ToArray())));
@@ -126,8 +126,8 @@ internal static class MembersApi
     private static long IssuedAt(string id) =>
         long.TryParse(id.AsSpan(id.LastIndexOf('-') + 1), NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var ms) ? ms : 0;
 
-    private static bool IsHeartbeatDue(Session session, GroupView view, MemberName sender) => view.Group.Check(sender) == KafkaError.None
-        && DueUnixMs(view.Group, sender, view.NowUnixMs) <= Math.Max(view.NowUnixMs, session.Cluster.NowUnixMs);
+    private bool IsHeartbeatDue(Session session, GroupView view, MemberName sender) => view.Group.Check(sender) == KafkaError.None
+        && DueUnixMs(view.Group, sender, view.NowUnixMs) <= Math.Max(view.NowUnixMs, log.NowUnixMs);
 
     /// <summary>When the next heartbeat must be stored. A node also stores them for a member whose request waits.</summary>
     private static long DueUnixMs(KafkaGroup group, MemberName sender, long logUnixMs) => group.Members[sender.Id] switch
@@ -136,43 +136,42 @@ internal static class MembersApi
         var member => Math.Min(group.DueUnixMs, member.HeardUnixMs + (member.SessionMs / (SessionParts + 1))),
     };
 
-    private static async Task<GroupView> ReadAsync(Session session, string group)
+    private async Task<GroupView> ReadAsync(Session session, string group)
     {
         RequireName(group);
-        var view = await session.Cluster.ReadAsync(new KafkaGroupQuery(group), session.Closed);
+        var view = await log.ReadAsync(new KafkaGroupQuery(group), session.Closed);
         session.RequireMembership(group, view.Group.Members.Values);
         return view;
     }
 
-    private static async Task<KafkaGroup> ChangeAsync(Session session, GroupOperation operation) =>
-        await session.Cluster.ExecuteAsync<GroupOutcome>(operation, session.Closed) switch
+    private async Task<KafkaGroup> ChangeAsync(Session session, GroupOperation operation) =>
+        await log.ExecuteAsync<GroupOutcome>(operation, session.Closed) switch
         {
             { Error: KafkaError.None, Group: var group } => group,
             { Error: var error } => throw new KafkaException(error, $"group '{operation.Group}' refuses the member"),
         };
 
     /// <exception cref="KafkaException">The sender is no member any more, or this node is cut off.</exception>
-    private static async Task<KafkaGroup> WaitAsync(Session session, KafkaGroup group, MemberName sender, Func<KafkaGroup, bool> goesOn)
+    private async Task<KafkaGroup> WaitAsync(Session session, KafkaGroup group, MemberName sender, Func<KafkaGroup, bool> goesOn)
     {
-        var cluster = session.Cluster;
         while (Waits())
         {
             session.Closed.ThrowIfCancellationRequested();
-            using var news = cluster.GroupChanges.Next(group.Name);
-            (group, var logUnixMs, _) = await cluster.ReadAsync(new KafkaGroupQuery(group.Name), session.Closed);
+            using var news = groupChanges.Next(group.Name);
+            (group, var logUnixMs, _) = await log.ReadAsync(new KafkaGroupQuery(group.Name), session.Closed);
             if (!Waits())
             {
                 break;
             }
 
-            if (DueUnixMs(group, sender, logUnixMs) - Math.Max(logUnixMs, cluster.NowUnixMs) is > 0 and var leftMs)
+            if (DueUnixMs(group, sender, logUnixMs) - Math.Max(logUnixMs, log.NowUnixMs) is > 0 and var leftMs)
             {
-                await news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(leftMs, LookAgainMs)), cluster.Time, session.Closed);
+                await news.WaitAsync(TimeSpan.FromMilliseconds(Math.Min(leftMs, LookAgainMs)), time, session.Closed);
             }
             else
             {
                 var hear = new HearMember(group.Name, sender with { Generation = group.Generation });
-                group = (await cluster.ExecuteAsync<GroupOutcome>(hear, session.Closed)).Group;
+                group = (await log.ExecuteAsync<GroupOutcome>(hear, session.Closed)).Group;
             }
         }
 

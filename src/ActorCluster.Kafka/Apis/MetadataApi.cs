@@ -6,30 +6,28 @@ using ActorCluster.Kafka.Serving;
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>Tells clients which brokers and topics there are. A node without a majority does not answer, so clients leave it.</summary>
-internal static class MetadataApi
+internal sealed class MetadataApi(KafkaLog log, BrokerDirectory directory, SpacePartitions home, TopicIds topicIds, KafkaLimits limits)
 {
-    public static async Task<MetadataResponse> DescribeAsync(Session session, MetadataRequest request)
+    public async Task<MetadataResponse> DescribeAsync(Session session, MetadataRequest request)
     {
-        var cluster = session.Cluster;
         var asked = request.Topics is [] && session.Request.Version == 0 ? null : request.Topics;
         var ids = (asked ?? []).Select(topic => topic.Id).Where(id => id != Guid.Empty).ToList();
-        var names = await TopicIds.FindNamesAsync(session, ids);
+        var names = await topicIds.FindNamesAsync(session, ids);
         var wanted = asked?.Where(topic => topic.Id == Guid.Empty).Select(topic => topic.Name).Union(names.Values).ToArray();
-        var shapes = await cluster.ReadAsync(new ShapesQuery(wanted), session.Closed);
-        var brokers = await cluster.Brokers.FindAsync();
+        var shapes = await log.ReadAsync(new ShapesQuery(wanted), session.Closed);
+        var brokers = await directory.FindAsync();
         var topics = await shapes.Where(shape => wanted is not null || session.MaySee(shape.Topic))
             .InTurnAsync(shape => DescribeTopicAsync(session, shape, brokers, request.CreatesTopics));
         var unknown = ids.Except(names.Keys).Select(id => new TopicMetadata(KafkaError.UnknownTopicId, "", id, IsInternal: false, []));
-        return new(brokers.All, cluster.Id, brokers.Controller, [.. topics, .. unknown]);
+        return new(brokers.All, directory.ClusterId, brokers.Controller, [.. topics, .. unknown]);
     }
 
-    private static async Task<TopicMetadata> DescribeTopicAsync(Session session, TopicShape shape, Brokers brokers, bool createsTopics)
+    private async Task<TopicMetadata> DescribeTopicAsync(Session session, TopicShape shape, Brokers brokers, bool createsTopics)
     {
-        var cluster = session.Cluster;
         var error = await ErrorOfAsync(session, shape, createsTopics);
         if (error == KafkaError.None && shape.Partitions == 0)
         {
-            shape = (await cluster.ReadAsync(new ShapesQuery([shape.Topic]), Consistency.Local, session.Closed))[0];
+            shape = (await log.ReadAsync(new ShapesQuery([shape.Topic]), Consistency.Local, session.Closed))[0];
             error = shape.Partitions == 0 ? KafkaError.LeaderNotAvailable : error;
         }
 
@@ -39,9 +37,9 @@ internal static class MetadataApi
         }
 
         var partitions = Enumerable.Range(0, shape.Partitions).Select(index => PartitionOf(index, ReplicasOf(index)));
-        return new(error, shape.Topic, cluster.IdOf(shape), IsInternal: false, [.. partitions]);
+        return new(error, shape.Topic, topicIds.IdOf(shape), IsInternal: false, [.. partitions]);
 
-        int[] ReplicasOf(int index) => cluster.PlaceOf(shape.Topic, index).Space is { } space
+        int[] ReplicasOf(int index) => home.PlaceOf(shape.Topic, index).Space is { } space
             ? session.Parts.BrokersOf(space, brokers.All)
             : brokers.ReplicasOf(shape.Topic, index);
     }
@@ -51,7 +49,7 @@ internal static class MetadataApi
         : new(KafkaError.LeaderNotAvailable, index, -1, -1, [], [], []);
 
     /// <summary>Creates a missing topic for a client that asks for that and may publish to it.</summary>
-    private static async Task<KafkaError> ErrorOfAsync(Session session, TopicShape shape, bool createsTopics)
+    private async Task<KafkaError> ErrorOfAsync(Session session, TopicShape shape, bool createsTopics)
     {
         var error = !session.MaySee(shape.Topic) ? KafkaError.TopicAuthorizationFailed
             : shape.Partitions > 0 ? KafkaError.None
@@ -62,8 +60,8 @@ internal static class MetadataApi
             return error;
         }
 
-        var create = new ShapeTopic(shape.Topic, IsNew: true, session.Cluster.Replica.Settings.Kafka.DefaultPartitions);
-        return (await KafkaException.CatchAsync(() => session.Cluster.ExecuteAsync<Outcome>(create, session.Closed))).Error switch
+        var create = new ShapeTopic(shape.Topic, IsNew: true, limits.DefaultPartitions);
+        return (await KafkaException.CatchAsync(() => log.ExecuteAsync<Outcome>(create, session.Closed))).Error switch
         {
             KafkaError.TopicAlreadyExists => KafkaError.None,
             KafkaError.NotLeaderOrFollower or KafkaError.RequestTimedOut => KafkaError.LeaderNotAvailable,

@@ -1,32 +1,31 @@
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
-using ActorCluster.Machine;
 
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>A group's committed offsets.</summary>
-internal static class OffsetsApi
+internal sealed class OffsetsApi(KafkaLog log)
 {
-    public static async Task<OffsetCommitResponse> CommitAsync(Session session, OffsetCommitRequest request)
+    public async Task<OffsetCommitResponse> CommitAsync(Session session, OffsetCommitRequest request)
     {
         var commits = request.Topics.Map(
             (topic, each) => new PartitionCommit(topic, each.Index, each.Offset, each.Metadata, each.LeaderEpoch));
         return new(await ChangeAsync(session, request.Group, commits, each => each.Partition, all => StoreAsync(session, request, all)));
     }
 
-    public static async Task<OffsetDeleteResponse> DeleteAsync(Session session, OffsetDeleteRequest request)
+    public async Task<OffsetDeleteResponse> DeleteAsync(Session session, OffsetDeleteRequest request)
     {
         MembersApi.RequireName(request.Group);
         var partitions = request.Topics.Map((topic, index) => new PartitionName(topic, index));
         return new(KafkaError.None, 0, await ChangeAsync(session, request.Group, partitions, each => each.Partition, async all =>
         {
-            var outcome = await session.Cluster.ExecuteAsync<GroupOutcome>(new DeleteOffsets(request.Group, all), session.Closed);
+            var outcome = await log.ExecuteAsync<GroupOutcome>(new DeleteOffsets(request.Group, all), session.Closed);
             return outcome.Parts ?? throw new KafkaException(outcome.Error, $"group '{request.Group}' is missing or in use");
         }));
     }
 
-    public static async Task<OffsetFetchResponse> FetchAsync(Session session, OffsetFetchRequest request)
+    public async Task<OffsetFetchResponse> FetchAsync(Session session, OffsetFetchRequest request)
     {
         var wanted = session.Request.Version >= 8 ? request.Groups : [new(request.Group, request.Topics)];
         var groups = await wanted.DistinctBy(each => each.Group)
@@ -44,9 +43,9 @@ internal static class OffsetsApi
             new PartitionError(indexOf(each), session.MayConsume(topic, group) ? errors.Dequeue() : KafkaError.GroupAuthorizationFailed));
     }
 
-    private static async Task<GroupCommits> FetchGroupAsync(Session session, WantedCommits request, bool requiresStable)
+    private async Task<GroupCommits> FetchGroupAsync(Session session, WantedCommits request, bool requiresStable)
     {
-        var (all, unstable) = await session.Cluster.ReadAsync(new CommitsQuery(request.Group), session.Closed);
+        var (all, unstable) = await log.ReadAsync(new CommitsQuery(request.Group), session.Closed);
         var byPlace = all.ToDictionary(each => new PartitionName(each.Topic, each.Partition));
         var wanted = request.Topics?.Map((topic, index) => new PartitionName(topic, index)).Flat()
             ?? byPlace.Keys.Concat(requiresStable ? unstable : []).Where(each => session.MayRead(each.Topic));
@@ -60,20 +59,20 @@ internal static class OffsetsApi
             : new(index, -1, -1, "", KafkaError.None);
     }
 
-    private static async Task<IReadOnlyList<KafkaError>> StoreAsync(Session session, OffsetCommitRequest request, PartitionCommit[] commits)
+    private async Task<IReadOnlyList<KafkaError>> StoreAsync(Session session, OffsetCommitRequest request, PartitionCommit[] commits)
     {
         try
         {
             MembersApi.RequireName(request.Group);
 
             // A client that has given up this connection may have committed later offsets elsewhere.
-            var view = await session.Cluster.ReadAsync(new KafkaGroupQuery(request.Group), Consistency.Local, CancellationToken.None);
+            var view = await log.ReadAsync(new KafkaGroupQuery(request.Group), Consistency.Local, CancellationToken.None);
             var seen = session.Closed.IsCancellationRequested ? 0 : view.Index;
             var sender = new MemberName(request.Member, request.Instance, request.Generation);
             var commit = commits.Any(each => each.LeaderEpoch >= 0)
                 ? new CommitWithEpochs(request.Group, sender, seen, commits)
                 : new CommitOffsets(request.Group, sender, seen, commits);
-            var outcome = await session.Cluster.ExecuteAsync<GroupOutcome>(commit, CancellationToken.None);
+            var outcome = await log.ExecuteAsync<GroupOutcome>(commit, CancellationToken.None);
             return outcome.Parts ?? Array.ConvertAll(commits, _ => outcome.Error);
         }
         catch (KafkaException refusal)

@@ -1,34 +1,16 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
-using ActorCluster.Kafka.Records;
 using ActorCluster.Kafka.Serving;
+using Akka.Event;
 
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>Stores one connection's batches. Every value of acks waits for a majority's disks.</summary>
-internal sealed class ProduceApi(Session session)
+internal sealed class ProduceApi(Session session, SpacePartitions home, KafkaLimits limits, ILoggingAdapter logger)
 {
     /// <summary>By the space of a spread topic's partition; "" for the connection's own.</summary>
     private readonly Dictionary<string, ProduceQueue> _queues = [];
-
-    public static async Task<InitProducerIdResponse> InitAsync(Session session, InitProducerIdRequest request)
-    {
-        if (request.Transaction is { Length: > 0 } id)
-        {
-            return await TransactionsApi.InitAsync(session, id, request);
-        }
-
-        try
-        {
-            return new(KafkaError.None, (await session.Cluster.ExecuteAsync<Outcome>(new NewProducer(), session.Closed)).Number, 0);
-        }
-        catch (KafkaException refusal) when (refusal.IsTransient)
-        {
-            // A producer without a transactional ID has no coordinator to look for. With this code, it asks again.
-            return new(KafkaError.CoordinatorLoadInProgress);
-        }
-    }
 
     /// <summary>The batches have their place in the order when this returns.</summary>
     /// <returns>Null for acks=0.</returns>
@@ -64,10 +46,10 @@ internal sealed class ProduceApi(Session session)
             return Task.FromResult(refusal);
         }
 
-        var (space, partition) = session.Cluster.PlaceOf(topic, batch.Index);
+        var (space, partition) = home.PlaceOf(topic, batch.Index);
         if (!_queues.TryGetValue(space ?? "", out var queue))
         {
-            _queues[space ?? ""] = queue = new(session, space);
+            _queues[space ?? ""] = queue = new(session, space, limits, logger);
         }
 
         return queue.Add(topic, batch with { Index = partition });

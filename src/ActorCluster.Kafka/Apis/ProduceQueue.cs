@@ -1,20 +1,17 @@
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
-using ActorCluster.Events;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
 using ActorCluster.Kafka.Serving;
-using ActorCluster.Machine;
+using Akka.Event;
 
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>
 /// Stores one connection's batches for one log in their order. Commands can overtake each other during a failover, so only one is under
-/// way, and the batches that arrive meanwhile share the next one.
+/// way, and the batches that arrive meanwhile share the next one. The space is null for the connection's own log.
 /// </summary>
-/// <param name="session">The connection.</param>
-/// <param name="space">The log's space; null for the connection's own.</param>
-internal sealed class ProduceQueue(Session session, string? space)
+internal sealed class ProduceQueue(Session session, string? space, KafkaLimits limits, ILoggingAdapter logger)
 {
     /// <summary>For a batch's topic and numbers, and the command around it.</summary>
     private const int OverheadBytes = 512;
@@ -23,7 +20,7 @@ internal sealed class ProduceQueue(Session session, string? space)
     private readonly RetriedBatches _retried = new();
     private bool _isStoring;
 
-    private int MaxBytes => session.Cluster.Replica.Settings.Requests.MaxBytes - OverheadBytes;
+    private int MaxBytes => limits.MaxRequestBytes - OverheadBytes;
 
     public Task<Outcome> Add(string topic, PartitionRecords batch)
     {
@@ -34,7 +31,7 @@ internal sealed class ProduceQueue(Session session, string? space)
             if (!_isStoring)
             {
                 _isStoring = true;
-                Task.Run(StoreAllAsync).Observe("the storing of Kafka batches", session.Cluster.Replica.System.Log);
+                Task.Run(StoreAllAsync).Observe("the storing of Kafka batches", logger);
             }
         }
 
@@ -95,8 +92,8 @@ internal sealed class ProduceQueue(Session session, string? space)
         try
         {
             ReadOnlyMemory<byte>[] content = [.. command.SelectMany(each => new[] { each.Records.Head, each.Records.Records })];
-            var cluster = await session.Parts.OfAsync(space);
-            var outcomes = await cluster.ExecuteAsync<Outcomes>(LogKind.KafkaProduce, content, CancellationToken.None);
+            var log = (await session.Parts.OfAsync(space)).Log;
+            var outcomes = await log.ExecuteAsync<Outcomes>(LogKind.KafkaProduce, content, CancellationToken.None);
             foreach (var (each, outcome) in command.Zip(outcomes.Parts))
             {
                 if (outcome.RefusedIndex > 0)

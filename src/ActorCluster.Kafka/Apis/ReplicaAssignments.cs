@@ -8,10 +8,12 @@ namespace ActorCluster.Kafka.Apis;
 /// Checks the replicas that a client asks for, and throws a <see cref="KafkaException"/> for a mistake. Valid ones have no effect, because
 /// every member of a space has all of its partitions.
 /// </summary>
-internal static class ReplicaAssignments
+internal sealed class ReplicaAssignments(ReplicaGroup group, KafkaLimits limits)
 {
+    public short ReplicationFactor => (short)group.Members.Voters.Count;
+
     /// <summary>The number of a new topic's partitions.</summary>
-    public static int PartitionsOf(NewTopic topic, Cluster cluster)
+    public int PartitionsOf(NewTopic topic)
     {
         if (topic.Replicas is 0 or < -1)
         {
@@ -20,7 +22,7 @@ internal static class ReplicaAssignments
 
         if (topic.Assignments is [])
         {
-            return topic.Partitions == -1 ? cluster.Replica.Settings.Kafka.DefaultPartitions : topic.Partitions;
+            return topic.Partitions == -1 ? limits.DefaultPartitions : topic.Partitions;
         }
 
         if (topic.Partitions != -1 || topic.Replicas != -1)
@@ -30,23 +32,23 @@ internal static class ReplicaAssignments
 
         var numbers = topic.Assignments.Select(each => each.Index).Order();
         Require(numbers.SequenceEqual(Enumerable.Range(0, topic.Assignments.Length)), "partitions must be numbered from 0 without gaps");
-        Check([.. topic.Assignments.Select(each => each.Brokers)], cluster);
+        Check([.. topic.Assignments.Select(each => each.Brokers)]);
         return topic.Assignments.Length;
     }
 
-    public static void CheckAdded(GrowingTopic topic, TopicShape before, Cluster cluster)
+    public void CheckAdded(GrowingTopic topic, TopicShape before)
     {
         var added = (long)topic.Partitions - before.Partitions;
         if (topic.Assignments.Length > 0 && before.Partitions > 0 && added > 0)
         {
             Require(topic.Assignments.Length == added, $"{added} partitions are added, but {topic.Assignments.Length} are assigned");
-            Check([.. topic.Assignments.Select(each => each.Brokers)], cluster);
+            Check([.. topic.Assignments.Select(each => each.Brokers)]);
         }
     }
 
-    private static void Check(int[][] partitions, Cluster cluster)
+    private void Check(int[][] partitions)
     {
-        var known = cluster.Replica.Members.Members.Select(member => BrokerDirectory.IdOf(member.Name)).ToList();
+        var known = group.Members.Members.Select(member => BrokerDirectory.IdOf(member.Name)).ToList();
         foreach (var brokers in partitions)
         {
             Require(brokers.Length > 0 && brokers.Length == partitions[0].Length, "all partitions need the same number of replicas");

@@ -34,15 +34,15 @@ internal static class TopicConfigs
 
     /// <summary>A null value resets a setting.</summary>
     /// <exception cref="KafkaException">A setting or value is not supported.</exception>
-    public static ShapeTopic Apply(ShapeTopic shape, IEnumerable<Config> configs, Cluster cluster) =>
+    public static ShapeTopic Apply(ShapeTopic shape, IEnumerable<Config> configs, KafkaLimits limits) =>
         configs.Aggregate(shape, (before, config) => config switch
         {
             _ when CleanupConfigs.Apply(before.Cleanup, config) is { } cleanup => before with { Cleanup = cleanup },
             (Age, _) => before with { MaxAgeMs = LimitOf(config) },
             (Size, _) => before with { PartitionBytes = LimitOf(config) },
-            (BatchSize, _) => LimitOf(config) <= cluster.Replica.Settings.Requests.MaxBytes
+            (BatchSize, _) => LimitOf(config) <= limits.MaxRequestBytes
                 ? before
-                : throw Invalid(config, $"the limit is actorcluster.requests.max-bytes, {cluster.Replica.Settings.Requests.MaxBytes}"),
+                : throw Invalid(config, $"the limit is actorcluster.requests.max-bytes, {limits.MaxRequestBytes}"),
             var (name, value) when Fixed.TryGetValue(name, out var only) =>
                 (value?.Trim() ?? only) == only ? before : throw Invalid(config, $"ActorCluster supports only {only}"),
             var (name, _) => Array.Exists(Ignored, known => name.StartsWith(known, StringComparison.Ordinal))
@@ -50,11 +50,11 @@ internal static class TopicConfigs
                 : throw Invalid(config, "ActorCluster has no such setting"),
         });
 
-    public static IEnumerable<DescribedConfig> Describe(TopicShape topic, Cluster cluster) =>
+    public static IEnumerable<DescribedConfig> Describe(TopicShape topic, KafkaLimits limits) =>
     [
         Limit(Age, CleanupChange.WithSuspendedLimits(topic.Options).MaxAgeMs),
         Limit(Size, CleanupChange.WithSuspendedLimits(topic.Options).MaxBytes / topic.Partitions),
-        Default(BatchSize, $"{cluster.Replica.Settings.Requests.MaxBytes}"),
+        Default(BatchSize, $"{limits.MaxRequestBytes}"),
         .. CleanupConfigs.Describe(topic.Options),
         .. Fixed.Select(each => Default(each.Key, each.Value)),
     ];

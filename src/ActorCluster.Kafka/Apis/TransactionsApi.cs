@@ -5,7 +5,7 @@ using ActorCluster.Kafka.Serving;
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>The requests of transactional producers. Each is one entry of the log, so any node can coordinate a transaction.</summary>
-internal static class TransactionsApi
+internal sealed class TransactionsApi(KafkaLog log, BrokerDirectory directory, KafkaLimits limits)
 {
     private const int MaxIdLength = 1000;
     private const int MaxListed = 100_000;
@@ -16,15 +16,33 @@ internal static class TransactionsApi
         : !session.MayTransact(id) ? new(KafkaError.TransactionalIdAuthorizationFailed, $"it needs write permission for +transactions/{id}")
         : new();
 
-    public static async Task<InitProducerIdResponse> InitAsync(Session session, string id, InitProducerIdRequest request)
+    public async Task<InitProducerIdResponse> InitProducerAsync(Session session, InitProducerIdRequest request)
     {
-        if (request.TimeoutMs <= 0 || request.TimeoutMs > session.Cluster.Replica.Settings.Kafka.MaxTransactionTimeout.TotalMilliseconds)
+        if (request.Transaction is { Length: > 0 } id)
+        {
+            return await InitAsync(session, id, request);
+        }
+
+        try
+        {
+            return new(KafkaError.None, (await log.ExecuteAsync<Outcome>(new NewProducer(), session.Closed)).Number, 0);
+        }
+        catch (KafkaException refusal) when (refusal.IsTransient)
+        {
+            // A producer without a transactional ID has no coordinator to look for. With this code, it asks again.
+            return new(KafkaError.CoordinatorLoadInProgress);
+        }
+    }
+
+    private async Task<InitProducerIdResponse> InitAsync(Session session, string id, InitProducerIdRequest request)
+    {
+        if (request.TimeoutMs <= 0 || request.TimeoutMs > limits.MaxTransactionTimeout.TotalMilliseconds)
         {
             return new(KafkaError.InvalidTransactionTimeout);
         }
 
         // A request that has waited in a frozen node would fence its own sender. That client has closed the connection by now.
-        await session.Cluster.ReadAsync(new ShapesQuery([]), session.Closed);
+        await log.ReadAsync(new ShapesQuery([]), session.Closed);
         var current = request.Producer < 0 ? ProducerEpoch.None : new(request.Producer, request.Epoch);
         var outcome = await ExecuteAsync(session, new InitTransactions(id, request.TimeoutMs, current), fencedSince: 4);
         return outcome is { Error: KafkaError.None, Transaction.Producer: var producer }
@@ -32,7 +50,7 @@ internal static class TransactionsApi
             : new(outcome.Error);
     }
 
-    public static async Task<TxnPartitionsResponse> AddPartitionsAsync(Session session, AddPartitionsToTxnRequest request)
+    public async Task<TxnPartitionsResponse> AddPartitionsAsync(Session session, AddPartitionsToTxnRequest request)
     {
         if (!request.Topics.All(topic => session.MayWrite(topic.Name)))
         {
@@ -46,7 +64,7 @@ internal static class TransactionsApi
         return new(request.Topics.Map((_, index) => new PartitionError(index, outcome.Parts?[next++] ?? outcome.Error)));
     }
 
-    public static async Task<TxnResponse> AddOffsetsAsync(Session session, AddOffsetsToTxnRequest request)
+    public async Task<TxnResponse> AddOffsetsAsync(Session session, AddOffsetsToTxnRequest request)
     {
         MembersApi.RequireName(request.Group);
         var extend = new ExtendTransaction(SenderOf(session, request), [], [request.Group]);
@@ -59,7 +77,7 @@ internal static class TransactionsApi
         return new(outcome.Error);
     }
 
-    public static async Task<TxnPartitionsResponse> CommitOffsetsAsync(Session session, TxnOffsetCommitRequest request)
+    public async Task<TxnPartitionsResponse> CommitOffsetsAsync(Session session, TxnOffsetCommitRequest request)
     {
         var member = new MemberName(request.Member, request.Instance, session.Request.Version >= 3 ? request.Generation : -1);
         var commits = request.Topics.Map(
@@ -72,16 +90,16 @@ internal static class TransactionsApi
         }));
     }
 
-    public static async Task<TxnResponse> EndAsync(Session session, EndTxnRequest request)
+    public async Task<TxnResponse> EndAsync(Session session, EndTxnRequest request)
     {
         session.Offsets.Forget();
         return new((await ExecuteAsync(session, new EndTransaction(SenderOf(session, request), request.Commits), fencedSince: 2)).Error);
     }
 
-    public static async Task<DescribeTransactionsResponse> DescribeAsync(Session session, DescribeTransactionsRequest request) =>
+    public async Task<DescribeTransactionsResponse> DescribeAsync(Session session, DescribeTransactionsRequest request) =>
         new(await request.Ids.Distinct().InTurnAsync(async id =>
         {
-            var (found, partitions) = await session.Cluster.ReadAsync(new TransactionQuery(id), session.Closed);
+            var (found, partitions) = await log.ReadAsync(new TransactionQuery(id), session.Closed);
             if (found is null || !session.MayTransact(id))
             {
                 var error = session.MayTransact(id) ? KafkaError.TransactionalIdNotFound : KafkaError.TransactionalIdAuthorizationFailed;
@@ -94,12 +112,12 @@ internal static class TransactionsApi
         }));
 
     /// <summary>Clients ask every broker and join the lists, so only the controller names the transactions.</summary>
-    public static async Task<ListTransactionsResponse> ListAsync(Session session, ListTransactionsRequest request)
+    public async Task<ListTransactionsResponse> ListAsync(Session session, ListTransactionsRequest request)
     {
         var states = request.States.ToHashSet();
         var producers = request.Producers.ToHashSet();
-        var limit = await session.Cluster.Brokers.IsControllerAsync() ? MaxListed + 1 : 0;
-        var found = await session.Cluster.ReadAsync(new TransactionsQuery(Matches, limit), session.Closed);
+        var limit = await directory.IsControllerAsync() ? MaxListed + 1 : 0;
+        var found = await log.ReadAsync(new TransactionsQuery(Matches, limit), session.Closed);
         var listed = found.Select(each => new ListedTransaction(each.Id, each.Producer.Id, $"{each.State}"));
         return found.Length > MaxListed
             ? new(KafkaError.PolicyViolation, [], [])
@@ -115,7 +133,7 @@ internal static class TransactionsApi
     /// <param name="session">The connection.</param>
     /// <param name="operation">The operation.</param>
     /// <param name="fencedSince">The API's first version whose clients know <see cref="KafkaError.ProducerFenced"/>.</param>
-    private static async Task<TransactionOutcome> ExecuteAsync(Session session, TransactionOperation operation, int fencedSince)
+    private async Task<TransactionOutcome> ExecuteAsync(Session session, TransactionOperation operation, int fencedSince)
     {
         if (Check(session, operation.Id).Error is not KafkaError.None and var error)
         {
@@ -125,7 +143,7 @@ internal static class TransactionsApi
         try
         {
             session.Closed.ThrowIfCancellationRequested();
-            var outcome = await session.Cluster.ExecuteAsync<TransactionOutcome>(operation, session.Closed);
+            var outcome = await log.ExecuteAsync<TransactionOutcome>(operation, session.Closed);
             session.Seen.NoteCoordinator(outcome.Index);
             if (operation is EndTransaction && outcome.Error == KafkaError.None)
             {

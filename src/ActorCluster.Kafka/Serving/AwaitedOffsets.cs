@@ -1,5 +1,6 @@
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
+using Akka.Event;
 
 namespace ActorCluster.Kafka.Serving;
 
@@ -8,7 +9,7 @@ namespace ActorCluster.Kafka.Serving;
 /// the metadata, and all brokers after an outage, yet keeps waiting for the one that was the group's coordinator. It ignores the call's
 /// timeout, and looks for another coordinator only when one of its connections changes. The transaction stays open.
 /// </summary>
-internal sealed class AwaitedOffsets(Cluster cluster, Action abort, CancellationToken closed)
+internal sealed class AwaitedOffsets(KafkaLog log, ILoggingAdapter logger, Action abort, CancellationToken closed)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(8);
 
@@ -18,13 +19,13 @@ internal sealed class AwaitedOffsets(Cluster cluster, Action abort, Cancellation
     public void Expect(Transaction transaction)
     {
         _awaited = transaction;
-        WatchAsync(transaction).Observe("the wait for a transaction's offsets", cluster.Replica.System.Log);
+        WatchAsync(transaction).Observe("the wait for a transaction's offsets", logger);
     }
 
     /// <summary>A producer looks for its coordinator. It may have lost the connection on which it added the group.</summary>
     public async Task ResumeAsync(string id)
     {
-        if (await cluster.ReadAsync(new SendingOffsetsQuery(id), Consistency.Local, closed) is { } transaction)
+        if (await log.ReadAsync(new SendingOffsetsQuery(id), Consistency.Local, closed) is { } transaction)
         {
             Expect(transaction);
         }
@@ -52,7 +53,7 @@ internal sealed class AwaitedOffsets(Cluster cluster, Action abort, Cancellation
     {
         try
         {
-            return await cluster.ReadAsync(new SendingOffsetsQuery(seen.Id), closed) is { } now
+            return await log.ReadAsync(new SendingOffsetsQuery(seen.Id), closed) is { } now
                 && (now.HasTimedOut || (now.SinceUnixMs, now.OffsetsIndex) == (seen.SinceUnixMs, seen.OffsetsIndex));
         }
         catch (KafkaException refusal) when (refusal.IsTransient)

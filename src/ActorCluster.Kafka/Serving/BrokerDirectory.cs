@@ -2,7 +2,9 @@ using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Kafka.Protocol;
+using ActorCluster.Peers;
 using ActorCluster.Settings;
+using Akka.Event;
 
 namespace ActorCluster.Kafka.Serving;
 
@@ -10,7 +12,7 @@ namespace ActorCluster.Kafka.Serving;
 /// The members that serve Kafka now. They are asked rather than read from the log, so an address can change with a restart, and a member
 /// that is down is not offered to clients.
 /// </summary>
-internal sealed class BrokerDirectory(Replica replica)
+internal sealed class BrokerDirectory(ReplicaGroup group, NodeView view, IPeerCalls peers, MemberSettings own, ILoggingAdapter logger)
 {
     private const long FreshForMs = 1000;
     private const int HashedIds = 1 << 30;
@@ -28,25 +30,27 @@ internal sealed class BrokerDirectory(Replica replica)
     private readonly Lock _gate = new();
     private (Task Asking, long BeganMs) _round = (Task.CompletedTask, long.MinValue);
 
+    public string ClusterId => $"{group.ClusterId:x16}";
+
     /// <summary>How many times a healthy broker has failed.</summary>
     public int Failures { get => Volatile.Read(ref field); private set => Volatile.Write(ref field, value); }
 
     public async Task<Brokers> FindAsync(long maxAgeMs = FreshForMs)
     {
         await AskIfOutdated(maxAgeMs);
-        var members = replica.Members;
+        var members = group.Members;
         lock (_gate)
         {
-            var seen = _seen.Where(each => each.Key == replica.Name || members.Find(each.Key) is not null).OrderBy(each => IdOf(each.Key));
+            var seen = _seen.Where(each => each.Key == group.Self || members.Find(each.Key) is not null).OrderBy(each => IdOf(each.Key));
             BrokerAddress[] all = [.. seen.Select(each => each.Value.Broker)];
             BrokerAddress[] healthy = [.. from each in seen where each.Value.KeepsUp && members.IsVoter(each.Key) select each.Value.Broker];
             var controller = seen.Where(each => each.Value.SilentSinceMs is null)
-                .MinBy(each => each.Key == replica.View.Member.Leader ? 0 : 1).Value.Broker;
+                .MinBy(each => each.Key == group.Leader ? 0 : 1).Value.Broker;
             return new(all, [.. members.Voters.Select(IdOf).Order()], healthy is [] ? [controller] : healthy, controller.Id);
         }
     }
 
-    public async Task<bool> IsControllerAsync() => (await FindAsync()).Controller == IdOf(replica.Name);
+    public async Task<bool> IsControllerAsync() => (await FindAsync()).Controller == IdOf(group.Self);
 
     /// <summary>Keeps <see cref="Failures"/> up to date, without waiting.</summary>
     public void Watch() => AskIfOutdated(FreshForMs);
@@ -63,7 +67,7 @@ internal sealed class BrokerDirectory(Replica replica)
             if (_round.Asking.IsCompleted && Environment.TickCount64 - maxAgeMs > _round.BeganMs)
             {
                 _round = (AskAllAsync(), Environment.TickCount64);
-                _round.Asking.Observe("the search for Kafka brokers", replica.System.Log);
+                _round.Asking.Observe("the search for Kafka brokers", logger);
             }
 
             return _round.Asking;
@@ -74,16 +78,16 @@ internal sealed class BrokerDirectory(Replica replica)
     private Task AskAllAsync()
     {
         var appliedBefore = _seen.Values.Select(each => each.Applied).DefaultIfEmpty().Max();
-        Note(replica.Name, replica.Settings.Self.KafkaAdvertised!.Value, replica.View.Machine.Applied.Index.Value, appliedBefore);
+        Note(group.Self, own.KafkaAdvertised!.Value, view.Machine.Applied.Index.Value, appliedBefore);
         var briefly = Task.Delay(AnswersWithin);
-        return Task.WhenAll(replica.PeerCalls.Others.Select(member => _seen.GetValueOrDefault(member) is { SilentSinceMs: null }
+        return Task.WhenAll(peers.Others.Select(member => _seen.GetValueOrDefault(member) is { SilentSinceMs: null }
             ? AskAsync(member, appliedBefore)
             : Task.WhenAny(AskAsync(member, appliedBefore), briefly).Unwrap()));
     }
 
     private async Task AskAsync(NodeId member, long appliedBefore)
     {
-        var (report, _) = await replica.PeerCalls.AskAsync(member, MemberReport.Question, default);
+        var (report, _) = await peers.AskAsync(member, MemberReport.Question, default);
         lock (_gate)
         {
             if (report is not null && HostPort.TryParse(report.Kafka, out var address))

@@ -1,36 +1,38 @@
 using System.Security.Authentication;
 using System.Text;
-using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Spaces;
 using ActorCluster.Kafka.Protocol;
-using ActorCluster.Spaces;
 
 namespace ActorCluster.Kafka.Serving;
+
+/// <summary>A client's host, and the two ways in which its connection ends.</summary>
+internal sealed record ClientLink(string Host, Action Abort, CancellationToken Closed);
 
 /// <summary>
 /// A connection's user. The password is kept and checked again whenever users or roles change, because a connection can last for months,
 /// and may have begun before authentication was turned on.
 /// </summary>
-internal sealed class Session(Cluster cluster, string host, Action abort, CancellationToken closed) : IDisposable
+internal sealed class Session(
+    ClientLink client, KafkaLogins logins, BrokerDirectory directory, MemoryBudget responses, SpreadParts parts, AwaitedOffsets offsets)
+    : IDisposable
 {
     private AppliedAuth? _checked;
     private Grants? _grants;
     private MemoryBudget.Claim? _response;
-    private int _brokerFailures = cluster.Brokers.Failures;
+    private int _brokerFailures = directory.Failures;
 
-    public Cluster Cluster => cluster;
+    public SpreadParts Parts => parts;
 
-    public SpreadParts Parts { get; } = new(cluster);
-
-    public AwaitedOffsets Offsets { get; } = new(cluster, abort, closed);
+    public AwaitedOffsets Offsets => offsets;
 
     /// <summary>The topics that this connection has fetched by their IDs.</summary>
     public Dictionary<Guid, string> TopicNames { get; } = [];
 
-    public string Host => host;
+    public string Host => client.Host;
+
+    public Action Abort => client.Abort;
 
     public (string User, string Password)? Credentials { get; set; }
 
@@ -38,7 +40,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     public string? OtherSpace { get; private set; }
 
     /// <summary>The client has gone, or the listener stops.</summary>
-    public CancellationToken Closed => closed;
+    public CancellationToken Closed => client.Closed;
 
     /// <summary>Of the request that is being handled.</summary>
     public RequestHeader Request { get; set; } = null!;
@@ -51,7 +53,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
 
     public SeenEntries Seen { get; set; } = new(input: null);
 
-    public bool HasLogin => Credentials is not null;
+    public bool MaySendLargeFrames => Credentials is not null || !logins.AreRequired;
 
     /// <summary>Whether the user is root, or the administrator of this session's space.</summary>
     public bool IsRoot => _grants?.IsAdministrator != false;
@@ -73,31 +75,11 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     /// <exception cref="ReadUnavailableException">This node cannot tell.</exception>
     public async Task AdmitAsync(bool isLogin = false)
     {
-        var replica = cluster.Replica;
-        if (!replica.Gate.IsOpen)
-        {
-            await replica.Gate.RefreshAsync(Consistency.Lease, isDiagnosis: false, CancellationToken.None);
-        }
-
-        var auth = replica.View.Auth.Current;
+        var auth = await logins.ReadUsersAsync();
         if (auth != _checked)
         {
-            _grants = auth.State.IsEnabled ? auth.GrantsOf(await VerifyAsync(auth.State)) : null;
-            var space = SpaceRoles.DefaultSpaceOf(auth.State, Credentials?.User);
-            var other = space == (replica.Scope.Space ?? Space.Default) ? null
-                : isLogin && replica.IsDefault ? space
-                : throw new AuthenticationException($"the default space of {Credentials?.User} has changed");
-            if (other is not null && await replica.Node.Spaces.Plan.FindServedAsync(other, closed) is null)
-            {
-                throw new AuthenticationException($"{replica.Node.Spaces.Plan.Current.AbsenceOf(other)}. It is the user's default space");
-            }
-
-            if (_grants is not null && (other is null ? auth : auth.Within(other)).ExclusionOf(Credentials!.Value.User) is { } reason)
-            {
-                throw new AuthenticationException(reason);
-            }
-
-            OtherSpace = other;
+            _grants = auth.State.IsEnabled ? auth.GrantsOf(await logins.VerifyAsync(auth.State, Credentials, Closed)) : null;
+            OtherSpace = await logins.FindOtherSpaceAsync(auth, Credentials?.User, isLogin, Closed);
             _checked = auth;
         }
     }
@@ -105,9 +87,9 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     /// <summary>Whether a broker has failed since the last call. The client may be waiting for that broker, and cannot know.</summary>
     public bool TakeBrokerFailure()
     {
-        cluster.Brokers.Watch();
+        directory.Watch();
         var before = _brokerFailures;
-        _brokerFailures = cluster.Brokers.Failures;
+        _brokerFailures = directory.Failures;
         return _brokerFailures != before;
     }
 
@@ -119,7 +101,7 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
 
     /// <summary>Waits for room for a large response. A client that does not read it is aborted when others need the room.</summary>
     public async Task ReserveResponseAsync(long bytes) =>
-        _response = bytes > MemoryBudget.SmallBytes ? await cluster.Replica.Node.Subscribers.TakeAsync(2 * bytes, abort, closed) : null;
+        _response = bytes > MemoryBudget.SmallBytes ? await responses.TakeAsync(2 * bytes, Abort, Closed) : null;
 
     public void EndResponse() => Interlocked.Exchange(ref _response, null)?.Dispose();
 
@@ -154,17 +136,4 @@ internal sealed class Session(Cluster cluster, string host, Action abort, Cancel
     }
 
     private bool May(KeyAccess access, KeyRange names) => IsRoot || _grants!.Allow(access, names);
-
-    private async Task<string> VerifyAsync(AuthState state)
-    {
-        var (user, password) = Credentials ?? throw new AuthenticationException("authentication is on: log in with SASL/PLAIN");
-        try
-        {
-            return (await cluster.Replica.Gate.Logins.ByPasswordAsync(user, password, state, closed)).User;
-        }
-        catch (AccessRefusedException)
-        {
-            throw new AuthenticationException("Authentication failed: invalid user name or password");
-        }
-    }
 }

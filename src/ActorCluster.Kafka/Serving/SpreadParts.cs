@@ -1,22 +1,25 @@
 using System.Collections.Concurrent;
+using ActorCluster.Core;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Spaces;
 
 namespace ActorCluster.Kafka.Serving;
 
 /// <summary>The spaces whose partitions of spread topics one connection uses. They stay awake until it ends.</summary>
-internal sealed class SpreadParts(Cluster home) : IDisposable
+internal sealed class SpreadParts(
+    NodeId self, SpacePartitions home, PlanView plans, SpaceAccess access, Func<ServedReplica, SpacePartitions> partitionsOf) : IDisposable
 {
     private readonly ConcurrentDictionary<HostedSpace, ReplicaUse> _used = [];
 
     /// <summary>This node's replica of a space; the connection's own for null.</summary>
     /// <exception cref="KafkaException">This node has none, so the client must ask for metadata again.</exception>
-    public async ValueTask<Cluster> OfAsync(string? name)
+    public async ValueTask<SpacePartitions> OfAsync(string? name)
     {
         try
         {
-            return name is null ? home : Cluster.Of(await UseAsync(name));
+            return name is null ? home : partitionsOf(await UseAsync(name));
         }
         catch (ReadUnavailableException cause)
         {
@@ -27,34 +30,32 @@ internal sealed class SpreadParts(Cluster home) : IDisposable
     /// <summary>The brokers that hold a space, its leader first; none if no such broker is known.</summary>
     public int[] BrokersOf(string name, BrokerAddress[] brokers)
     {
-        var spaces = home.Replica.Node.Spaces;
-        if (spaces.Plan.Current.Find(name) is not { } space)
+        if (plans.Current.Find(name) is not { } space)
         {
             return [];
         }
 
-        var best = spaces.Access.FindServerOf(space);
+        var best = access.FindServerOf(space);
         var ids = space.Layout.Replicas.OrderBy(replica => replica.Node != best).Select(replica => BrokerDirectory.IdOf(replica.Node));
         return [.. ids.Where(id => brokers.Any(broker => broker.Id == id))];
     }
 
     public void Dispose() => _used.Values.ToList().ForEach(use => use.Dispose());
 
-    private async ValueTask<Replica> UseAsync(string name)
+    private async ValueTask<ServedReplica> UseAsync(string name)
     {
-        var spaces = home.Replica.Node.Spaces;
-        var space = await spaces.Plan.FindServedAsync(name, CancellationToken.None);
-        if (space is null || spaces.Access.LocalOf(space) is not { } replica)
+        var space = await plans.FindServedAsync(name, CancellationToken.None);
+        if (space is null || access.LocalOf(space) is not { } replica)
         {
-            throw new ReadUnavailableException($"{home.Replica.Name} does not hold space '{name}'");
+            throw new ReadUnavailableException($"{self} does not hold space '{name}'");
         }
 
-        var use = await replica.UseAsync();
+        var use = await access.UseAsync(replica);
         if (!_used.TryAdd(replica, use))
         {
             use.Dispose();
         }
 
-        return use.Replica;
+        return use.Served;
     }
 }

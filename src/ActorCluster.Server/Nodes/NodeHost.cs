@@ -62,7 +62,7 @@ internal static class NodeHost
             telemetry?.Dispose();
             await node.StopAsync();
             if (!failed) return ExitCodes.Ok;
-            if (mayRejoin && await RejoinAsync(new AutomaticRejoin(node.Replica, stop.WhenSignalled)))
+            if (mayRejoin && await RejoinAsync(node.RejoinUntil(stop.WhenSignalled)))
             {
                 // A disk that damages the new data too needs an operator.
                 Log.Logger = LogOf(settings);

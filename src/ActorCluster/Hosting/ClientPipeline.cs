@@ -6,6 +6,7 @@ using ActorCluster.Grpc;
 using ActorCluster.Hosting.Spaces;
 using ActorCluster.Http;
 using ActorCluster.Http.Routing;
+using ActorCluster.Settings;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -25,26 +26,27 @@ internal sealed class ClientPipeline
 {
     private const int OrderAfterApplication = 1000;
 
-    private readonly Replica _default;
+    private readonly ServedReplica _default;
     private readonly RouteTable _routes;
     private readonly CrossSiteGuard _crossSite;
     private readonly SpaceRouter _router;
     private readonly RequestGuard _guard;
     private readonly RequestDelegate _http;
 
-    public ClientPipeline(LocalNode node)
+    public ClientPipeline(
+        RouteTable routes, ServedReplica ofDefault, PlanView plans, SpaceAccess spaces, NodeSettings settings, Task whenStopped)
     {
-        _default = node.Default;
-        _routes = new RouteTable(node.Features);
-        _crossSite = new CrossSiteGuard(node.Settings.Auth.TrustedOrigins);
-        _router = new SpaceRouter(_default.Node.Spaces, AnswerHereAsync);
+        _default = ofDefault;
+        _routes = routes;
+        _crossSite = new CrossSiteGuard(settings.Auth.TrustedOrigins);
+        _router = new SpaceRouter(plans, spaces, ofDefault.Gate, ofDefault.View.Auth, AnswerHereAsync);
         var services = CreateServices();
-        var direct = new GrpcEndpoint(node.Settings, _default.Metrics.Grpc, node.Uploads, node.System.Log);
+        var direct = new GrpcEndpoint(settings, _default.Metrics.Grpc, ofDefault.Uploads, ofDefault.Log);
         var bound = new GrpcServices(services);
         _guard = new RequestGuard((call, method, target) =>
             method.Service is null ? direct.AnswerAsync(call, method, target) : bound.AnswerAsync(call, method, target));
         _http = new ApplicationBuilder(services).UseRouting().Use(HttpEndpoint.ExplainMissingRouteAsync).UseEndpoints(MapOwn).Build();
-        ReleaseAsync(services).Observe("the release of the request pipeline", node.System.Log);
+        ReleaseAsync(services, whenStopped).Observe("the release of the request pipeline", ofDefault.Log);
     }
 
     /// <summary>Answers a request that has arrived at one of the node's own servers.</summary>
@@ -80,7 +82,7 @@ internal sealed class ClientPipeline
         // A cache of the application's would give stale reads, and give them to callers without a login.
         var group = application.MapGroup(prefix).WithMetadata(new OutputCacheAttribute { NoStore = true });
         var stopping = application.ServiceProvider.GetRequiredService<IHostApplicationLifetime>().ApplicationStopping;
-        var target = new RequestTarget(_default.Served, stopping) { IsInApplication = true };
+        var target = new RequestTarget(_default, stopping) { IsInApplication = true };
 
         // Without a prefix, a route at "/" would hide the application's fallback or its index.html.
         var hasPrefix = prefix.Trim('/').Length > 0;
@@ -127,14 +129,14 @@ internal sealed class ClientPipeline
     private ServiceProvider CreateServices()
     {
         var services = new ServiceCollection().AddLogging().AddRoutingCore().AddSingleton(_ => new DiagnosticListener("ActorCluster"));
-        GrpcServices.AddTo(services, _default.Served.MaxBodyBytes);
+        GrpcServices.AddTo(services, _default.MaxBodyBytes);
         return services.BuildServiceProvider();
     }
 
     /// <summary>These two register with the process. The others stay usable, because a listener may outlive a failed node.</summary>
-    private async Task ReleaseAsync(ServiceProvider services)
+    private static async Task ReleaseAsync(ServiceProvider services, Task whenStopped)
     {
-        await _default.Scope.WhenStopped.ConfigureAwait(false);
+        await whenStopped.ConfigureAwait(false);
         services.GetRequiredService<IMeterFactory>().Dispose();
         services.GetRequiredService<DiagnosticListener>().Dispose();
     }

@@ -6,11 +6,13 @@ using ActorCluster.Events;
 using ActorCluster.Hosting;
 using ActorCluster.Hosting.InProcess;
 using ActorCluster.Hosting.Spaces;
+using ActorCluster.Http.Routing;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.ReadModels;
 using ActorCluster.Registers;
+using ActorCluster.Rejoin;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
@@ -31,8 +33,9 @@ public sealed partial class ClusterNode : IReplica
     internal ClusterNode(Replica replica)
     {
         Replica = replica;
-        _pipeline = new(() => new ClientPipeline(replica.Node));
-        replica.Node.Spaces.Access.Offer(RelayProtocol.Http, (ofSpace, call) => HttpRelay.ServeAsync(Pipeline, ofSpace, call));
+        _pipeline = new(() => new ClientPipeline(
+            new(replica.Node.Features), replica.Served, replica.Node.Plan, replica.Node.SpaceAccess, Settings, replica.Scope.WhenStopped));
+        replica.Node.RelayServer.Offer(RelayProtocol.Http, (ofSpace, call) => HttpRelay.ServeAsync(Pipeline, ofSpace, call));
         _refusals = new RefusalLog(Akka.Event.Logging.GetLogger(System, typeof(RefusalLog)));
         Keys = new KeyValueStore(this);
         Topics = new Topics(replica.TopicService, _refusals, () => InScope()?.TopicService) { Values = replica.Node.Values };
@@ -47,7 +50,10 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>Answers the node's clients, in all spaces.</summary>
     internal ClientPipeline Pipeline => _pipeline.Value;
 
-    internal NodeSpaces Spaces => Replica.Node.Spaces;
+    /// <summary>For a node that has terminated. The rejoin is given up when <paramref name="stopping"/> completes.</summary>
+    internal AutomaticRejoin RejoinUntil(Task stopping) => new(Settings, Replica.Fault, Replica.View.Damage, System, stopping);
+
+    internal HostedSpaces Spaces => Replica.Node.HostedSpaces;
 
     /// <summary>One for each running replica, and for the default one even after it has stopped.</summary>
     internal IEnumerable<SpaceProbe> Probes => Replica.Node.Replicas.Union([Replica]).Select(ProbeOf);
@@ -144,7 +150,7 @@ public sealed partial class ClusterNode : IReplica
     /// <param name="cancellationToken">Cancels the wait, but not the change.</param>
     /// <exception cref="ArgumentException">An address is not "host:port", or a name is invalid.</exception>
     public Task<MembershipAnswer> ChangeMembersAsync(ConfigurationChange change, CancellationToken cancellationToken) =>
-        Replica.ChangeMembersAsync(change, cancellationToken);
+        Replica.MemberChanges.ChangeAsync(change, cancellationToken);
 
     /// <summary>
     /// Transfers leadership if this node is the leader and there is another voter. This is the first step of a stop that clients do not
@@ -182,7 +188,7 @@ public sealed partial class ClusterNode : IReplica
 
     private Replica ReplicaOf(string space)
     {
-        var incarnation = ScopedSpace.IncarnationOf(space, Spaces.Plan.Current);
+        var incarnation = ScopedSpace.IncarnationOf(space, Replica.Node.Plan.Current);
         return Replica.Node.Replicas.FirstOrDefault(replica => replica.Scope.Binding?.Incarnation == incarnation)
             ?? throw ScopedSpace.NotRunning(space);
     }

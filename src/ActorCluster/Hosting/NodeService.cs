@@ -96,7 +96,7 @@ internal sealed partial class NodeService(
     /// </summary>
     private async Task PrepareRejoinAsync()
     {
-        var rejoin = new Rejoin.AutomaticRejoin(node.Replica, Task.Delay(Timeout.Infinite, host.ApplicationStopping));
+        var rejoin = node.RejoinUntil(Task.Delay(Timeout.Infinite, host.ApplicationStopping));
         if (options.ServesClients && rejoin.IsNeeded)
         {
             LogRejoin((await rejoin.TryAsync()).Text);

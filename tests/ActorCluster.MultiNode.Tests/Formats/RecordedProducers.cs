@@ -1,3 +1,4 @@
+using ActorCluster.Kafka;
 using ActorCluster.Kafka.Apis;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
@@ -51,8 +52,9 @@ internal sealed class RecordedProducers(ClusterNode node, string address, string
     /// <summary>Sends the recorded producer's next request. A new client would abort the transaction instead.</summary>
     private async Task CommitAsync()
     {
-        using var session = new Session(Cluster.Of(node.Replica), "", () => { }, default);
-        var found = await TransactionsApi.DescribeAsync(session, new DescribeTransactionsRequest([place]));
+        using var session = KafkaDeclaration.BrokerOf(node.Replica).NewSession(new("", () => { }, default));
+        var transactions = KafkaDeclaration.HandlersOf(node.Replica).Transactions;
+        var found = await transactions.DescribeAsync(session, new DescribeTransactionsRequest([place]));
         var open = found.Transactions.Single();
         Assert.Equal("Ongoing", open.State);
 
@@ -60,6 +62,6 @@ internal sealed class RecordedProducers(ClusterNode node, string address, string
         var commit = new EndTxnRequest(place, open.Producer, open.Epoch, Commits: true);
         await Eventually.HoldsAsync(
             "the transaction commits",
-            async () => (await TransactionsApi.EndAsync(session, commit)).Error == Core.Kafka.KafkaError.None);
+            async () => (await transactions.EndAsync(session, commit)).Error == Core.Kafka.KafkaError.None);
     }
 }

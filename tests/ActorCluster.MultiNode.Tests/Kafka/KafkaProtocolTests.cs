@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Net;
 using System.Net.Sockets;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Kafka;
 using ActorCluster.Kafka.Apis;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
@@ -86,9 +87,10 @@ public sealed class KafkaProtocolTests(KafkaNode node) : IDisposable
     {
         await using var alone = new ServedNode("n1", $"{ServedNode.Member("n1")}{ServedNode.Member("n2")}");
         await alone.StartAsync("actorcluster.requests.timeout = 1s");
-        using var session = new Session(Cluster.Of(alone.Node.Replica), "", () => { }, default);
+        using var session = KafkaDeclaration.BrokerOf(alone.Node.Replica).NewSession(new("", () => { }, default));
+        var handlers = KafkaDeclaration.HandlersOf(alone.Node.Replica);
 
-        var response = await ApiTable.Find(new(22, 1, 0, ""))!.HandleAsync(session, new InitProducerIdRequest(null, 1000));
+        var response = await ApiTable.Find(new(22, 1, 0, ""))!.HandleAsync(handlers, session, new InitProducerIdRequest(null, 1000));
 
         Assert.Equal(new InitProducerIdResponse(KafkaError.CoordinatorLoadInProgress), response);
     }

@@ -28,9 +28,9 @@ public sealed class DutyNode : IAsyncLifetime
         Client = new ActorClusterClient($"{Default.Settings.Self.Client}");
         await Task.WhenAll(Client.Spaces.CreateAsync(Roomy), Client.Spaces.CreateAsync(Full, quotaBytes: 10_000));
         await Client.InSpace(Full).Keys.PutAsync("ballast", new byte[20_000]);
-        foreach (var replica in Default.Spaces!.Replicas.All)
+        foreach (var replica in Default.Node.HostedSpaces.All)
         {
-            _awake[replica.Space.Name] = await replica.UseAsync();
+            _awake[replica.Space.Name] = await Default.Node.SpaceAccess.UseAsync(replica);
         }
 
         foreach (var replica in new[] { Default, ReplicaOf(Roomy), ReplicaOf(Full) })

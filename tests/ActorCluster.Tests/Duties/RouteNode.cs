@@ -56,7 +56,8 @@ internal sealed class RouteNode : IAsyncDisposable
             await node.RequireAsync("/etcdserverpb.Auth/RoleGrantPermission", $"{{name:'{user}',perm:{all}}}");
         }
 
-        node._shop = await node.ReplicaOf(null).Spaces!.Replicas.All.Single(replica => replica.Space.Name == Named).UseAsync();
+        var local = node.ReplicaOf(null).Node;
+        node._shop = await local.SpaceAccess.UseAsync(local.HostedSpaces.All.Single(replica => replica.Space.Name == Named));
         foreach (var replica in new[] { node.ReplicaOf(null), node.ReplicaOf(Named) })
         {
             await Eventually.HoldsAsync("the format is agreed", () => replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());

@@ -4,7 +4,6 @@ using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
 using Xunit;
 using static ActorCluster.Core.Kafka.KafkaError;
-using KafkaCluster = ActorCluster.Kafka.Serving.Cluster;
 
 namespace ActorCluster.Tests.Kafka;
 
@@ -112,7 +111,7 @@ public sealed class DelayedRequestTests : IAsyncLifetime
 
     private async Task<(string Keys, int Offsets)> CommittedAsync()
     {
-        var served = KafkaCluster.Of(_cluster.Nodes[0].Replica);
+        var served = KafkaDeclaration.LogOf(_cluster.Nodes[0].Replica);
         var query = new FetchQuery([new("t", 0, 0, 1000, ReadsCommitted: true), new("t", 1, 0, 1000, ReadsCommitted: true)], 2000);
         var keys = (await served.ReadAsync(query, default)).SelectMany(each => each.Events).Select(each => each.Key);
         return (string.Concat(keys), (await served.ReadAsync(new CommitsQuery("g"), default)).Commits.Length);

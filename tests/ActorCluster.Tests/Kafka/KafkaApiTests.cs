@@ -7,7 +7,6 @@ using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
 using ActorCluster.Machine;
 using Xunit;
-using KafkaCluster = ActorCluster.Kafka.Serving.Cluster;
 
 namespace ActorCluster.Tests.Kafka;
 
@@ -19,7 +18,7 @@ public sealed class KafkaApiTests : IAsyncLifetime
 
     private KafkaSocket Socket { get; set; } = null!;
 
-    private KafkaCluster Served => KafkaCluster.Of(_cluster.Nodes[0].Replica);
+    private KafkaLog Served => KafkaDeclaration.LogOf(_cluster.Nodes[0].Replica);
 
     public async Task InitializeAsync()
     {
@@ -99,7 +98,8 @@ public sealed class KafkaApiTests : IAsyncLifetime
     [Fact]
     public async Task Any_well_formed_request_is_answered_under_seeds()
     {
-        using var session = new Session(Served, "", () => { }, default);
+        using var session = KafkaDeclaration.BrokerOf(_cluster.Nodes[0].Replica).NewSession(new("", () => { }, default));
+        var handlers = KafkaDeclaration.HandlersOf(_cluster.Nodes[0].Replica);
         for (var seed = 0; seed < Tier.Pick(4, 100); seed++)
         {
             var random = new Random(seed);
@@ -109,7 +109,7 @@ public sealed class KafkaApiTests : IAsyncLifetime
                 request = request is FetchRequest fetch ? fetch with { WaitMs = 0 } : request;
                 session.Request = header;
                 var failure = await Record.ExceptionAsync(async () =>
-                    Layout.Write(await ApiTable.Find(header)!.HandleAsync(session, request), new(), header.Version));
+                    Layout.Write(await ApiTable.Find(header)!.HandleAsync(handlers, session, request), new(), header.Version));
                 Assert.True(failure is null, $"seed {seed}, {request}: {failure}");
             }
         }

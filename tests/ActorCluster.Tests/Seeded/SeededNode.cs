@@ -159,7 +159,10 @@ internal sealed class SeededNode
             system.EventStream.Subscribe(witness, typeof(Error));
             var peers = new PeerAccess(Endpoint.ActorAt, Watcher: null);
             var features = ActorCluster.Hosting.FeatureList.Of(_settings, Sagas, [], ActorCluster.Client.ValueSerializer.Default);
-            var environment = new NodePlatform(new InstantDisk(), _ => peers, new SchedulerTime(system.Scheduler), process.Random);
+            var environment = new NodePlatform(new InstantDisk(), _ => peers, new SchedulerTime(system.Scheduler), process.Random)
+            {
+                Queue = work => process.Context.Post(_ => work(), null),
+            };
             var node = new LocalNode(_settings, system, environment, features with { Features = [.. Features.Where(IsSimulated)] });
             var replica = node.Start(new(_settings, LogScope.Of(system), peers, Snapshots, environment.Disk.Claim(_settings))
             {

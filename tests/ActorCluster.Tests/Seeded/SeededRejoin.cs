@@ -44,7 +44,8 @@ internal sealed class SeededRejoin(SeededCluster cluster)
 
             try
             {
-                var reply = await _loop.Within(RejoinAdmission.AnswerAsync(member.Running!.Replica, request, node.Address), Patience);
+                var admission = member.Running!.Replica.Services.Get<RejoinAdmission>();
+                var reply = await _loop.Within(admission.AnswerAsync(request, node.Address), Patience);
                 _loop.Trace.Say(member.Name.Name, $"answers {node.Name}'s request to rejoin: {reply}");
                 if (reply is { Problem: null } && _loop.Random.Next(4) > 0)
                 {

@@ -48,7 +48,7 @@ internal sealed class SeededSpaces : IDisposable
 
     public int Written => _acknowledged.Values.Sum(keys => keys.Count);
 
-    private IEnumerable<NodeSpaces> Up => _nodes.Where(node => node.IsUp).Select(node => node.Running!.Replica.Spaces!);
+    private IEnumerable<LocalNode> Up => _nodes.Where(node => node.IsUp).Select(node => node.Running!.Replica.Node);
 
     /// <exception cref="SeededFailure">A promise was broken.</exception>
     public void Play()
@@ -71,20 +71,20 @@ internal sealed class SeededSpaces : IDisposable
         _network.Heal();
         _nodes.FindAll(node => !node.IsUp).ForEach(node => node.Start());
         Await("the spaces have left the drained member", () => IsSettled(without: drained));
-        Await("the spaces sleep", () => Up.All(spaces => !spaces.Awake.Any()));
+        Await("the spaces sleep", () => Up.All(local => local.HostedSpaces.All.All(hosted => hosted.Replica is null)));
         Array.ForEach(Names, CompareReplicas);
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
 
-    private static HostedSpace? ReplicaOf(NodeSpaces spaces, string name) =>
-        spaces.Plan.Current.Find(name) is { } space && space.Layout.IsServedIn(spaces.Root.ClusterId) ? spaces.Access.LocalOf(space) : null;
+    private static HostedSpace? ReplicaOf(LocalNode local, string name) =>
+        local.Plan.Current.Find(name) is { } space && local.Plan.IsServed(space.Layout) ? local.SpaceAccess.LocalOf(space) : null;
 
-    private static async Task<T?> CallAsync<T>(HostedSpace replica, Func<Replica, Task<T>> call) where T : class
+    private static async Task<T?> CallAsync<T>(SpaceAccess access, HostedSpace replica, Func<Replica, Task<T>> call) where T : class
     {
         try
         {
-            using var use = await replica.UseAsync();
+            using var use = await access.UseAsync(replica);
             return await call(use.Replica);
         }
         catch (ReadUnavailableException)
@@ -116,10 +116,10 @@ internal sealed class SeededSpaces : IDisposable
         }
         """);
 
-    private KnownCluster Lookup() => Up.Select(spaces => new KnownCluster(spaces.Root.Members, spaces.Root.ClusterId)).First();
+    private KnownCluster Lookup() => Up.Select(local => new KnownCluster(local.Default.Members, local.Default.ClusterId)).First();
 
-    private bool IsSettled(NodeId? without) => Up.All(spaces => Names.All(name =>
-        spaces.Plan.Current.Find(name)?.Layout is { Stage: SpaceStage.Settled } layout && layout.All.All(seat => seat.Node != without)));
+    private bool IsSettled(NodeId? without) => Up.All(local => Names.All(name =>
+        local.Plan.Current.Find(name)?.Layout is { Stage: SpaceStage.Settled } layout && layout.All.All(seat => seat.Node != without)));
 
     /// <summary>Looks at a condition ten times a simulated second.</summary>
     private void Await(string what, Func<bool> holds)
@@ -130,9 +130,9 @@ internal sealed class SeededSpaces : IDisposable
         }
     }
 
-    private string Describe() => string.Join("\n", Up.Select(spaces => string.Join("; ", spaces.Replicas.All
-        .Select(each => $"{spaces.Root.Name} {each.Space.Name} {each.Space.Layout.Stage}, wanted {each.IsWanted}, {each.Report}")
-        .Concat(spaces.Root.Status().Warnings))));
+    private string Describe() => string.Join("\n", Up.Select(local => string.Join("; ", local.HostedSpaces.All
+        .Select(each => $"{local.Default.Name} {each.Space.Name} {each.Space.Layout.Stage}, wanted {each.IsWanted}, {each.Report}")
+        .Concat(local.Default.Status().Warnings))));
 
     private void Change(SpaceOperation change, Func<SpacePlan, bool> isDone)
     {
@@ -143,11 +143,11 @@ internal sealed class SeededSpaces : IDisposable
             {
                 if (sent.IsCompleted && Up.ToList() is [_, ..] up && up[_loop.Random.Next(up.Count)] is var at && !isDone(at.Plan.Current))
                 {
-                    var command = CommandBytes.Of(at.Root.System.Scheduler.Now, SpaceKinds.ToWire(change));
-                    await (sent = _loop.Within(at.Root.ExecuteAsync(command, CancellationToken.None), CallTimeout));
+                    var command = CommandBytes.Of(at.Default.System.Scheduler.Now, SpaceKinds.ToWire(change));
+                    await (sent = _loop.Within(at.Default.ExecuteAsync(command, CancellationToken.None), CallTimeout));
                 }
             });
-            return Up.Any(spaces => isDone(spaces.Plan.Current));
+            return Up.Any(local => isDone(local.Plan.Current));
         });
     }
 
@@ -156,7 +156,7 @@ internal sealed class SeededSpaces : IDisposable
         for (var number = 1; !_isCalm; number++)
         {
             await _loop.Delay(TimeSpan.FromMilliseconds(_loop.Random.Next(1, 100)));
-            var holders = _nodes.FindAll(node => node.IsUp && ReplicaOf(node.Running!.Replica.Spaces!, name) is not null);
+            var holders = _nodes.FindAll(node => node.IsUp && ReplicaOf(node.Running!.Replica.Node, name) is not null);
             if (holders.Count > 0 && holders[_loop.Random.Next(holders.Count)] is var node)
             {
                 await (_loop.Random.Next(4) > 0 ? WriteAsync(node, name, $"{name}/{number}") : ReadAsync(node, name));
@@ -168,8 +168,9 @@ internal sealed class SeededSpaces : IDisposable
     private Task<T?> CallAsync<T>(SeededNode node, string name, Func<Replica, Task<T>> call) where T : class
     {
         var result = new TaskCompletionSource<T?>();
-        var replica = ReplicaOf(node.Running!.Replica.Spaces!, name)!;
-        node.Process!.Context.Post(async _ => result.SetResult(await CallAsync(replica, call)), null);
+        var replica = ReplicaOf(node.Running!.Replica.Node, name)!;
+        var access = node.Running.Replica.Node.SpaceAccess;
+        node.Process!.Context.Post(async _ => result.SetResult(await CallAsync(access, replica, call)), null);
         return _loop.Within(result.Task, CallTimeout);
     }
 
@@ -202,7 +203,7 @@ internal sealed class SeededSpaces : IDisposable
     private void CompareReplicas(string name)
     {
         List<List<string>> found = [];
-        var holders = _nodes.FindAll(node => ReplicaOf(node.Running!.Replica.Spaces!, name) is not null);
+        var holders = _nodes.FindAll(node => ReplicaOf(node.Running!.Replica.Node, name) is not null);
         _loop.Begin(async () =>
         {
             while (found.Count < holders.Count)

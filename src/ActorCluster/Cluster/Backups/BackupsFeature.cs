@@ -9,7 +9,7 @@ internal sealed class BackupsFeature : Feature
     {
         if (replica is { IsDefault: true, Settings.Backups: { } settings })
         {
-            replica.Background.Add(replica.Services.Add(new ScheduledBackups(replica, settings)).Declaration);
+            replica.Background.Add(replica.Services.Add(new ScheduledBackups(replica, replica.SideData, settings)).Declaration);
         }
     }
 
@@ -28,5 +28,13 @@ internal static class BackupServices
     {
         /// <summary>Null if the settings name no folder for backups.</summary>
         public ScheduledBackups? ScheduledBackups => replica.Services.Find<ScheduledBackups>();
+
+        public SideDataReader SideData => new(
+            replica.Scope.Space,
+            [.. replica.Node.Features.OfType<IDataBesideLog>().Select(feature => PartOf(feature, replica))],
+            replica.System.Log);
     }
+
+    private static Func<bool, CancellationToken, Task<BackupPart>> PartOf(IDataBesideLog feature, Replica replica) =>
+        (allowsStale, token) => feature.BackUpAsync(replica, allowsStale, token);
 }

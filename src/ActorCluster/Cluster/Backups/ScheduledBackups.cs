@@ -6,11 +6,11 @@ using ActorCluster.Settings;
 namespace ActorCluster;
 
 /// <summary>Writes a node's backups at an interval. Each node has its own subfolder, so nodes need no coordination.</summary>
-internal sealed class ScheduledBackups(Replica replica, BackupSettings settings)
+internal sealed class ScheduledBackups(IReplica log, SideDataReader sideData, BackupSettings settings)
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
-    private readonly BackupFolder _folder = new(Path.Combine(settings.Folder, replica.Name.Name));
+    private readonly BackupFolder _folder = new(Path.Combine(settings.Folder, log.Name.Name));
     private long _lastGoodUnixMs;
     private DateTimeOffset _lastSaved;
     private volatile string[] _missing = [];
@@ -38,15 +38,15 @@ internal sealed class ScheduledBackups(Replica replica, BackupSettings settings)
             return;
         }
 
-        var applied = (await replica.CatchUpAsync(Consistency.Linearizable, CancellationToken.None)).Applied;
-        var side = await SideData.ReadAsync(replica, CancellationToken.None);
+        var applied = (await log.CatchUpAsync(Consistency.Linearizable, CancellationToken.None)).Applied;
+        var side = await sideData.ReadAsync(CancellationToken.None);
         if (side.Gaps.Count > 0)
         {
             throw new IOException(side.Warning);
         }
 
         var missing = side.MissingSpaces.Select(space => space.Name);
-        await _folder.SaveAsync(now, applied, settings.Keep, write => BackupWriter.WriteAsync(replica, write, side.Records), missing);
+        await _folder.SaveAsync(now, applied, settings.Keep, write => BackupWriter.WriteAsync(log, write, side.Records), missing);
         ReadFolder(now);
         _lastSaved = now;
     }

@@ -6,6 +6,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Http.Routing;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Settings;
+using ActorCluster.Tls;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Raft.ConfigurationChange;
@@ -17,15 +18,15 @@ namespace ActorCluster.Grpc;
 /// etcd's Cluster service. Whoever is added to vote is a learner first and gets its vote once it has caught up. etcd's MemberAdd has no name: such a member bears one made of
 /// its id, until the node at its peer URL joins and says its own. Errors are etcd's; the reason in detail stands in the metadata "actorcluster-detail".
 /// </summary>
-internal sealed class ClusterService(Replica replica)
+internal sealed class ClusterService(
+    IReplica log, ReplicaGroup group, MemberChanges changes, ResponseHeaders headers, string clusterName, TlsSettings tls)
 {
     private const string BadUrls = "etcdserver: given member URLs are invalid";
 
     private static readonly string[] UrlSchemes = ["http://", "https://"];
 
-    public static void Declare(RouteTable routes)
+    public static void Declare(GrpcRoutes<ClusterService> cluster)
     {
-        var cluster = routes.Grpc(RouteScope.Cluster, "etcdserverpb.Cluster", replica => new ClusterService(replica), describe: null);
         cluster.Direct("MemberList", service => service.ListAsync, AccessRule.Anyone, "cluster/member/list");
         cluster.Direct("MemberAdd", service => service.AddAsync, AccessRule.Root, "cluster/member/add");
         cluster.Direct("MemberRemove", service => service.RemoveAsync, AccessRule.Root, "cluster/member/remove");
@@ -37,15 +38,15 @@ internal sealed class ClusterService(Replica replica)
     {
         if (MemberListRequest.Parser.ParseFrom(bytes).Linearizable)
         {
-            await replica.CatchUpAsync(Consistency.Linearizable, call.RequestAborted);
+            await log.CatchUpAsync(Consistency.Linearizable, call.RequestAborted);
         }
 
         return new MemberListResponse
         {
-            Header = replica.Header(),
-            Members = { Wire(replica.Members) },
-            FoundedClusterId = replica.View.ClusterId,
-            ClusterName = replica.Settings.ClusterName,
+            Header = headers.Current(),
+            Members = { Wire(group.Members) },
+            FoundedClusterId = group.RecordedClusterId,
+            ClusterName = clusterName,
         };
     }
 
@@ -57,14 +58,14 @@ internal sealed class ClusterService(Replica replica)
         var change = new AddLearner(new MemberInfo(name, id, Address(request.PeerURLs), request.Client, request.Http, IsToVote: !request.IsLearner));
         var members = await ChangeAsync(change, call.RequestAborted);
         var added = members.Find(name) ?? change.Member;
-        return new MemberAddResponse { Header = replica.Header(), Member = Wire(added, members), Members = { Wire(members) } };
+        return new MemberAddResponse { Header = headers.Current(), Member = Wire(added, members), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage?> RemoveAsync(ReadOnlySequence<byte> bytes, HttpContext call)
     {
         var name = await NameOfAsync(MemberRemoveRequest.Parser.ParseFrom(bytes).ID, call.RequestAborted);
         var members = await ChangeAsync(new Remove(name), call.RequestAborted);
-        return new MemberRemoveResponse { Header = replica.Header(), Members = { Wire(members) } };
+        return new MemberRemoveResponse { Header = headers.Current(), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage?> UpdateAsync(ReadOnlySequence<byte> bytes, HttpContext call)
@@ -73,21 +74,21 @@ internal sealed class ClusterService(Replica replica)
         var remoting = request.PeerURLs.Count > 0 || request is { Client: "", Http: "" } ? Address(request.PeerURLs) : "";
         var name = await NameOfAsync(request.ID, call.RequestAborted);
         var members = await ChangeAsync(new ChangeAddress(name, remoting, request.Client, request.Http), call.RequestAborted);
-        return new MemberUpdateResponse { Header = replica.Header(), Members = { Wire(members) } };
+        return new MemberUpdateResponse { Header = headers.Current(), Members = { Wire(members) } };
     }
 
     private async ValueTask<IMessage?> PromoteAsync(ReadOnlySequence<byte> bytes, HttpContext call)
     {
         var name = await NameOfAsync(MemberPromoteRequest.Parser.ParseFrom(bytes).ID, call.RequestAborted);
         var members = await ChangeAsync(new Promote(name), call.RequestAborted);
-        return new MemberPromoteResponse { Header = replica.Header(), Members = { Wire(members) } };
+        return new MemberPromoteResponse { Header = headers.Current(), Members = { Wire(members) } };
     }
 
     private async Task<Configuration> ChangeAsync(ConfigurationChange change, CancellationToken cancellation)
     {
         try
         {
-            var answer = await replica.ChangeMembersAsync(change, cancellation);
+            var answer = await changes.ChangeAsync(change, cancellation);
             return answer.Outcome == ChangeOutcome.Done ? answer.Configuration : throw ToException(change, answer);
         }
         catch (ArgumentException e)
@@ -118,13 +119,13 @@ internal sealed class ClusterService(Replica replica)
 
     private async Task<NodeId> NameOfAsync(ulong id, CancellationToken cancellation)
     {
-        if (replica.Members.Find(id) is null)
+        if (group.Members.Find(id) is null)
         {
             // It may just have been added at another node.
-            await replica.CatchUpAsync(Consistency.Linearizable, cancellation);
+            await log.CatchUpAsync(Consistency.Linearizable, cancellation);
         }
 
-        return replica.Members.Find(id)?.Name
+        return group.Members.Find(id)?.Name
             ?? throw new GrpcException(GrpcStatusCode.NotFound, "etcdserver: member not found") { Detail = $"no member has the id {id:x}" };
     }
 
@@ -147,8 +148,8 @@ internal sealed class ClusterService(Replica replica)
     private Member Wire(MemberInfo member, Configuration members)
     {
         var wire = new Member { ID = member.Id, Name = member.Name.Name, IsLearner = members.IsLearner(member.Name), IsToVote = member.IsToVote };
-        if (member.Remoting.Length > 0) wire.PeerURLs.Add($"{replica.Settings.Tls.PeerScheme}://{member.Remoting}");
-        if (member.Client.Length > 0) wire.ClientURLs.Add($"{replica.Settings.Tls.ClientScheme}://{member.Client}");
+        if (member.Remoting.Length > 0) wire.PeerURLs.Add($"{tls.PeerScheme}://{member.Remoting}");
+        if (member.Client.Length > 0) wire.ClientURLs.Add($"{tls.ClientScheme}://{member.Client}");
         // As etcd has it: who has not started yet has no name.
         if (wire.Name.StartsWith(ClusterLookup.Unnamed, StringComparison.Ordinal)) wire.Name = "";
         return wire;

@@ -1,11 +1,13 @@
+using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster;
 
 /// <summary>Removes a member without losing the data that it holds beside the log.</summary>
-internal sealed class MemberRemoval(Replica replica)
+internal sealed class MemberRemoval(
+    IReplica log, NodeView view, MemberControl control, IEnumerable<Func<NodeId, Task<RemovalObstacle?>>> preparations)
 {
-    private Configuration Members => replica.Members;
+    private Configuration Members => view.Member.Configuration;
 
     /// <summary>
     /// Two members that are removed concurrently must not rely on each other to keep their data. So the leader refuses a removal that was
@@ -17,7 +19,7 @@ internal sealed class MemberRemoval(Replica replica)
         for (var attempt = 1; ; attempt++)
         {
             id ??= Members.Find(change.Name)?.Id;
-            var answer = await PrepareAndRemoveAsync(change with { Among = replica.View.CommittedMembers }, id, cancellationToken);
+            var answer = await PrepareAndRemoveAsync(change with { Among = view.CommittedMembers }, id, cancellationToken);
             if (answer.Refusal != ChangeRefusal.MembersChanged || attempt == Configuration.MaxMembers)
             {
                 return answer;
@@ -25,7 +27,7 @@ internal sealed class MemberRemoval(Replica replica)
 
             try
             {
-                await replica.CatchUpAsync(Consistency.Linearizable, cancellationToken);
+                await log.CatchUpAsync(Consistency.Linearizable, cancellationToken);
             }
             catch (ReadUnavailableException cause)
             {
@@ -46,16 +48,16 @@ internal sealed class MemberRemoval(Replica replica)
         // Copying can take so long that a repair has given the name to a new member.
         return id is not null && Members.Find(change.Name) is { } member && member.Id != id
             ? new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.NoSuchMember, $"{change.Name} was replaced meanwhile", Members)
-            : await replica.Control.ChangeAsync(change, cancellationToken);
+            : await control.ChangeAsync(change, cancellationToken);
     }
 
-    private async Task<RemovalObstacle?> PrepareAsync(Core.NodeId leaving)
+    private async Task<RemovalObstacle?> PrepareAsync(NodeId leaving)
     {
         // Later features build on earlier ones, so they are asked first. An obstacle that is known at once spares the copying.
         List<Task<RemovalObstacle?>> preparing = [];
-        foreach (var feature in replica.Node.Features.OfType<IDataBesideLog>().Reverse())
+        foreach (var prepare in preparations.Reverse())
         {
-            var task = feature.PrepareRemovalAsync(replica, leaving);
+            var task = prepare(leaving);
             preparing.Add(task);
             if (task is { IsCompletedSuccessfully: true, Result: not null })
             {

@@ -1,8 +1,8 @@
-using ActorCluster.Core.Raft;
+using ActorCluster.Core;
+using ActorCluster.Grpc;
 using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Rejoin;
-using ActorCluster.Settings;
 
 namespace ActorCluster;
 
@@ -11,35 +11,47 @@ internal sealed class MembersFeature : ServedFeature
 {
     public override void Start(Replica replica)
     {
-        RemoteTransfer.Answer(replica);
+        RemoteTransfer.Answer(replica.PeerCalls, replica.Control);
         if (replica.IsDefault)
         {
-            RejoinAdmission.Answer(replica);
+            replica.Services.Add(new KafkaAddress());
+            var admission = replica.Services.Add(new RejoinAdmission(
+                replica, replica.Group, replica.View, replica.Peers, replica.MemberChanges, replica.Settings, replica.Scope.Log));
+            replica.PeerCalls.Answer(
+                RejoinAdmission.Question, async (request, asker) => await admission.AnswerAsync(request, asker.Address));
         }
 
         new FormatSurvey(replica.Formats, replica.View, replica.Fault, replica.Scope.Log).Start(replica.Background);
     }
 
-    public override void Declare(RouteTable routes) => Grpc.ClusterService.Declare(routes);
+    public override void Declare(RouteTable routes) => ClusterService.Declare(routes.Grpc(
+        RouteScope.Cluster,
+        "etcdserverpb.Cluster",
+        replica => new ClusterService(
+            replica, replica.Group, replica.MemberChanges, replica.Headers, replica.Settings.ClusterName, replica.Settings.Tls),
+        describe: null));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }
 
-internal static class MemberChanges
+internal static class MemberServices
 {
-    /// <summary>Changes the members of a replica's log. A removal first copies what the member holds outside the log.</summary>
-    /// <exception cref="ArgumentException">An address is not "host:port", or a name is invalid.</exception>
-    public static Task<MembershipAnswer> ChangeMembersAsync(
-        this Replica replica, ConfigurationChange change, CancellationToken cancellation)
+    extension(Replica replica)
     {
-        MemberAddress.Check(change);
-        if (MemberAddress.TakenAlias(change, replica.Members) is { } objection)
-        {
-            return Task.FromResult(new MembershipAnswer(ChangeOutcome.Refused, ChangeRefusal.InUse, objection, replica.Members));
-        }
+        public MemberChanges MemberChanges =>
+            new(replica.Group, replica.Control, new MemberRemoval(replica, replica.View, replica.Control, PreparationsOf(replica)));
+    }
 
-        return change is ConfigurationChange.Remove removal
-            ? new MemberRemoval(replica).RemoveAsync(removal, cancellation)
-            : replica.Control.ChangeAsync(change, cancellation);
+    extension(LocalNode node)
+    {
+        public KafkaAddress KafkaAddress => node.Default.Services.Get<KafkaAddress>();
+    }
+
+    private static IEnumerable<Func<NodeId, Task<RemovalObstacle?>>> PreparationsOf(Replica replica)
+    {
+        foreach (var feature in replica.Node.Features.OfType<IDataBesideLog>())
+        {
+            yield return leaving => feature.PrepareRemovalAsync(replica, leaving);
+        }
     }
 }

@@ -4,21 +4,21 @@ using ActorCluster.Peers;
 namespace ActorCluster;
 
 /// <summary>Transfers leadership from any member. Its application has no login at the leader, which may have no client address.</summary>
-internal static class RemoteTransfer
+internal sealed class RemoteTransfer(IPeerCalls peers, TimeSpan timeout)
 {
     private static readonly Question<Request, Response> Question =
         new("actorcluster-control", default) { Flag = nameof(Request.Successor) };
 
-    public static void Answer(Replica replica) => replica.PeerCalls.Answer(Question, async (request, _) =>
+    public static void Answer(PeerCalls calls, MemberControl control) => calls.Answer(Question, async (request, _) =>
     {
-        var done = await replica.Control.TransferLeadershipAsync(new NodeId(request.Successor));
+        var done = await control.TransferLeadershipAsync(new NodeId(request.Successor));
         return new Response(done.Outcome, done.Leader?.Name, done.Term.Value);
     });
 
     /// <summary>Asks the leader to hand over to a voter. Null if it does not answer in time.</summary>
-    public static async Task<TransferAnswer?> AskAsync(Replica replica, NodeId leader, NodeId to)
+    public async Task<TransferAnswer?> AskAsync(NodeId leader, NodeId to)
     {
-        var reply = await replica.PeerCalls.AskAsync(leader, Question with { Timeout = replica.Settings.Requests.Timeout }, new(to.Name));
+        var reply = await peers.AskAsync(leader, Question with { Timeout = timeout }, new(to.Name));
         return reply.Value is { } done ? new(done.Outcome, done.Leader is null ? null : new NodeId(done.Leader), new(done.Term)) : null;
     }
 

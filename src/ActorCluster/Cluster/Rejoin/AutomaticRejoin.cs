@@ -11,9 +11,7 @@ namespace ActorCluster.Rejoin;
 /// Does what <c>member repair</c> does, for a node that has stopped over a damaged journal or an empty folder. It may have forgotten votes
 /// and acknowledged entries, so it returns as a new member, which a majority of the others must admit.
 /// </summary>
-/// <param name="replica">The terminated node.</param>
-/// <param name="stopping">Completes when the process is told to stop.</param>
-internal sealed class AutomaticRejoin(Replica replica, Task stopping)
+internal sealed class AutomaticRejoin(NodeSettings settings, NodeFault fault, StateDamage damage, ActorSystem terminated, Task stopping)
 {
     private static readonly TimeSpan FindTimeout = TimeSpan.FromSeconds(15);
 
@@ -22,15 +20,13 @@ internal sealed class AutomaticRejoin(Replica replica, Task stopping)
     private static readonly TimeSpan ReplaceReplyTimeout = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    private readonly NodeSettings _settings = replica.Settings;
-
     public bool IsNeeded => (IsEmpty || IsJournalDamaged)
-        && _settings is { Repair.IsAutomatic: true, Journal.IsFile: true } && (_settings.Members.Count > 1 || _settings.Join.Count > 0);
+        && settings is { Repair.IsAutomatic: true, Journal.IsFile: true } && (settings.Members.Count > 1 || settings.Join.Count > 0);
 
-    private bool IsEmpty => replica.Fault.Failure is { AsksToJoin: true };
+    private bool IsEmpty => fault.Failure is { AsksToJoin: true };
 
     /// <summary>A new journal does not help a node whose state no member can replace.</summary>
-    private bool IsJournalDamaged => replica is { Fault.Failure.Kind: NodeFailureKind.Damaged, View.Damage.Fatal: null };
+    private bool IsJournalDamaged => fault.Failure?.Kind == NodeFailureKind.Damaged && damage.Fatal is null;
 
     /// <summary>Returns whether the node can start again, with an empty folder, and a sentence for the operator.</summary>
     /// <param name="closeFiles">Closes the process's own files in the folder, before they are moved.</param>
@@ -38,7 +34,7 @@ internal sealed class AutomaticRejoin(Replica replica, Task stopping)
     {
         try
         {
-            using var folder = OfflineDataDirectory.Take(_settings);
+            using var folder = OfflineDataDirectory.Take(settings);
             if (await ReplaceMemberAsync() is { } problem)
             {
                 return Failed(problem);
@@ -46,7 +42,7 @@ internal sealed class AutomaticRejoin(Replica replica, Task stopping)
 
             closeFiles?.Invoke();
             var (aside, files) = (folder.PutAside(DateTimeOffset.UtcNow), IsEmpty ? "earlier files are" : "damaged data is");
-            return (true, $"{_settings.Name} rejoins as a new member. Its {files} in {aside}");
+            return (true, $"{settings.Name} rejoins as a new member. Its {files} in {aside}");
         }
         catch (Exception cause) when (cause is ActorClusterException or NotAdmittedException or OperationCanceledException
             or IOException or UnauthorizedAccessException or SettingsException or RemoteTransportException or AggregateException)
@@ -55,16 +51,16 @@ internal sealed class AutomaticRejoin(Replica replica, Task stopping)
         }
     }
 
-    private (bool IsDone, string Text) Failed(string problem) => (false, $"{_settings.Name} cannot rejoin as a new member: {problem}");
+    private (bool IsDone, string Text) Failed(string problem) => (false, $"{settings.Name} cannot rejoin as a new member: {problem}");
 
     /// <summary>Asks from an actor system at the node's own address, which has no member and joins no gossip.</summary>
     private async Task<string?> ReplaceMemberAsync()
     {
-        var config = ConfigurationFactory.ParseString("akka.extensions = []").WithFallback(replica.System.Settings.Config);
-        var system = ActorSystem.Create(replica.System.Name, replica.System.Settings.Setup.And(BootstrapSetup.Create().WithConfig(config)));
+        var config = ConfigurationFactory.ParseString("akka.extensions = []").WithFallback(terminated.Settings.Config);
+        var system = ActorSystem.Create(terminated.Name, terminated.Settings.Setup.And(BootstrapSetup.Create().WithConfig(config)));
         try
         {
-            var (self, id) = (_settings.Self, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1);
+            var (self, id) = (settings.Self, BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(sizeof(ulong))) | 1);
             var request = new RejoinRequest(self.Name.Name, id, $"{self.Remoting}", $"{self.Client}", $"{self.Http}") { MayAdd = IsEmpty };
             var others = await OthersAsync(system);
             request = await AskInTurnAsync(system, others, request, RejoinAdmission.Question.Timeout, FindTimeout);
@@ -106,12 +102,12 @@ internal sealed class AutomaticRejoin(Replica replica, Task stopping)
     /// <summary>An added member's file may name only client addresses of the others.</summary>
     private async Task<Queue<Address>> OthersAsync(ActorSystem system)
     {
-        var others = _settings.Members.Where(member => member.Name != _settings.Name).Select(member => member.Remoting).ToList();
+        var others = settings.Members.Where(member => member.Name != settings.Name).Select(member => member.Remoting).ToList();
         if (others.Count == 0)
         {
             using var timeout = new CancellationTokenSource(FindTimeout);
-            var cluster = await new ClusterLookup(system.Log).MembersAsync(_settings, timeout.Token);
-            foreach (var member in cluster.Members.Members.Where(member => member.Name != _settings.Name))
+            var cluster = await new ClusterLookup(system.Log).MembersAsync(settings, timeout.Token);
+            foreach (var member in cluster.Members.Members.Where(member => member.Name != settings.Name))
             {
                 if (HostPort.TryParse(member.Remoting, out var remoting))
                 {
@@ -120,6 +116,6 @@ internal sealed class AutomaticRejoin(Replica replica, Task stopping)
             }
         }
 
-        return new(others.Select(remoting => MemberAddress.Of(_settings, remoting)));
+        return new(others.Select(remoting => MemberAddress.Of(settings, remoting)));
     }
 }

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Peers;
+using ActorCluster.Replication;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
@@ -12,24 +13,28 @@ namespace ActorCluster.Rejoin;
 /// the member that has its name and its address, so a removed member does not return with its data. Only a node with an empty folder is
 /// added without that, and only if both sides have <c>repair.join-when-empty</c>.
 /// </summary>
-internal static class RejoinAdmission
+internal sealed class RejoinAdmission(
+    IReplica log,
+    ReplicaGroup group,
+    NodeView view,
+    PeerDirectory peers,
+    MemberChanges members,
+    NodeSettings settings,
+    ILoggingAdapter logger)
 {
     public static readonly Question<RejoinRequest, RejoinRequest> Question =
         new("actorcluster-rejoin", TimeSpan.FromSeconds(3)) { IsFromOutside = true };
 
-    public static void Answer(Replica replica) =>
-        replica.PeerCalls.Answer(Question, async (request, asker) => await AnswerAsync(replica, request, asker.Address));
-
-    public static async Task<RejoinRequest> AnswerAsync(Replica replica, RejoinRequest request, Address sender)
+    public async Task<RejoinRequest> AnswerAsync(RejoinRequest request, Address sender)
     {
-        await replica.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
+        await log.CatchUpAsync(Consistency.Linearizable, CancellationToken.None);
         var self = new MemberInfo(
             new NodeId(request.Name), request.NewId, request.Remoting, request.Client, request.Http, IsToVote: request.IsToVote);
-        var mayAdd = request.MayAdd && replica.Settings.Repair.JoinsWhenEmpty;
-        var isKnown = replica.Peers.AddressOf(self.Name) == sender;
-        var isNew = mayAdd && replica.Members.Find(self.Name) is null
-            && HostPort.TryParse(self.Remoting, out var remoting) && MemberAddress.Of(replica.Settings, remoting) == sender;
-        var unknown = request with { Problem = $"{replica.Name} knows no member {self.Name} at {self.Remoting}" };
+        var mayAdd = request.MayAdd && settings.Repair.JoinsWhenEmpty;
+        var isKnown = peers.AddressOf(self.Name) == sender;
+        var isNew = mayAdd && group.Members.Find(self.Name) is null
+            && HostPort.TryParse(self.Remoting, out var remoting) && MemberAddress.Of(settings, remoting) == sender;
+        var unknown = request with { Problem = $"{group.Self} knows no member {self.Name} at {self.Remoting}" };
         if (!isKnown && !isNew)
         {
             return unknown;
@@ -37,29 +42,29 @@ internal static class RejoinAdmission
 
         if (request is { OldId: 0, IsAddition: false })
         {
-            return MemberReplacement.Plan(replica.Members, self, mayAdd) is var (planned, oldId)
-                ? request with { Cluster = replica.ClusterId, OldId = oldId, IsAddition = oldId == 0, IsToVote = planned.IsToVote }
+            return MemberReplacement.Plan(group.Members, self, mayAdd) is var (planned, oldId)
+                ? request with { Cluster = group.ClusterId, OldId = oldId, IsAddition = oldId == 0, IsToVote = planned.IsToVote }
                 : unknown;
         }
 
-        return request.Cluster == replica.ClusterId
-            ? request with { Problem = await ReplaceAsync(replica, new MemberReplacement(self, request.OldId)) }
+        return request.Cluster == group.ClusterId
+            ? request with { Problem = await ReplaceAsync(new MemberReplacement(self, request.OldId)) }
             : unknown;
     }
 
     /// <summary>Returns why the replacement is not done; null if it is.</summary>
-    private static async Task<string?> ReplaceAsync(Replica replica, MemberReplacement replacement)
+    private async Task<string?> ReplaceAsync(MemberReplacement replacement)
     {
-        var (name, changes) = (replacement.New.Name, replacement.ChangesIn(replica.Members));
+        var (name, changes) = (replacement.New.Name, replacement.ChangesIn(group.Members));
         if (changes.Count == 0)
         {
-            return replacement.IsDoneIn(replica.View.CommittedMembers) ? null : $"{name} is being replaced";
+            return replacement.IsDoneIn(view.CommittedMembers) ? null : $"{name} is being replaced";
         }
 
-        replica.System.Log.Warning("{0} has no usable data, and asks to be a new member: {1}.", name, string.Join(", ", changes));
+        logger.Warning("{0} has no usable data, and asks to be a new member: {1}.", name, string.Join(", ", changes));
         foreach (var change in changes)
         {
-            if (await replica.ChangeMembersAsync(change, CancellationToken.None) is { Outcome: not ChangeOutcome.Done } answer)
+            if (await members.ChangeAsync(change, CancellationToken.None) is { Outcome: not ChangeOutcome.Done } answer)
             {
                 return $"cannot {change}: {answer.Text}";
             }

@@ -1,10 +1,12 @@
+using ActorCluster.Background;
+using ActorCluster.Contracts;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
 
 namespace ActorCluster.Spaces;
 
 /// <summary>This node's copy of the plan in the default log, and the way to change it. Thread-safe.</summary>
-internal sealed class PlanView(Replica root)
+internal sealed class PlanView(IReplica log, ReplicaGroup cluster, Task whenServing, TimeProvider time)
 {
     private readonly Lock _gate = new();
     private volatile SpacePlan _current = SpacePlan.Empty;
@@ -16,13 +18,30 @@ internal sealed class PlanView(Replica root)
     /// <summary>Whether the copy is newer than this process. Until then it may have spaces that were deleted long ago.</summary>
     public bool IsConfirmed => _isConfirmed;
 
+    /// <summary>Whether the group was founded in this cluster, and so takes requests.</summary>
+    public bool IsServed(Layout layout) => layout.IsServedIn(cluster.ClusterId);
+
     public bool HasGroupOf(Space space) => _current.Find(space.Name)?.Layout.Group == space.Layout.Group;
+
+    /// <summary>Keeps the copy up to date, and calls <paramref name="follow"/> after each reading.</summary>
+    public void Watch(BackgroundRunner runner, Action follow)
+    {
+        var reading = runner.Add(new("the reading of the spaces' plan", TaskRole.Replica, async cancellation =>
+        {
+            await ReadAsync(Consistency.Local, cancellation);
+            follow();
+            return NextRun.WhenWoken;
+        }));
+        runner.Add(BackgroundTask.Once("the confirming of the spaces' plan", TaskRole.ServingReplica, reading.Wake));
+        runner.On<PlanChanged>(_ => reading.Wake());
+        runner.On<StateReplaced>(_ => reading.Wake());
+    }
 
     /// <exception cref="ReadUnavailableException">The default log cannot be read at this level.</exception>
     public async Task<SpacePlan> ReadAsync(Consistency level, CancellationToken cancellation = default)
     {
-        var confirms = level != Consistency.Local || root.WhenServing.IsCompletedSuccessfully;
-        var answer = await root.ReadAsync(new SpacePlanQuery(), level, cancellation);
+        var confirms = level != Consistency.Local || whenServing.IsCompletedSuccessfully;
+        var answer = await log.ReadAsync(new SpacePlanQuery(), level, cancellation);
         lock (_gate)
         {
             if (answer.Applied.Value >= _applied)
@@ -40,21 +59,30 @@ internal sealed class PlanView(Replica root)
     public async ValueTask<Space?> FindServedAsync(string name, CancellationToken cancellation)
     {
         var space = _current.Find(name) ?? (_isConfirmed ? null : (await ReadAsync(Consistency.Local, cancellation)).Find(name));
-        if (space?.Layout.IsServedIn(root.ClusterId) != true)
+        if (space?.Layout.IsServedIn(cluster.ClusterId) != true)
         {
             space = (await ReadAsync(Consistency.Linearizable, cancellation)).Find(name);
         }
 
-        return space?.Layout.IsServedIn(root.ClusterId) != false
+        return space?.Layout.IsServedIn(cluster.ClusterId) != false
             ? space
             : throw new ReadUnavailableException($"space '{name}' is being {(space.Layout.HasData ? "restored" : "created")}");
+    }
+
+    /// <exception cref="CommandFailedException">The change would be rejected.</exception>
+    public async Task CheckAsync(SpaceOperation change, Consistency level, CancellationToken cancellation)
+    {
+        if ((await log.ReadAsync(new SpaceOperationCheck(change), level, cancellation)).Rejection is { } rejection)
+        {
+            throw new CommandFailedException(Failures.Of(rejection));
+        }
     }
 
     /// <exception cref="CommandFailedException">The change was rejected, or its outcome is unknown.</exception>
     public async Task ChangeAsync(SpaceOperation change, CancellationToken cancellation = default)
     {
-        var command = CommandBytes.Of(root.System.Scheduler.Now, SpaceKinds.ToWire(change));
-        (await root.ExecuteAsync(command, cancellation)).EnsureSuccess();
+        var command = CommandBytes.Of(time.GetUtcNow(), SpaceKinds.ToWire(change));
+        (await log.ExecuteAsync(command, cancellation)).EnsureSuccess();
     }
 
     /// <summary>Returns false if the space has changed meanwhile.</summary>

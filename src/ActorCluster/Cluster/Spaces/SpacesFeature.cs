@@ -2,45 +2,66 @@ using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Http.Routing;
+using ActorCluster.Http.Spaces;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Spaces;
 
-/// <summary>Further logs, their placement on the nodes, and the forwarding of events between them.</summary>
+/// <summary>Lets operators create, watch, back up and delete spaces. <see cref="SpaceHostingFeature"/> runs them.</summary>
 internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
 {
     public override IEnumerable<IOperationSet> Operations => [new SpaceKinds()];
 
     public override void Start(Replica replica)
     {
-        if (replica.IsDefault)
+        if (replica is not { IsDefault: true, Node: var node })
         {
-            var spaces = replica.Services.Add(new NodeSpaces(replica));
-            replica.Gate.SpreadRevocation = cancellation => Revocations.SpreadAsync(spaces, cancellation);
-            replica.HoldFolder(spaces.EndAsync);
+            return;
         }
 
-        Forwarder.FollowRules(replica, replica.Node.Spaces);
+        replica.Services.Add<IRevocations>(new Revocations(replica, node.Plan, node.Beats, replica.Name));
+        replica.Services.Add(new SpaceHealth(node.Plan, node.Beats, node.HostedSpaces, replica.Group));
+        replica.Services.Add(new SpaceReplies(node.Plan, node.Beats, node.SpaceHealth, replica.Group));
+        replica.Services.Add(
+            new GroupRetirement(node.Plan, node.Beats, node.Relay, node.HostedSpaces, node.Settings.Requests, replica.UpkeepTime));
+        node.Offer(RelayProtocol.Retire, _ => node.GroupRetirement.ServeAsync);
+        node.Offer(RelayProtocol.Backup, space => call => SpaceBackups.ServeAsync(space, space.SideData, call));
+        node.Offer(RelayProtocol.Topic, space => call => TopicSpreading.ServeAsync(space, space.Time, call));
     }
 
     public override void Declare(RouteTable routes)
     {
-        Http.Spaces.SpacesApi.Declare(routes);
-        Http.Spaces.UsableSpacesApi.Declare(routes);
-        Http.Spaces.ForwardsApi.Declare(routes);
+        SpacesApi.Declare(routes.Http(RouteScope.Cluster, root =>
+        {
+            var node = root.Node;
+            var deletion = new SpaceDeletion(root, node.Plan, root.View.Auth, node.GroupRetirement, root.Time, root.Scope.Log);
+            return new SpacesApi(root, node.Plan, node.SpaceReplies, deletion, node.SpaceHealth, root.Group, root.Settings.Spaces);
+        }));
+        UsableSpacesApi.Declare(routes.Http(RouteScope.Cluster, root => new UsableSpacesApi(
+            root.Node.Plan, root.Node.Beats, root.Node.HostedSpaces, root.Group, root.View.Auth, root.Settings.Spaces, root.Time)));
+        SpreadApi.Declare(routes.Http(RouteScope.Space, replica =>
+            new SpreadApi(new TopicSpreading(replica.Node.Plan, replica.Node.SpaceAccess), replica.IsDefault)));
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.Spaces?.Warnings(withCauses) ?? [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
+        replica.IsDefault ? replica.Node.SpaceHealth.Warnings(withCauses) : [];
 
-    public override IEnumerable<Metric> Metrics(Replica replica) => SpaceMetrics.Of(replica);
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+        from metric in new SpaceMetrics(replica.Node.Plan, replica.Node.SpaceHealth, replica.Node.HostedSpaces).All
+        select replica.IsDefault ? metric : metric with { Read = () => [] };
 
     public Task<RemovalObstacle?> PrepareRemovalAsync(Replica replica, NodeId leaving) => Task.FromResult(
-        replica.Spaces?.ObjectionToRemoval(leaving) is { } objection ? new RemovalObstacle(objection, ChangeRefusal.InUse) : null);
+        replica.IsDefault && replica.Node.SpaceHealth.ObjectionToRemoval(leaving) is { } objection
+            ? new RemovalObstacle(objection, ChangeRefusal.InUse)
+            : null);
 
-    public Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token) =>
-        Task.FromResult(new BackupPart([]) { Streamed = SpaceBackups.ReadAllAsync(replica.Spaces, allowsStale, token) });
+    public Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token)
+    {
+        var backups = new SpaceBackups(replica.Node.Plan, replica.Node.SpaceAccess, replica.Node.SpaceHealth);
+        return Task.FromResult<BackupPart>(replica.IsDefault ? new([]) { Streamed = backups.ReadAllAsync(allowsStale, token) } : new([]));
+    }
 
-    /// <summary>Each space's replica takes its part of the backup when it starts: see <see cref="SpaceBackups"/>.</summary>
+    /// <summary>Each space's replica takes its part of the backup when it starts: see <see cref="FoundingBackups"/>.</summary>
     public void Restore(Replica replica, IEnumerable<SideRecord> records, Configuration founders)
     {
     }
@@ -48,12 +69,6 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
 
 internal static class SpaceServices
 {
-    extension(Replica replica)
-    {
-        /// <summary>The spaces that this replica's log plans; null in a named space.</summary>
-        public NodeSpaces? Spaces => replica.Services.Find<NodeSpaces>();
-    }
-
     extension(Core.Spaces.Space space)
     {
         public Client.Incarnation Incarnation => new(space.Layout.Cluster, space.TenantSinceUnixMs, space.Layout.Group);
@@ -61,6 +76,10 @@ internal static class SpaceServices
 
     extension(LocalNode node)
     {
-        public NodeSpaces Spaces => node.Default.Services.Get<NodeSpaces>();
+        public SpaceHealth SpaceHealth => node.Default.Services.Get<SpaceHealth>();
+
+        public SpaceReplies SpaceReplies => node.Default.Services.Get<SpaceReplies>();
+
+        public GroupRetirement GroupRetirement => node.Default.Services.Get<GroupRetirement>();
     }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Http.Routing;
 using Grpc.Core;
 using Grpc.Health.V1;
 using static Grpc.Health.V1.HealthCheckResponse.Types;
@@ -6,8 +7,14 @@ using static Grpc.Health.V1.HealthCheckResponse.Types;
 namespace ActorCluster.Grpc;
 
 /// <summary>gRPC's health checks, for the server as a whole: it serves while it knows a leader.</summary>
-internal sealed class HealthService(Replica replica) : Health.HealthBase
+internal sealed class HealthService(ReplicaGroup group, Task whenServing) : Health.HealthBase
 {
+    public static void Declare(GrpcRoutes<HealthService> grpc)
+    {
+        grpc.Method(nameof(Check), AccessRule.Anyone);
+        grpc.Method(nameof(Watch), AccessRule.Anyone);
+    }
+
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length > 0
         ? throw new GrpcException(GrpcStatusCode.NotFound, "unknown service")
         : Task.FromResult(new HealthCheckResponse { Status = StatusOf(request) });
@@ -29,6 +36,6 @@ internal sealed class HealthService(Replica replica) : Health.HealthBase
 
     private ServingStatus StatusOf(HealthCheckRequest request) =>
         request.Service.Length > 0 ? ServingStatus.ServiceUnknown
-        : replica.WhenServing.IsCompletedSuccessfully && replica.View.Member.Leader is not null ? ServingStatus.Serving
+        : whenServing.IsCompletedSuccessfully && group.Leader is not null ? ServingStatus.Serving
         : ServingStatus.NotServing;
 }

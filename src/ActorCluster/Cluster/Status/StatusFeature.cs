@@ -1,13 +1,39 @@
+using ActorCluster.Breakers;
+using ActorCluster.Core.Formats;
+using ActorCluster.Grpc;
+using ActorCluster.Http;
 using ActorCluster.Http.Routing;
+using ActorCluster.ReadModels;
+using ActorCluster.Sagas;
+using ActorCluster.Upkeep;
+using Grpc.Health.V1;
 
 namespace ActorCluster;
 
 /// <summary>Health checks, metrics, and the reports that members give each other.</summary>
 internal sealed class StatusFeature : ServedFeature
 {
-    public override void Start(Replica replica) => new MemberReports(replica).Answer();
+    public override void Start(Replica replica)
+    {
+        var reports = new MemberReports(replica.Breakers, replica.Metrics, replica.Users, replica.Node.KafkaAddress, replica.Time);
+        replica.PeerCalls.Answer(MemberReport.Question, _ =>
+            reports.Of(replica.Status(), [.. replica.Node.Features.SelectMany(feature => feature.Concerns(replica))]));
+        replica.PeerCalls.Answer(Abilities.Question, _ => new Abilities(LogFormat.Known, replica.View.Machine.Applied.Index.Value)
+        {
+            SagaDefinitions = replica.Control.IsAside ? null : SagaHandover.DefinitionsOf(replica.SagaService.Registry),
+            Projections = replica.Positions.Initial,
+        });
+    }
 
-    public override void Declare(RouteTable routes) => Http.HealthApi.Declare(routes);
+    public override void Declare(RouteTable routes)
+    {
+        HealthApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica => new HealthApi(replica, replica.Group, replica.Alarms)));
+        StatusApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica =>
+            new StatusApi(replica.Status, replica.Group, replica.Metrics, replica.QueryService, replica.Breakers, replica.Gate)));
+        HealthService.Declare(routes.Grpc(
+            RouteScope.Cluster, "grpc.health.v1.Health", replica => new HealthService(replica.Group, replica.WhenServing),
+            () => Health.Descriptor));
+    }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

@@ -1,6 +1,8 @@
 using System.Text.Json.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Peers;
+using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 
@@ -13,18 +15,19 @@ internal sealed record WantedEvents([property: JsonPropertyName("Name")] string 
 /// Frees the state from damaged event files that cannot be rebuilt byte for byte. Other members supply the events of the unreadable chunks,
 /// which go to new files a few megabytes at a time. The next snapshot moves the rest. This works even if every member has damage.
 /// </summary>
-internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
+internal sealed class ChunkRepair(
+    SpareState spare, IPeerCalls peers, LogMaintenance maintenance, LogActors actors, SnapshotSettings settings)
 {
     /// <summary>Nothing more is fetched while so many bytes wait for a file. A snapshot would not file much fewer.</summary>
-    private readonly long _maxUnfiledBytes = Math.Clamp(replica.Settings.Snapshot.Bytes, 512 << 10, 16 << 20);
+    private readonly long _maxUnfiledBytes = Math.Clamp(settings.Bytes, 512 << 10, 16 << 20);
 
     private long _unfiledBytes;
     private WantedEvents? _lastFetched;
 
     /// <summary>Returns no bytes if this node lacks the events, or may have erased some that the asking member still needs.</summary>
-    public static async Task<byte[]> EncodeAsync(Replica replica, WantedEvents wanted)
+    public static async Task<byte[]> EncodeAsync(SpareState spare, WantedEvents wanted)
     {
-        var (log, lastErasure) = await replica.InspectOwnOrSpareAsync(
+        var (log, lastErasure) = await spare.InspectOwnOrSpareAsync(
             state => (state.Get<EventStore>().TopicOf(wanted.Topic).Log.Freeze(), Erasures.LastIndex(state.Store)));
         if (wanted.First < log.First || wanted.Last > log.Last || lastErasure < wanted.LastErasure)
         {
@@ -39,23 +42,30 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
     }
 
     /// <returns>The files from which the state no longer reads a damaged part.</returns>
-    public async Task<List<BadFile>> RepairAsync(IEnumerable<BadFile> bad)
+    public async Task<List<BadFile>> RepairAsync(IEnumerable<BadFile> bad, CancellationToken stopping)
     {
         List<BadFile> repaired = [];
         foreach (var file in bad)
         {
-            if (!await MakeRoomAsync())
+            if (!await MakeRoomAsync(stopping))
             {
                 break;
             }
 
-            if (file.Listed is { StoreName: null } events && await TryAsync(events.Name))
+            if (file.Listed is { StoreName: null } events && await TryAsync(events.Name, stopping))
             {
                 repaired.Add(file);
             }
         }
 
         return repaired;
+    }
+
+    /// <summary>Forgets the fetched events, because the state that held them is gone.</summary>
+    public void Reset()
+    {
+        _unfiledBytes = 0;
+        _lastFetched = null;
     }
 
     private static bool IsReadable(EventChunk chunk)
@@ -71,9 +81,9 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
         }
     }
 
-    private async Task<bool> TryAsync(string file)
+    private async Task<bool> TryAsync(string file, CancellationToken stopping)
     {
-        var chunks = await replica.InspectOwnOrSpareAsync(state => (
+        var chunks = await spare.InspectOwnOrSpareAsync(state => (
             from topic in state.Get<EventStore>().AllTopics
             from chunk in topic.Log.Chunks
             where (chunk.Place?.File as EventFile)?.Name == file
@@ -82,13 +92,13 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
 
         foreach (var (chunk, wanted) in chunks)
         {
-            if (!IsReadable(chunk) && !(await MakeRoomAsync() && await TryFetchAsync(chunk, wanted)))
+            if (!IsReadable(chunk) && !(await MakeRoomAsync(stopping) && await TryFetchAsync(chunk, wanted)))
             {
                 return false;
             }
         }
 
-        return await replica.InspectOwnOrSpareAsync(state =>
+        return await spare.InspectOwnOrSpareAsync(state =>
         {
             chunks.ForEach(each => state.Get<EventStore>().Archive.Usage.Retire(each.Chunk.Place!.Value.File));
             return true;
@@ -96,7 +106,7 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
     }
 
     /// <returns>False if too many fetched events stay in memory, for example because the disk is full.</returns>
-    private async Task<bool> MakeRoomAsync()
+    private async Task<bool> MakeRoomAsync(CancellationToken stopping)
     {
         if (_unfiledBytes < _maxUnfiledBytes || _lastFetched is not { } last)
         {
@@ -104,20 +114,20 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
         }
 
         // A snapshot files the events first, even if it then fails over a missing file.
-        await (replica.View.Damage.Fatal is null ? replica.Maintenance.SnapshotAsync() : FileSpareEventsAsync());
-        var isInMemory = await replica.InspectOwnOrSpareAsync(state => state.Get<EventStore>().TopicOf(last.Topic).Log.Chunks
+        await (spare.IsNeeded ? FileSpareEventsAsync(stopping) : maintenance.SnapshotAsync());
+        var isInMemory = await spare.InspectOwnOrSpareAsync(state => state.Get<EventStore>().TopicOf(last.Topic).Log.Chunks
             .Any(chunk => chunk is { Place: null, Kept.Count: > 0 } && chunk.First <= last.Last && chunk.Last >= last.First));
         _unfiledBytes = isInMemory ? _unfiledBytes : 0;
         return !isInMemory;
     }
 
     /// <summary>A node without a state begins no snapshot, which would delete these files as unused.</summary>
-    private async Task FileSpareEventsAsync()
+    private async Task FileSpareEventsAsync(CancellationToken stopping)
     {
-        var chunks = replica.Log.Spare.Inspect(state => state.Get<EventStore>().Archive.InMemory());
+        var chunks = spare.Inspect(state => state.Get<EventStore>().Archive.InMemory());
         var request = new SnapshotMessage.FileEvents(chunks);
-        var filed = await replica.Log.Actors.Snapshots.Ask<SnapshotMessage.EventsFiled>(request, stopping);
-        replica.Log.Spare.Inspect(state =>
+        var filed = await actors.Snapshots.Ask<SnapshotMessage.EventsFiled>(request, stopping);
+        spare.Inspect(state =>
         {
             state.Get<EventStore>().Archive.Moved(filed.Places);
             return filed;
@@ -126,7 +136,7 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
 
     private async Task<bool> TryFetchAsync(EventChunk damaged, WantedEvents wanted)
     {
-        var open = replica.PeerCalls.Others.Select(each => replica.PeerCalls.AskAsync(each, UpkeepQuestions.KeptEvents, wanted)).ToList();
+        var open = peers.Others.Select(each => peers.AskAsync(each, UpkeepQuestions.KeptEvents, wanted)).ToList();
         while (open.Count > 0)
         {
             var asked = await Task.WhenAny(open);
@@ -138,7 +148,7 @@ internal sealed class ChunkRepair(Replica replica, CancellationToken stopping)
 
             var reader = new CompactReader(reply);
             var events = new EventChunk(new(wanted.First, wanted.Last), 0, new(reader.Number(), 0), reader.Bytes()).Decode();
-            if (await replica.InspectOwnOrSpareAsync(state => state.Get<EventStore>().TopicOf(wanted.Topic).Log.TryHeal(damaged, events)))
+            if (await spare.InspectOwnOrSpareAsync(state => state.Get<EventStore>().TopicOf(wanted.Topic).Log.TryHeal(damaged, events)))
             {
                 _unfiledBytes += reply.Length;
                 _lastFetched = wanted;

@@ -10,10 +10,16 @@ internal sealed class DiskCareFeature : Feature
     public override void Start(Replica replica)
     {
         var runner = replica.Background;
-        var disk = replica.Log.Disk;
-        var reclaim = replica.Services.Add(new SpaceReclaim(replica, disk));
-        var erasure = new Erasure(replica);
-        runner.Add(BackgroundTask.Every(Second, "the measuring of the disk", TaskRole.Replica, _ => ShareDiskLevelAsync(replica, disk)));
+        var folder = replica.Log.Snapshots;
+        var dataFolder = replica.Settings.DataDirectory;
+        var nodeFolder = replica.Node.Settings.DataDirectory;
+        var logger = replica.Scope.Log;
+        var levels = new DiskLevels(replica.Log.Disk, folder, replica.PeerCalls);
+        var reclaim = replica.Services.Add(new SpaceReclaim(
+            replica, replica.View, replica.WhenServing, replica.Maintenance, replica.Log.Disk, dataFolder, folder.Path, logger));
+        var erasure = replica.Services.Add(new Erasure(replica, replica.View, replica.Maintenance, folder, dataFolder, nodeFolder, logger));
+        var comparison = replica.Services.Add(new HashComparison(replica, replica.Group, replica.View, replica.PeerCalls, logger));
+        runner.Add(BackgroundTask.Every(Second, "the measuring of the disk", TaskRole.Replica, _ => levels.ShareAsync()));
         runner.Add(BackgroundTask.Every(5 * Second, "the freeing of disk space", TaskRole.Replica, OfState(reclaim.RunOnceAsync)));
         runner.Add(BackgroundTask.Every(3 * Second, "the erasure", TaskRole.Replica, OfState(erasure.RunOnceAsync)) with
         {
@@ -21,7 +27,7 @@ internal sealed class DiskCareFeature : Feature
             ChangesFiles = true,
         });
         runner.Add(BackgroundTask.Every(
-            replica.Settings.Repair.CompareEvery, "the comparison of states", TaskRole.Replica, _ => StateHash.CompareAsync(replica)));
+            replica.Settings.Repair.CompareEvery, "the comparison of states", TaskRole.Replica, _ => comparison.CompareAsync()));
         if (replica.IsDefault)
         {
             runner.Add(BackgroundTask.Every(2 * Second, "the counting of open files", TaskRole.Replica, ConnectionBudget.OfProcess.Review));
@@ -31,19 +37,7 @@ internal sealed class DiskCareFeature : Feature
         Func<CancellationToken, Task> OfState(Func<Task> work) => _ => replica.View.Counts is null ? Task.CompletedTask : work();
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.View.ErasureProblem is { } obstacle
-        ? [$"erased events are still in this node's files{(withCauses ? $": {obstacle}" : "")}"]
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.Services.Get<Erasure>().Problem is { } cause
+        ? [$"erased events are still in this node's files{(withCauses ? $": {cause}" : "")}"]
         : [];
-
-    private static Task ShareDiskLevelAsync(Replica replica, DiskReserve disk)
-    {
-        disk.StoreBytes = replica.Log.Snapshots.Stores?.FileBytes ?? 0;
-        disk.Measure();
-        var others = disk.Own != DiskLevel.Roomy || disk.IsAnyPeerLow ? replica.PeerCalls.Others : [];
-        return Task.WhenAll(others.Select(async member =>
-        {
-            var reply = await replica.PeerCalls.AskAsync(member, UpkeepQuestions.LowDisk, new((long)disk.Own));
-            disk.NoteReply(member, isSilent: reply.Value is not [_, ..]);
-        }));
-    }
 }

@@ -13,7 +13,14 @@ namespace ActorCluster.Upkeep;
 /// journal. One round covers all erasures before it. A file in the node's folder records the last finished round, so a restart continues
 /// an open one.
 /// </summary>
-internal sealed class Erasure(Replica replica)
+internal sealed class Erasure(
+    IReplica log,
+    NodeView view,
+    LogMaintenance maintenance,
+    ISnapshotFolder folder,
+    string dataFolder,
+    string nodeFolder,
+    ILoggingAdapter logger)
 {
     private const string RecordName = "erased";
     private const long BetweenRoundsMs = 30_000;
@@ -25,9 +32,14 @@ internal sealed class Erasure(Replica replica)
     private long _nextStepMs;
     private Round? _round;
 
+    /// <summary>Why erased events cannot be removed from this node's files now; null if nothing is in the way.</summary>
+    public string? Problem { get; private set; }
+
+    private string RecordPath => Path.Combine(dataFolder, RecordName);
+
     /// <summary>Whether the replica has applied an erasure that no finished round covers.</summary>
-    public static async Task<bool> IsOpenAsync(Replica replica) =>
-        await LastIndexAsync(replica) is > 0 and var last && last != ReadRecord(replica);
+    public async Task<bool> IsOpenAsync() =>
+        await LastIndexAsync() is > 0 and var last && last != ReadRecord();
 
     /// <exception cref="IOException">The files cannot be rewritten or deleted now. A later call tries again.</exception>
     public async Task RunOnceAsync()
@@ -40,16 +52,16 @@ internal sealed class Erasure(Replica replica)
         if (_round is not { } round)
         {
             // The work begins at the next call. By then a follower that is only a moment behind no longer needs the log before it.
-            var last = await LastIndexAsync(replica);
-            var isDue = last > 0 && last != (_finished ??= ReadRecord(replica));
-            _round = isDue ? new Round(last, replica.View.Machine.Applied.Index) : null;
+            var last = await LastIndexAsync();
+            var isDue = last > 0 && last != (_finished ??= ReadRecord());
+            _round = isDue ? new Round(last, view.Machine.Applied.Index) : null;
             return;
         }
 
         var isLate = Environment.TickCount64 - round.BeganMs >= WarnAfterMs;
         if (isLate)
         {
-            replica.View.ErasureProblem ??= "the work has taken more than a minute";
+            Problem ??= "the work has taken more than a minute";
         }
 
         try
@@ -60,12 +72,12 @@ internal sealed class Erasure(Replica replica)
             }
             else if (isLate)
             {
-                replica.View.ErasureProblem = obstacle;
+                Problem = obstacle;
             }
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
         {
-            replica.View.ErasureProblem = cause.Message;
+            Problem = cause.Message;
             throw;
         }
     }
@@ -78,25 +90,25 @@ internal sealed class Erasure(Replica replica)
             return "a backup or a long read still uses them";
         }
 
-        if (replica.View.Member.Base < round.Through || !round.IsRewritten)
+        if (view.Member.Base < round.Through || !round.IsRewritten)
         {
-            round.OldSnapshotFiles = replica.Log.Snapshots.Names();
+            round.OldSnapshotFiles = folder.Names();
             if (!await RewriteFilesAsync(round, RetireFilesWithRemovedEventsAsync))
             {
                 return "no snapshot can be written";
             }
         }
 
-        if (!await replica.Maintenance.PurgeJournalAsync(round.Through, PurgeTimeout))
+        if (!await maintenance.PurgeJournalAsync(round.Through, PurgeTimeout))
         {
             return "the journal has not dropped them yet";
         }
 
         // Until the purge, a segment with the old entries could still become an event file.
-        var archive = await replica.InspectAsync(state => state.Get<EventStore>().Archive);
+        var archive = await log.InspectAsync(state => state.Get<EventStore>().Archive);
         if (archive is { HasHadBatches: true, KeepsBatches: true } && archive != round.SearchedArchive)
         {
-            round.OldSnapshotFiles = replica.Log.Snapshots.Names();
+            round.OldSnapshotFiles = folder.Names();
             if (!await RewriteFilesAsync(round, RetireSegmentsAsync))
             {
                 return "no snapshot can be written";
@@ -128,27 +140,25 @@ internal sealed class Erasure(Replica replica)
 
     private async Task FinishAsync(Round round)
     {
-        await File.WriteAllTextAsync(RecordOf(replica), round.Index.ToString(CultureInfo.InvariantCulture));
+        await File.WriteAllTextAsync(RecordPath, round.Index.ToString(CultureInfo.InvariantCulture));
         _finished = round.Index;
         _round = null;
         _nextStepMs = Environment.TickCount64 + BetweenRoundsMs;
-        replica.View.ErasureProblem = null;
-        var nodeFolder = replica.Settings.Replica?.NodeFolder ?? replica.Settings.DataDirectory;
-        if (PutAsideData.OfSpace(nodeFolder, replica.Scope.Space) is [_, ..] copies)
+        Problem = null;
+        if (PutAsideData.OfSpace(nodeFolder, view.SpaceName) is [_, ..] copies)
         {
-            replica.Scope.Log.Warning(
+            logger.Warning(
                 "Events that were erased up to entry {0} may still be in data that was put aside. To finish the erasure, delete {1}.",
                 round.Index, string.Join(" and ", copies));
             return;
         }
 
-        replica.Scope.Log.Info("Events that were erased up to entry {0} have left this node's files.", round.Index);
+        logger.Info("Events that were erased up to entry {0} have left this node's files.", round.Index);
     }
 
     /// <summary>Whether a file from before the round is left that no newer snapshot refers to.</summary>
     private bool HasOldSnapshotFiles(Round round)
     {
-        var folder = replica.Log.Snapshots;
         var snapshots = new SnapshotFiles(folder);
         var left = folder.Names().Intersect(round.OldSnapshotFiles).ToHashSet();
         foreach (var id in snapshots.List())
@@ -166,17 +176,15 @@ internal sealed class Erasure(Replica replica)
     }
 
     /// <summary>A missing or torn record only costs a round.</summary>
-    private static long ReadRecord(Replica replica) => RecordOf(replica) is var file && File.Exists(file)
-        && long.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var index) ? index : 0;
+    private long ReadRecord() => File.Exists(RecordPath)
+        && long.TryParse(File.ReadAllText(RecordPath), CultureInfo.InvariantCulture, out var index) ? index : 0;
 
-    private static string RecordOf(Replica replica) => Path.Combine(replica.Settings.DataDirectory, RecordName);
-
-    private static Task<long> LastIndexAsync(Replica replica) => replica.InspectAsync(state => Erasures.LastIndex(state.Store));
+    private Task<long> LastIndexAsync() => log.InspectAsync(state => Erasures.LastIndex(state.Store));
 
     /// <returns>False while a backup or a long read still uses the rows from before the erasure.</returns>
     private async Task<bool> CompactStoreAsync(Round round)
     {
-        var database = await replica.InspectAsync(state =>
+        var database = await log.InspectAsync(state =>
         {
             (state.Store as RocksStore)?.WritePending();
             return (state.Store as RocksStore)?.Database;
@@ -205,14 +213,14 @@ internal sealed class Erasure(Replica replica)
 
     private async Task RetireSegmentsAsync()
     {
-        var (logs, topics) = await replica.InspectAsync(state => (
+        var (logs, topics) = await log.InspectAsync(state => (
             state.Get<EventStore>().AllTopics.Select(topic => topic.Log.Chunks).ToList(),
             Erasures.TopicsAfter(state.Store, _finished ?? 0)));
-        var found = SegmentSearch.Mentioning(replica.Log.Snapshots, logs.SelectMany(chunks => chunks), topics);
+        var found = SegmentSearch.Mentioning(folder, logs.SelectMany(chunks => chunks), topics);
         await RetireAsync(_ => found);
     }
 
-    private Task RetireAsync(Func<FileUsage, List<IEventFile>> choose) => replica.InspectAsync(state =>
+    private Task RetireAsync(Func<FileUsage, List<IEventFile>> choose) => log.InspectAsync(state =>
     {
         var files = state.Get<EventStore>().Archive.Usage;
         choose(files).ForEach(files.Retire);
@@ -229,8 +237,8 @@ internal sealed class Erasure(Replica replica)
         do
         {
             var before = left?.Count;
-            var freeBytes = DiskSpace.Of(replica.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue;
-            if (!await replica.Maintenance.SnapshotAsync(rewriteBytes: freeBytes / 4))
+            var freeBytes = DiskSpace.Of(dataFolder)?.FreeBytes ?? long.MaxValue;
+            if (!await maintenance.SnapshotAsync(rewriteBytes: freeBytes / 4))
             {
                 return false;
             }
@@ -240,7 +248,7 @@ internal sealed class Erasure(Replica replica)
                 await retire();
             }
 
-            var found = await replica.InspectAsync(state => state.Get<EventStore>().Archive.FilesToRewrite());
+            var found = await log.InspectAsync(state => state.Get<EventStore>().Archive.FilesToRewrite());
             left = [.. found.Intersect(left ?? found)];
             if (left.Count == before)
             {
@@ -249,7 +257,7 @@ internal sealed class Erasure(Replica replica)
         }
         while (left.Count > 0);
 
-        round.IsRewritten = await replica.Maintenance.SnapshotAsync(dropsThrough: round.Through);
+        round.IsRewritten = await maintenance.SnapshotAsync(dropsThrough: round.Through);
         return round.IsRewritten;
     }
 

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Peers;
 using ActorCluster.Snapshots;
 using Akka.Event;
 
@@ -10,15 +11,15 @@ namespace ActorCluster.Upkeep;
 /// differently, but encode them alike, so the rebuilt file must have the hash in its name. This works even if every member has damage.
 /// It fails for stored batches, gaps and other bytes that no member can reproduce, which are left to <see cref="ChunkRepair"/>.
 /// </summary>
-internal sealed class EventFileRepair(Replica replica, EventFile file)
+internal sealed class EventFileRepair(SpareState spare, ISnapshotFolder folder, IPeerCalls peers, ILoggingAdapter logger)
 {
     /// <summary>Returns no bytes unless this node has all these events.</summary>
-    public static async Task<byte[]> EncodeAsync(Replica replica, string topic, long first, int count)
+    public static async Task<byte[]> EncodeAsync(IReplica log, SpareState spare, string topic, long first, int count)
     {
         var query = new EventsQuery(topic, new(first), count, int.MaxValue);
-        var read = replica.View.Damage.Fatal is null
-            ? (EventsResult?)(await replica.ReadAsync(query, Consistency.Local, CancellationToken.None)).Result
-            : replica.Log.Spare.Inspect(state => state.Get<EventStore>().Ask(query).Result);
+        var read = !spare.IsNeeded
+            ? (EventsResult?)(await log.ReadAsync(query, Consistency.Local, CancellationToken.None)).Result
+            : spare.Inspect(state => state.Get<EventStore>().Ask(query).Result);
         var found = read?.Events ?? [];
         var chunk = new RecordWriter();
         foreach (var each in found.Count == count ? found : [])
@@ -30,21 +31,21 @@ internal sealed class EventFileRepair(Replica replica, EventFile file)
     }
 
     /// <summary>Rebuilds the event files among these, and removes them from the list.</summary>
-    public static async Task RepairAsync(Replica replica, List<BadFile> bad)
+    public async Task RepairAsync(List<BadFile> bad)
     {
         foreach (var file in bad.ToList())
         {
-            if (file.Listed is { StoreName: null } events && await new EventFileRepair(replica, events).TryAsync())
+            if (file.Listed is { StoreName: null } events && await TryAsync(events))
             {
-                replica.Scope.Log.Warning("{0} was damaged, and is rebuilt.", file.Path);
+                logger.Warning("{0} was damaged, and is rebuilt.", file.Path);
                 bad.Remove(file);
             }
         }
     }
 
-    private async Task<bool> TryAsync()
+    private async Task<bool> TryAsync(EventFile file)
     {
-        var chunks = await replica.InspectOwnOrSpareAsync(state => (
+        var chunks = await spare.InspectOwnOrSpareAsync(state => (
             from topic in state.Get<EventStore>().AllTopics
             from chunk in topic.Log.Chunks
             where (chunk.Place?.File as EventFile)?.Name == file.Name
@@ -55,10 +56,10 @@ internal sealed class EventFileRepair(Replica replica, EventFile file)
             return false;
         }
 
-        using var part = new EventFilePart(replica.Log.Snapshots, "repaired", ContentHash.Like(file));
+        using var part = new EventFilePart(folder, "repaired", ContentHash.Like(file));
         foreach (var (topic, chunk) in chunks)
         {
-            if (!TryCopy(part, chunk.Place!.Value.Position) || await ContentAsync(topic, chunk) is not { } content)
+            if (!TryCopy(file, part, chunk.Place!.Value.Position) || await ContentAsync(topic, chunk) is not { } content)
             {
                 return false;
             }
@@ -66,15 +67,15 @@ internal sealed class EventFileRepair(Replica replica, EventFile file)
             part.AppendChunk(content);
         }
 
-        return TryCopy(part, file.Length) && part.TryCompleteAs(file);
+        return TryCopy(file, part, file.Length) && part.TryCompleteAs(file);
     }
 
     /// <summary>Copies the removed events up to a position, which no other member has.</summary>
-    private bool TryCopy(EventFilePart part, long end)
+    private bool TryCopy(EventFile file, EventFilePart part, long end)
     {
-        if (part.Length < end && replica.Log.Snapshots.Names().Contains(file.Name))
+        if (part.Length < end && folder.Names().Contains(file.Name))
         {
-            using var damaged = replica.Log.Snapshots.Open(file.Name);
+            using var damaged = folder.Open(file.Name);
             var buffer = new byte[64 << 10];
             while (BadSectors.Read(damaged, part.Length, buffer).Count is > 0 and var count && part.Length < end)
             {
@@ -93,9 +94,8 @@ internal sealed class EventFileRepair(Replica replica, EventFile file)
         }
         catch (IOException)
         {
-            var calls = replica.PeerCalls;
             var range = new UpkeepQuestions.EventRange(topic, chunk.First, (int)chunk.Count);
-            var open = calls.Others.Select(member => calls.AskAsync(member, UpkeepQuestions.Events, range)).ToList();
+            var open = peers.Others.Select(member => peers.AskAsync(member, UpkeepQuestions.Events, range)).ToList();
             while (open.Count > 0)
             {
                 var asked = await Task.WhenAny(open);

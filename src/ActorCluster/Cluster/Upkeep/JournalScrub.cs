@@ -8,25 +8,25 @@ namespace ActorCluster.Upkeep;
 /// Rereads the journal's segments. A running member has its log in memory, so a snapshot replaces damaged records without a peer, and
 /// before the next start needs them.
 /// </summary>
-/// <param name="replica">Its journal is checked.</param>
-/// <param name="pace">Is told each number of bytes read, and delays the scrub.</param>
-internal sealed class JournalScrub(Replica replica, Func<int, Task> pace)
+internal sealed class JournalScrub(
+    SegmentLogs? logs, string persistenceId, NodeView view, LogMaintenance maintenance, ILoggingAdapter logger)
 {
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
 
-    public async Task RunAsync()
+    /// <param name="pace">Is told each number of bytes read, and delays the scrub.</param>
+    public async Task RunAsync(Func<int, Task> pace)
     {
-        var log = SegmentLogs.Of(replica.System)?[replica.Settings.Replica?.PersistenceId ?? SegmentLogs.DefaultId];
+        var log = logs?[persistenceId];
         foreach (var (name, length, hash) in log?.Contents() ?? [])
         {
-            if (await IsDamagedAsync(log!.Folder, name, length, hash))
+            if (await IsDamagedAsync(log!.Folder, name, length, hash, pace))
             {
-                replica.Scope.Log.Warning("{0} is damaged. A snapshot will replace its entries.", Path.Combine(log.Folder.Path, name));
-                var through = replica.View.Machine.Applied.Index;
-                if (await replica.Maintenance.SnapshotAsync(dropsTail: true))
+                logger.Warning("{0} is damaged. A snapshot will replace its entries.", Path.Combine(log.Folder.Path, name));
+                var through = view.Machine.Applied.Index;
+                if (await maintenance.SnapshotAsync(dropsTail: true))
                 {
                     // If the journal has not dropped them yet, the next scrub finds the file again.
-                    await replica.Maintenance.PurgeJournalAsync(through, PurgeTimeout);
+                    await maintenance.PurgeJournalAsync(through, PurgeTimeout);
                 }
 
                 return;
@@ -34,7 +34,7 @@ internal sealed class JournalScrub(Replica replica, Func<int, Task> pace)
         }
     }
 
-    private async Task<bool> IsDamagedAsync(IJournalFolder folder, string name, long length, byte[] expected)
+    private static async Task<bool> IsDamagedAsync(IJournalFolder folder, string name, long length, byte[] expected, Func<int, Task> pace)
     {
         // The journal may have sealed or deleted the file since it was listed.
         using var file = folder.Read(name);

@@ -10,7 +10,15 @@ namespace ActorCluster.Upkeep;
 /// Frees the disk space of deleted data, also on an idle cluster. The store drops deleted rows in a compaction, and a file goes once both
 /// kept snapshots are newer than its last use. The work to do is read from the files, so a restart or a sleep loses none of it.
 /// </summary>
-internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
+internal sealed class SpaceReclaim(
+    IReplica log,
+    NodeView view,
+    Task whenServing,
+    LogMaintenance maintenance,
+    DiskReserve disk,
+    string dataFolder,
+    string snapshotsFolder,
+    ILoggingAdapter logger)
 {
     private const long MinBytes = 4 << 20;
     private const long AlwaysWorthBytes = 256 << 20;
@@ -25,32 +33,32 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
     private long _stuckBytes;
     private long _applied;
 
-    private long FreeBytes => DiskSpace.Of(replica.Settings.DataDirectory)?.FreeBytes ?? long.MaxValue;
+    private long FreeBytes => DiskSpace.Of(dataFolder)?.FreeBytes ?? long.MaxValue;
 
     /// <summary>Whether a later run will free space. It may be asked during a run.</summary>
     public async Task<bool> IsDueAsync()
     {
         var (store, _, keyBytes) = await FlushAndMeasureAsync();
         var (used, unused) = await UnusedAsync();
-        return replica.View.KeySpace.IsCompactionWaiting || IsWorth(unused - _stuckBytes, used)
+        return view.KeySpace.IsCompactionWaiting || IsWorth(unused - _stuckBytes, used)
             || (store is not null && (HasDeadValues(store.Database, keyBytes) || HasDeadRows(store)));
     }
 
     public async Task RunOnceAsync()
     {
         var before = await FlushAndMeasureAsync();
-        var applied = replica.View.Machine.Applied.Index.Value;
+        var applied = view.Machine.Applied.Index.Value;
         (var isIdle, _applied) = (applied - _applied < IdleEntries, applied);
-        if (before.Store is { } store && !replica.View.KeySpace.IsCompactionWaiting)
+        if (before.Store is { } store && !view.KeySpace.IsCompactionWaiting)
         {
             Compact(store, before.KeyBytes);
         }
 
         // A checkpoint is cheap, and spares the next start a replay.
-        if (isIdle && applied - replica.View.Member.Snapshot.Value > 2 * IdleEntries && before.Store is not null
-            && replica.WhenServing.IsCompletedSuccessfully)
+        if (isIdle && applied - view.Member.Snapshot.Value > 2 * IdleEntries && before.Store is not null
+            && whenServing.IsCompletedSuccessfully)
         {
-            replica.Maintenance.RequestSnapshot(new(applied));
+            maintenance.RequestSnapshot(new(applied));
         }
 
         // What the last round could not free does not start another.
@@ -59,7 +67,7 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
         while (IsWorth(unused - _stuckBytes, used))
         {
             var room = FreeBytes / 4;
-            if (!await replica.Maintenance.SnapshotAsync(room) || !await replica.Maintenance.SnapshotAsync(room, dropsTail: isIdle))
+            if (!await maintenance.SnapshotAsync(room) || !await maintenance.SnapshotAsync(room, dropsTail: isIdle))
             {
                 return;
             }
@@ -88,7 +96,7 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
         catch (IOException cause)
         {
             // Replacing the snapshots may still free space.
-            replica.Scope.Log.Warning("The space of deleted rows is freed later: {0}", cause.Message);
+            logger.Warning("The space of deleted rows is freed later: {0}", cause.Message);
             _compactsFromMs = Environment.TickCount64 + AfterFailureMs;
         }
 
@@ -133,15 +141,15 @@ internal sealed class SpaceReclaim(Replica replica, DiskReserve disk)
     private async Task<(long Used, long Unused)> UnusedAsync()
     {
         var (store, eventBytes, _) = await FlushAndMeasureAsync();
-        var folder = new DirectoryInfo(replica.Log.Snapshots.Path);
+        var folder = new DirectoryInfo(snapshotsFolder);
         var files = folder.Exists ? folder.GetFiles().Where(file => file.Exists && file.Extension != Snapshots.PartFile.Suffix) : [];
         var newest = files.Where(file => file.Extension == ".snapshot").MaxBy(file => file.LastWriteTimeUtc)?.Length ?? 0;
         var used = (2 * newest) + eventBytes + (store?.Database.Sum(RocksDatabase.FileBytes) ?? 0);
-        var inJournal = await replica.InspectAsync(state => state.Get<EventStore>().Archive.UnfiledDroppedBytes);
+        var inJournal = await log.InspectAsync(state => state.Get<EventStore>().Archive.UnfiledDroppedBytes);
         return (used, Math.Max(0, files.Sum(file => file.Length) - used) + inJournal);
     }
 
-    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> FlushAndMeasureAsync() => replica.InspectAsync(state =>
+    private Task<(RocksStore? Store, long EventBytes, long KeyBytes)> FlushAndMeasureAsync() => log.InspectAsync(state =>
     {
         var store = state.Store as RocksStore;
         store?.WritePending();

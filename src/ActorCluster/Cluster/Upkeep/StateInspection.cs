@@ -9,10 +9,6 @@ internal static class StateInspection
     public static async Task<T> InspectAsync<T>(this IReplica replica, Func<RuleContext, T> read) =>
         ((Inspected<T>)(await replica.ReadAsync(new Inspection<T>(read), Consistency.Local, CancellationToken.None)).Result!).Value;
 
-    /// <summary>Uses the <see cref="SpareState"/> while the node has lost its own.</summary>
-    public static Task<T> InspectOwnOrSpareAsync<T>(this Replica replica, Func<RuleContext, T> read) =>
-        replica.View.Damage.Fatal is null ? replica.InspectAsync(read) : Task.FromResult(replica.Log.Spare.Inspect(read));
-
     private sealed record Inspection<T>(Func<RuleContext, T> Read) : RuleQuery
     {
         public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) => (new Inspected<T>(Read(context)), null);

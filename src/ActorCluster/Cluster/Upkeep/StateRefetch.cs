@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Peers;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
 using Akka.Actor;
@@ -11,7 +12,8 @@ namespace ActorCluster.Upkeep;
 /// Replaces this node's state with another member's snapshot. The journal stays, so the member keeps its promises and votes meanwhile. The
 /// snapshot must include every entry that the state machine has taken, because the log may no longer hold them.
 /// </summary>
-internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
+internal sealed class StateRefetch(
+    IPeerCalls peers, ISnapshotFolder folder, LogMaintenance maintenance, LogActors actors, TimeProvider time, ILoggingAdapter logger)
 {
     private const int OfferTimeoutMs = 5000;
     private const int OfferPauseMs = 250;
@@ -19,46 +21,46 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
     /// <summary>Whether every other member has reported damage of its own in the last attempt.</summary>
     public bool IsHopeless { get; private set; }
 
-    public async Task<bool> TryAsync()
+    public async Task<bool> TryAsync(CancellationToken stopping)
     {
         IsHopeless = true;
-        foreach (var member in replica.PeerCalls.Others)
+        foreach (var member in peers.Others)
         {
             try
             {
                 // A state that still works keeps serving during the first copy. The second one takes only newer files.
-                if (await FetchAsync(member, new(1), isFinal: false) is not null && await ReplaceAsync(member))
+                if (await FetchAsync(member, new(1), isFinal: false, stopping) is not null && await ReplaceAsync(member, stopping))
                 {
-                    replica.Scope.Log.Warning("The damaged state is replaced with that of {0}.", member);
+                    logger.Warning("The damaged state is replaced with that of {0}.", member);
                     return true;
                 }
             }
             finally
             {
-                replica.Log.Actors.StateMachine.Tell(new StateControl.Resume());
-                replica.Log.Actors.Snapshots.Tell(new SnapshotMessage.FetchEnded());
+                actors.StateMachine.Tell(new StateControl.Resume());
+                actors.Snapshots.Tell(new SnapshotMessage.FetchEnded());
             }
         }
 
         return false;
     }
 
-    private async Task<bool> ReplaceAsync(NodeId member)
+    private async Task<bool> ReplaceAsync(NodeId member, CancellationToken stopping)
     {
-        var taken = await replica.Maintenance.PauseAsync(stopping);
-        var own = new SnapshotFiles(replica.Log.Snapshots).List().Select(id => id.Last.Index).Append(taken).Max();
-        if (await FetchAsync(member, own, isFinal: true) is not { Info: { } info, State: { } state })
+        var taken = await maintenance.PauseAsync(stopping);
+        var own = new SnapshotFiles(folder).List().Select(id => id.Last.Index).Append(taken).Max();
+        if (await FetchAsync(member, own, isFinal: true, stopping) is not { Info: { } info, State: { } state })
         {
             return false;
         }
 
-        await replica.Log.Actors.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
+        await actors.StateMachine.Ask(new StateControl.Replace(info, state), stopping);
         return true;
     }
 
-    private async Task<SnapshotMessage.Loaded?> FetchAsync(NodeId member, LogIndex through, bool isFinal)
+    private async Task<SnapshotMessage.Loaded?> FetchAsync(NodeId member, LogIndex through, bool isFinal, CancellationToken stopping)
     {
-        var offer = await OfferAsync(member, through);
+        var offer = await OfferAsync(member, through, stopping);
         IsHopeless &= offer is { Size: 0 };
         if (offer is not { Size: > 0 })
         {
@@ -68,25 +70,25 @@ internal sealed class StateRefetch(Replica replica, CancellationToken stopping)
         var info = new SnapshotInfo(new(new(new(offer.Term), new(offer.Index))), Configuration.None, offer.Size, offer.Checksum);
         object progress = 0L;
         while (progress is long offset
-            && (await replica.PeerCalls.AskAsync(member, UpkeepQuestions.Bytes, new(offset))).Value is [_, ..] bytes)
+            && (await peers.AskAsync(member, UpkeepQuestions.Bytes, new(offset))).Value is [_, ..] bytes)
         {
-            progress = await replica.Log.Actors.Snapshots.Ask(new SnapshotMessage.Fetched(new(info, offset, bytes), isFinal), stopping);
+            progress = await actors.Snapshots.Ask(new SnapshotMessage.Fetched(new(info, offset, bytes), isFinal), stopping);
         }
 
         return progress as SnapshotMessage.Loaded;
     }
 
     /// <summary>The member may have to write the snapshot first.</summary>
-    private async Task<SnapshotOffer?> OfferAsync(NodeId member, LogIndex through)
+    private async Task<SnapshotOffer?> OfferAsync(NodeId member, LogIndex through, CancellationToken stopping)
     {
-        for (var end = replica.Log.NowMs + OfferTimeoutMs; replica.Log.NowMs < end;)
+        for (var end = time.NowMs + OfferTimeoutMs; time.NowMs < end;)
         {
-            if ((await replica.PeerCalls.AskAsync(member, UpkeepQuestions.Offer, new(through.Value))).Value is { } offer)
+            if ((await peers.AskAsync(member, UpkeepQuestions.Offer, new(through.Value))).Value is { } offer)
             {
                 return offer;
             }
 
-            await replica.Log.DelayAsync(OfferPauseMs, stopping);
+            await time.DelayAsync(OfferPauseMs, stopping);
         }
 
         return null;

@@ -6,11 +6,11 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Http.Time;
 
 /// <summary><c>POST /v1/time/reset</c>: sets the log's time back to the members' clocks.</summary>
-internal sealed class TimeApi(Replica replica)
+internal sealed class TimeApi(IReplica log, TimeProvider time)
 {
     private const long MaxCallerDifferenceMs = 60_000;
 
-    public static void Declare(RouteTable routes) => routes.Http(RouteScope.NodeUnlessNamed, replica => new TimeApi(replica)).Strict(
+    public static void Declare(HttpRoutes<TimeApi> web) => web.Strict(
         "POST", "/v1/time/reset", api => api.ResetAsync, AccessRule.Root,
         new("resetTime", "Sets the log's time back to the members' clocks", typeof(TimeResetReply), typeof(TimeResetRequest)));
 
@@ -20,8 +20,8 @@ internal sealed class TimeApi(Replica replica)
         var callerUnixMs = JsonBodies.Number(body, "nowUnixMs", 0, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds());
 
         // After this read the node has heard the leader's time.
-        await replica.CatchUpAsync(Consistency.Linearizable, context.RequestAborted);
-        var now = replica.System.Scheduler.Now;
+        await log.CatchUpAsync(Consistency.Linearizable, context.RequestAborted);
+        var now = time.GetUtcNow();
         if (Math.Abs(now.ToUnixTimeMilliseconds() - callerUnixMs) > MaxCallerDifferenceMs)
         {
             // A reset to a time that is too early would expire events once the clocks are right.
@@ -31,7 +31,7 @@ internal sealed class TimeApi(Replica replica)
         }
 
         var command = CommandBytes.Of(now, TimeKinds.ToWire(new ResetTime(now.ToUnixTimeMilliseconds())));
-        var answer = (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
+        var answer = (await log.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
         await HttpReplies.WriteAsync(context, new TimeResetReply(now, ((TimeWasReset)answer.Results[0].Local!).SetBackMs));
     }
 

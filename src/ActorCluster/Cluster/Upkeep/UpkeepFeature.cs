@@ -1,17 +1,67 @@
+using ActorCluster.Grpc;
+using ActorCluster.Grpc.Wire;
 using ActorCluster.Http.Routing;
+using ActorCluster.Http.Time;
+using ActorCluster.Settings;
 
 namespace ActorCluster.Upkeep;
 
 /// <summary>Answers operators and other members about a replica's files.</summary>
 internal sealed class UpkeepFeature : ServedFeature
 {
-    public override void Start(Replica replica) => new UpkeepQuestions(replica).Answer();
+    public override void Start(Replica replica)
+    {
+        var spare = replica.Services.Add(new SpareState(replica, replica.View.Damage));
+        var lender = new SnapshotLender(
+            replica.Log.Snapshots, replica.View.Damage, replica.WhenServing, replica.Maintenance,
+            replica.Settings.Raft.Compaction.MaxChunkBytes, replica.Time);
+        replica.Scope.OnStop(lender.Dispose);
+
+        var calls = replica.PeerCalls;
+        calls.Answer(UpkeepQuestions.LowDisk, (level, asker) =>
+        {
+            replica.Log.Disk.Hear(new(asker.Name), (DiskLevel)level.Number);
+            return Task.FromResult<byte[]?>([1]);
+        });
+        calls.Answer(UpkeepQuestions.Offer, (entry, asker) => Task.FromResult(lender.OfferTo(asker.Name, entry.Number)));
+        calls.Answer(UpkeepQuestions.Bytes, (offset, asker) => Task.FromResult(lender.Read(asker.Name, offset.Number)));
+        calls.Answer(UpkeepQuestions.Events, async (range, _) =>
+            await EventFileRepair.EncodeAsync(replica, spare, range.Topic, range.First, range.Count));
+        calls.Answer(UpkeepQuestions.KeptEvents, async (wanted, _) => await ChunkRepair.EncodeAsync(spare, wanted));
+        calls.Answer(UpkeepQuestions.Hash, (revision, _) => StateHash.ReadAsync(replica, revision.Number));
+    }
 
     public override void Declare(RouteTable routes)
     {
-        Grpc.MaintenanceService.Declare(routes);
-        Http.Time.TimeApi.Declare(routes);
+        MaintenanceService.Declare(
+            routes.Grpc(RouteScope.NodeUnlessNamed, "etcdserverpb.Maintenance", MaintenanceOf, () => Maintenance.Descriptor));
+        TimeApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica => new TimeApi(replica, replica.Time)));
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    private static MaintenanceService MaintenanceOf(Replica replica)
+    {
+        var settings = replica.Settings;
+        var status = new EtcdStatus(
+            replica.Status, () => DataDirectory.JournalBytes(settings), replica.View, replica.Group, replica.Capacity, replica.Alarms,
+            replica.Headers);
+        var backups = new BackupStream(replica, replica.SideData, replica.Gate, replica.Group, replica.WhenServing, settings.Journal);
+        var transfer = new RemoteTransfer(replica.PeerCalls, settings.Requests.Timeout);
+        var leader = new LeaderMove(replica.Status, replica.Group, transfer, replica.Headers);
+        return new(replica, replica.Headers, replica.Alarms, status, backups, leader);
+    }
+}
+
+internal static class UpkeepServices
+{
+    extension(Replica replica)
+    {
+        public SpareState SpareState => replica.Services.Get<SpareState>();
+
+        public MemberAlarms Alarms => new(replica.View, replica.Group, replica.Capacity);
+
+        public UpkeepBacklog UpkeepBacklog =>
+            new(replica.Services.Find<SelfRepair>(), replica.Services.Find<Erasure>(), replica.Services.Find<SpaceReclaim>());
+    }
 }

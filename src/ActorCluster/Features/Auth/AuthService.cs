@@ -18,7 +18,8 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Grpc;
 
 /// <summary>etcd's Auth service. Its callers have been admitted before, like those of every other service.</summary>
-internal sealed class AuthService(IReplica replica, AuthView view, AccessGate gate, ResponseHeaders headers, TlsSettings tls)
+internal sealed class AuthService(
+    IReplica replica, AuthView view, AccessGate gate, ResponseHeaders headers, TlsSettings tls, IRevocations revocations)
     : Auth.Wire.Auth.AuthBase
 {
     private static readonly KeyPermission Everything = new(KeyAccess.ReadWrite, KeyRange.From(default));
@@ -195,7 +196,7 @@ internal sealed class AuthService(IReplica replica, AuthView view, AccessGate ga
     private async Task<ResponseHeader> RevokeAsync(Task<ResponseHeader> changing, ServerCallContext context)
     {
         var header = await changing;
-        return view.Current.State.IsEnabled && await gate.SpreadRevocation(context.CancellationToken) is { } gap
+        return view.Current.State.IsEnabled && await revocations.SpreadAsync(context.CancellationToken) is { } gap
             ? throw new GrpcException(GrpcStatusCode.FailedPrecondition, gap)
             : header;
     }

@@ -38,6 +38,6 @@ internal sealed class DashboardFeature : ServedFeature
     private static PageApi ApiOf(Replica replica) => new(replica, replica.View.Auth, replica.Gate, replica.Group, replica.PeerCalls);
 
     private static PageOverview OverviewOf(Replica replica) => new(
-        replica.Group, replica.PeerCalls, replica.View, replica.Gate, replica.Node.Spaces.Plan,
+        replica.Group, replica.PeerCalls, replica.View, replica.Gate, replica.Node.Plan,
         () => replica.Node.Features.SelectMany(feature => feature.ClusterConcerns(replica)));
 }

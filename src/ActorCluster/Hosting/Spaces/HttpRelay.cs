@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Core;
 using ActorCluster.Hosting.InProcess;
+using ActorCluster.Http.Routing;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -100,16 +101,16 @@ internal static class HttpRelay
     }
 
     /// <summary>Answers a request that another node has relayed.</summary>
-    public static async Task ServeAsync(ClientPipeline pipeline, Replica replica, RelayCall call)
+    public static async Task ServeAsync(ClientPipeline pipeline, ServedReplica replica, RelayCall call)
     {
         var body = new Pipe(new(useSynchronizationContext: false));
-        var request = new InProcessRequest(body.Reader) { MaxRequestBodySize = replica.Served.MaxBodyBytes };
+        var request = new InProcessRequest(body.Reader) { MaxRequestBodySize = replica.MaxBodyBytes };
         var inner = RelayedHead.Read(await call.RequireAsync(), request);
         ReceiveBodyAsync(call, body.Writer, request).Observe("the receiving of a relayed body");
-        var answering = inner.AnswerAsync(() => pipeline, new(replica.Served, CancellationToken.None), call.Aborted);
+        var answering = inner.AnswerAsync(() => pipeline, new(replica, CancellationToken.None), call.Aborted);
         try
         {
-            using var response = await inner.Response ?? throw new IOException($"{replica.Name} has aborted the request");
+            using var response = await inner.Response ?? throw new IOException($"{replica.View.Name} has aborted the request");
             var head = new RecordWriter();
             head.Number((int)response.StatusCode);
             await call.SendAsync(RelayedHead.WriteHeaders(head, inner.Headers));

@@ -18,18 +18,15 @@ namespace ActorCluster.Hosting.Spaces;
 /// Sends a request to its space: to this node's replica, or by a relay to another node's. The space is that of the request's header, else
 /// that of its task hub, else its user's default. A caller without any permission there gets no further.
 /// </summary>
-/// <param name="spaces">The node's spaces.</param>
-/// <param name="answer">Answers a request at a replica of this node.</param>
-internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, RequestTarget, Task> answer)
+internal sealed class SpaceRouter(
+    PlanView plans, SpaceAccess access, AccessGate gate, AuthView auth, Func<HttpContext, Route, RequestTarget, Task> answerHere)
 {
-    private Replica Root => spaces.Root;
-
     public Task PassAsync(HttpContext context, Route route, RequestTarget target)
     {
         var request = context.Request;
         var mayNameSpace = route is GatewayRoute || request.Headers.ContainsKey(SpaceHeader.Name)
             || SpaceSelection.TaskHubOf(request, route.Scope) is not null;
-        return Root.Gate.IsOpen && !mayNameSpace ? answer(context, route, target) : RouteAsync(context, route, target);
+        return gate.IsOpen && !mayNameSpace ? answerHere(context, route, target) : RouteAsync(context, route, target);
     }
 
     private async Task RouteAsync(HttpContext context, Route route, RequestTarget target)
@@ -38,11 +35,11 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
         try
         {
             var name = await ChooseAsync(context, route.Scope, target.CertificateOf(context));
-            var isEntered = name != Space.Default && (Root.Gate.IsOpenTo(context) || await MayEnterAsync(context, target, name));
+            var isEntered = name != Space.Default && (gate.IsOpenTo(context) || await MayEnterAsync(context, target, name));
             var space = !isEntered ? null : await FindAsync(context, name);
-            answering = space is null ? answer(context, route, target)
-                : spaces.Access.LocalOf(space) is { } replica ? AnswerAsync(context, route, target, await replica.UseAsync())
-                : RelayAsync(context, route, target, spaces.Access.Open(space, RelayProtocol.Http));
+            answering = space is null ? answerHere(context, route, target)
+                : access.LocalOf(space) is { } replica ? AnswerAsync(context, route, target, await access.UseAsync(replica))
+                : RelayAsync(context, route, target, access.Open(space, RelayProtocol.Http));
         }
         catch (Exception cause) when (cause is FormatException or ReadUnavailableException)
         {
@@ -57,17 +54,17 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
     {
         string? header = context.Request.Headers[Incarnation.Header];
         var required = header is null or Incarnation.Any ? null : Incarnation.Parse(header);
-        var space = await spaces.Plan.FindServedAsync(name, context.RequestAborted);
+        var space = await plans.FindServedAsync(name, context.RequestAborted);
         if (space is not null && required?.Allows(space.Incarnation) == false)
         {
             // The caller may know a newer plan than this node.
-            await spaces.Plan.ReadAsync(Consistency.Linearizable, context.RequestAborted);
-            space = await spaces.Plan.FindServedAsync(name, context.RequestAborted);
+            await plans.ReadAsync(Consistency.Linearizable, context.RequestAborted);
+            space = await plans.FindServedAsync(name, context.RequestAborted);
         }
 
         if (space is null)
         {
-            throw new FormatException(PlainText.OneLine(spaces.Plan.Current.AbsenceOf(name)));
+            throw new FormatException(PlainText.OneLine(plans.Current.AbsenceOf(name)));
         }
 
         if (required?.Allows(space.Incarnation) == false)
@@ -87,7 +84,7 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
     {
         try
         {
-            await Root.Gate.AdmitToSpaceAsync(context, target.CertificateOf(context), name, Absence);
+            await gate.AdmitToSpaceAsync(context, target.CertificateOf(context), name, Absence);
             return true;
         }
         catch (AccessRefusedException refusal)
@@ -96,7 +93,7 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
             return false;
         }
 
-        string? Absence() => spaces.Plan.Current is var plan && plan.Deleted.Contains(name) ? plan.AbsenceOf(name) : null;
+        string? Absence() => plans.Current is var plan && plan.Deleted.Contains(name) ? plan.AbsenceOf(name) : null;
     }
 
     private async ValueTask<string> ChooseAsync(HttpContext context, RouteScope scope, X509Certificate2? certificate)
@@ -125,23 +122,23 @@ internal sealed class SpaceRouter(NodeSpaces spaces, Func<HttpContext, Route, Re
         }
 
         SpaceChoice.MarkByUser(context);
-        return Root.View.Auth.Current is { HasDefaultSpaces: true, State: var users }
-            ? SpaceRoles.DefaultSpaceOf(users, Root.Gate.Logins.ClaimedBy(context, certificate, users))
+        return auth.Current is { HasDefaultSpaces: true, State: var users }
+            ? SpaceRoles.DefaultSpaceOf(users, gate.Logins.ClaimedBy(context, certificate, users))
             : Space.Default;
 
         static string Checked(string name) => Space.CheckName(name) is { } wrong ? throw new FormatException(wrong.Message) : name;
     }
 
     private async ValueTask<SpacePlan> PlanAsync(CancellationToken cancellation) =>
-        spaces.Plan.IsConfirmed ? spaces.Plan.Current : await spaces.Plan.ReadAsync(Consistency.Lease, cancellation);
+        plans.IsConfirmed ? plans.Current : await plans.ReadAsync(Consistency.Lease, cancellation);
 
     private async Task AnswerAsync(HttpContext context, Route route, RequestTarget arrival, ReplicaUse use)
     {
         using (use)
         {
-            var target = arrival.At(use.Replica.Served);
+            var target = arrival.At(use.Served);
             using var atStop = target.Served.Stopped.UnsafeRegister(static context => ((HttpContext)context!).Abort(), context);
-            await answer(context, route, target);
+            await answerHere(context, route, target);
         }
     }
 

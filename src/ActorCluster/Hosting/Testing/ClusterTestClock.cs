@@ -98,9 +98,9 @@ public sealed class ClusterTestClock
     }
 
     /// <summary>Spaces fall asleep in real time, and a sleeping one would miss its timers.</summary>
-    private static async Task WakeSpacesAsync(NodeSpaces spaces)
+    private static async Task WakeSpacesAsync(HostedSpaces spaces)
     {
-        foreach (var hosted in spaces.Replicas.All)
+        foreach (var hosted in spaces.All)
         {
             hosted.Sleep.NoteUse();
             await hosted.WakeAsync();

@@ -16,6 +16,9 @@ internal sealed record NodePlatform(INodeDisk Disk, Func<ActorSystem, PeerAccess
         Wake = InFlightRequests.WakeAfterQueuedWork,
     };
 
+    /// <summary>Runs work after all that is queued already.</summary>
+    public Action<Action> Queue { get; init; } = work => ThreadPool.UnsafeQueueUserWorkItem(static run => run(), work, preferLocal: false);
+
     /// <summary>Tells the role's actor that requests are waiting. If null, the actor is told at once.</summary>
     public Action<IActorRef>? Wake { get; init; }
 

@@ -37,7 +37,6 @@ internal sealed class ReplicatedLog : IReplica
         scope.OnStop(() => Requests.Close(Failures.Stopped()));
         Disk = new(View, () => environment.Disk.SpaceOf(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight };
         Admission = AdmissionOf(replica);
-        Time = environment.UpkeepTime;
         _repair = new JournalRepair(settings, replica.PeerCalls, Actors, _fault, scope, environment.UpkeepTime);
         replica.PeerCalls.Answer(JournalRepair.Entries, (wanted, _) => _repair.OfferAsync(wanted));
         _parts = PartsOf(replica);
@@ -63,18 +62,6 @@ internal sealed class ReplicatedLog : IReplica
 
     /// <summary>Completes once a linearizable read is confirmed. Faults if the replica stops first.</summary>
     public Task WhenServing { get; }
-
-    public SpareState Spare { get; } = new();
-
-    /// <summary>Whether the files were checked since this replica's start.</summary>
-    public bool HasScrubbed { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
-    public TimeProvider Time { get; }
-
-    public long NowMs => (long)Time.GetElapsedTime(0).TotalMilliseconds;
-
-    public Task DelayAsync(int milliseconds, CancellationToken cancellationToken) =>
-        Task.Delay(TimeSpan.FromMilliseconds(milliseconds), Time, cancellationToken);
 
     /// <summary>Starts the actors. Subscribe to their notifications first.</summary>
     public void Start()

@@ -29,9 +29,6 @@ internal sealed partial class NodeView(NodeId name)
     /// <summary>The node's name.</summary>
     public NodeId Name => name;
 
-    /// <summary>Where Kafka clients reach this node; null while it does not serve them.</summary>
-    public string? KafkaAddress { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
-
     /// <summary>Wakes the live queries of persistent actors.</summary>
     public QuerySignals QuerySignals { get; } = new();
 
@@ -101,9 +98,6 @@ internal sealed partial class NodeView(NodeId name)
     public AuthView Auth { get; init; } = new();
 
     public StateDamage Damage { get; init; } = new();
-
-    /// <summary>Why erased events cannot be removed from this node's files now; null if nothing is in the way.</summary>
-    public string? ErasureProblem { get; set; }
 
     /// <summary>The things that this replica keeps in the heap, those of its state included.</summary>
     public HeapTally Heap { get; } = new();

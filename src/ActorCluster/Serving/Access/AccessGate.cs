@@ -50,9 +50,6 @@ internal sealed class AccessGate
 
     public Logins Logins { get; }
 
-    /// <summary>Waits until all spaces know of a change that has taken access away. Returns why one may not; null if all do.</summary>
-    public Func<CancellationToken, Task<string?>> SpreadRevocation { get; set; } = _ => Task.FromResult<string?>(null);
-
     /// <summary>
     /// Whether requests pass unchecked. A node that has just started cannot know that authentication is off. Nor can a node without a
     /// leader, once the user root exists.

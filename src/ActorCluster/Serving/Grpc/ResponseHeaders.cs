@@ -18,18 +18,3 @@ internal sealed class ResponseHeaders(ReplicaGroup group, NodeView view)
     /// <summary>With the revision that this node has applied.</summary>
     public ResponseHeader Current() => Of(view.Machine.Revision);
 }
-
-internal static class ReplicaHeaders
-{
-    public static ResponseHeader Header(this Replica replica, long revision, long term) =>
-        new() { ClusterId = replica.ClusterId, MemberId = replica.MemberId(replica.Name), Revision = revision, RaftTerm = (ulong)term };
-
-    public static ResponseHeader Header(this Replica replica, long revision) => replica.Header(revision, replica.View.Member.Term.Value);
-
-    public static ResponseHeader Header(this Replica replica, Answer answer) => replica.Header(answer.Revision, answer.Term);
-
-    public static ResponseHeader Header(this Replica replica, ReadAnswer answer) => replica.Header(answer.Revision, answer.Term.Value);
-
-    /// <summary>With the revision that this node has applied.</summary>
-    public static ResponseHeader Header(this Replica replica) => replica.Header(replica.View.Machine.Revision);
-}

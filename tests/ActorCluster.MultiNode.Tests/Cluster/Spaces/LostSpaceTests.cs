@@ -49,7 +49,8 @@ public sealed class LostSpaceTests : IAsyncLifetime
         Assert.Matches("\"error\".*lacks space", await ofEtcd.Content.ReadAsStringAsync());
 
         var folder = Path.Combine(_survivor.Folder, "backups");
-        var scheduled = new ScheduledBackups(_survivor.Node.Replica, new(folder, TimeSpan.FromHours(1), 1));
+        var saved = _survivor.Node.Replica;
+        var scheduled = new ScheduledBackups(saved, saved.SideData, new(folder, TimeSpan.FromHours(1), 1));
         await scheduled.SaveIfDueAsync();
         Assert.EndsWith("spaces: lost", scheduled.Warnings(withCauses: true).Single());
         var manifest = Directory.GetFiles(folder, "*.manifest", SearchOption.AllDirectories).Single();

@@ -46,7 +46,7 @@ public sealed class SpaceLifeTests : IAsyncLifetime
         await _cluster.WhenAsync("a", SpaceState.Asleep);
         await Eventually.HoldsAsync("the event is published without a request", () =>
             _cluster.Nodes.SelectMany(
-                node => node.Node.Replica.Spaces!.Awake).Any(each => each.View.Counts?.LastOffsetOf("later").Value == 1));
+                AwakeAt).Any(each => each.View.Counts?.LastOffsetOf("later").Value == 1));
     }
 
     [Fact]
@@ -63,7 +63,7 @@ public sealed class SpaceLifeTests : IAsyncLifetime
         });
 
         List<WeakReference> WeakReplicas() =>
-            [.. _cluster.Nodes.SelectMany(node => node.Node.Replica.Spaces!.Awake).Select(replica => new WeakReference(replica))];
+            [.. _cluster.Nodes.SelectMany(AwakeAt).Select(replica => new WeakReference(replica))];
     }
 
     [Fact]
@@ -157,4 +157,6 @@ public sealed class SpaceLifeTests : IAsyncLifetime
             await restored.DisposeAsync();
         }
     }
+
+    private static IEnumerable<Replica> AwakeAt(ServedNode node) => node.Node.Replica.Node.Replicas.Where(each => !each.IsDefault);
 }

@@ -56,7 +56,8 @@ public sealed class SpaceRestoreTests : IAsyncLifetime
     public async Task A_replaced_space_keeps_its_quota_and_its_data_is_put_aside()
     {
         var folder = Path.Combine(Node.Folder, "backups");
-        await new ScheduledBackups(Node.Node.Replica, new(folder, TimeSpan.FromHours(1), 1)).SaveIfDueAsync();
+        var saved = Node.Node.Replica;
+        await new ScheduledBackups(saved, saved.SideData, new(folder, TimeSpan.FromHours(1), 1)).SaveIfDueAsync();
         await Client.InSpace("a").Keys.PutAsync("k", "later");
         var manifest = Directory.GetFiles(Path.Combine(folder, "n1"), "*.manifest").Single();
 

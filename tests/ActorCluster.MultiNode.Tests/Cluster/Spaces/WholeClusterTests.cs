@@ -65,7 +65,8 @@ public sealed class WholeClusterTests(WholeClusterTests.Cluster cluster) : IClas
     public async Task A_scheduled_backup_lists_its_spaces()
     {
         var folder = Path.Combine(cluster.Node.Folder, "backups");
-        await new ScheduledBackups(cluster.Node.Node.Replica, new(folder, TimeSpan.FromHours(1), 1)).SaveIfDueAsync();
+        var saved = cluster.Node.Node.Replica;
+        await new ScheduledBackups(saved, saved.SideData, new(folder, TimeSpan.FromHours(1), 1)).SaveIfDueAsync();
 
         Assert.Contains(AllSpaces, await StatusAsync(Directory.GetFiles(Path.Combine(folder, "n1"), "*.manifest").Single()));
     }

@@ -21,16 +21,16 @@ public sealed class ChunkRepairTests
         Array.ForEach(FilledCluster.Files(victim, "events"), File.Delete);
         var bad = await new Scrub(replica.Log.Snapshots, _ => Task.CompletedTask).RunAsync(new(1));
         var obstacle = Directory.CreateDirectory(Path.Combine(replica.Log.Snapshots.Path, "new.events.part"));
-        var repair = new ChunkRepair(replica, default);
+        var repair = RepairFeature.ChunkRepairOf(replica);
 
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            Assert.Empty(await repair.RepairAsync(bad));
+            Assert.Empty(await repair.RepairAsync(bad, default));
             await AssertFewInMemoryAsync();
         }
 
         obstacle.Delete();
-        await Eventually.HoldsAsync("all files are replaced", async () => (await repair.RepairAsync(bad)).Count == bad.Count);
+        await Eventually.HoldsAsync("all files are replaced", async () => (await repair.RepairAsync(bad, default)).Count == bad.Count);
         await AssertFewInMemoryAsync();
         await Eventually.HoldsAsync("a snapshot is written", () => replica.Maintenance.SnapshotAsync());
         await cluster.AssertHealsAsync();

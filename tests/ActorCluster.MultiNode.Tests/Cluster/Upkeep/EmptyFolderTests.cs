@@ -110,7 +110,7 @@ public sealed class EmptyFolderTests : IAsyncLifetime
     {
         await node.Node.WhenTerminated.WaitAsync(ServedNode.Patience);
         await node.StopAsync();
-        var rejoin = new AutomaticRejoin(node.Node.Replica, new TaskCompletionSource().Task);
+        var rejoin = node.Node.RejoinUntil(new TaskCompletionSource().Task);
         Assert.True(rejoin.IsNeeded, node.Node.Failed?.What);
         return await rejoin.TryAsync();
     }

@@ -99,7 +99,7 @@ public sealed class RejoinTests
         await victim.StartAsync();
         await victim.Node.WhenTerminated.WaitAsync(ServedNode.Patience);
 
-        var (isDone, text) = await new AutomaticRejoin(victim.Node.Replica, new TaskCompletionSource().Task).TryAsync();
+        var (isDone, text) = await victim.Node.RejoinUntil(new TaskCompletionSource().Task).TryAsync();
 
         Assert.Equal((false, true, 2), (isDone, File.Exists(journal), other.Members.Members.Count));
         Assert.Contains("knows no member n3", text);

@@ -199,7 +199,7 @@ public sealed class SelfRepairTests
     {
         await using var cluster = await StartAsync(3);
         var leader = cluster.Nodes.Single(node => node.Node.Replica.View.Member.LeaderRules is not null).Node;
-        await StateHash.CompareAsync(leader.Replica);
+        await leader.Replica.Services.Get<HashComparison>().CompareAsync();
         Assert.Empty(leader.Replica.View.KeySpace.Alarms);
 
         await leader.InspectAsync(state =>
@@ -209,7 +209,7 @@ public sealed class SelfRepairTests
             state.Store.Put(KeyTables.Changes, key, value);
             return key;
         });
-        await StateHash.CompareAsync(leader.Replica);
+        await leader.Replica.Services.Get<HashComparison>().CompareAsync();
 
         await leader.Replica.CatchUpAsync(default(CancellationToken));
         Assert.Equal([new(leader.MemberId(leader.Name), 2)], leader.Replica.View.KeySpace.Alarms);

@@ -27,7 +27,11 @@ public sealed class SpaceSizeTests : IAsyncLifetime
     private ClientListener _listener = null!;
     private ActorClusterClient _client = null!;
 
-    private HostedSpace Space => _cluster.Nodes[0].Replica.Spaces!.Replicas.All.Single();
+    private LocalNode Node => _cluster.Nodes[0].Replica.Node;
+
+    private Replica Awake => Node.Replicas.Single(replica => !replica.IsDefault);
+
+    private HostedSpace Space => Node.HostedSpaces.All.Single();
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -87,14 +91,14 @@ public sealed class SpaceSizeTests : IAsyncLifetime
         await _client.Spaces.SetQuotaAsync("a", 0);
         await Eventually.HoldsAsync("it goes on", () => !IsWaiting());
 
-        bool IsWaiting() => Space.Replica!.Status().Warnings.Any(text => text.Contains("topic t waits for room: new data is refused"));
+        bool IsWaiting() => Awake.Status().Warnings.Any(text => text.Contains("topic t waits for room: new data is refused"));
     }
 
     [Fact, Long]
     public async Task In_a_full_space_a_running_saga_publishes_and_ends_while_a_schedule_waits()
     {
         await StartAsync("");
-        using var use = await Space.UseAsync();
+        using var use = await Node.SpaceAccess.UseAsync(Space);
         var sagas = use.Replica.SagaService;
         var definition = """
             {"name": "d", "steps": [{"name": "wait", "signal": "go"}, {"name": "tell", "action": {"publish": {"topic": "t", "type": "e"}}}]}
@@ -150,9 +154,9 @@ public sealed class SpaceSizeTests : IAsyncLifetime
         await RestartAsync();
 
         Assert.Equal(Code.NoSpace, (await StartWorkflowAsync("late")).Failure?.Code);
-        Assert.InRange(SpaceQuota.SizeOf(Space.Replica!.View), size - 1000, size + 1000);
+        Assert.InRange(SpaceQuota.SizeOf(Awake.View), size - 1000, size + 1000);
         await PurgeAsync(100);
-        Assert.InRange(SpaceQuota.SizeOf(Space.Replica!.View), 0, 20_000);
+        Assert.InRange(SpaceQuota.SizeOf(Awake.View), 0, 20_000);
         Assert.Null((await StartWorkflowAsync("late")).Failure);
     }
 
@@ -170,7 +174,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
         await _cluster.KillAsync(_cluster.Nodes[0]);
         await _cluster.StartNodesAsync([new("n1")]);
         _listener = await ClientListener.StartAsync(_cluster.Nodes[0]);
-        await Eventually.HoldsAsync("the node knows the space", () => _cluster.Nodes[0].Replica.Spaces!.Replicas.All.Any());
+        await Eventually.HoldsAsync("the node knows the space", () => Node.HostedSpaces.All.Any());
     }
 
     /// <summary>Sends five times the quota at once, and then tops the space up.</summary>
@@ -193,7 +197,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
 
     private async Task SnapshotAsync()
     {
-        using var use = await Space.UseAsync();
+        using var use = await Node.SpaceAccess.UseAsync(Space);
         await use.Replica.View.KeySpace.WhenCompacted;
         Assert.True(await use.Replica.Maintenance.SnapshotAsync());
     }
@@ -204,7 +208,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
 
     private async Task<Answer> ExecuteAsync(ActorCluster.Machine.Wire.Operation operation)
     {
-        using var use = await Space.UseAsync();
+        using var use = await Node.SpaceAccess.UseAsync(Space);
         return await use.Replica.ExecuteAsync(CommandBytes.Of(operation), default);
     }
 }

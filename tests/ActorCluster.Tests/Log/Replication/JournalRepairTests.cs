@@ -109,7 +109,7 @@ public sealed class JournalRepairTests
         await cluster.Nodes[0].Keys.PutAsync("k", Values[0]);
         DamagedSegment.FlipABit(JournalOf(Names[0]), Values[0]);
 
-        await new ActorCluster.Upkeep.JournalScrub(cluster.Nodes[0].Replica, _ => Task.CompletedTask).RunAsync();
+        await ActorCluster.Upkeep.RepairFeature.JournalScrubOf(cluster.Nodes[0].Replica).RunAsync(_ => Task.CompletedTask);
 
         await cluster.KillAsync(cluster.Nodes[0]);
         await cluster.StartNodesAsync(Names[..1]);

@@ -128,7 +128,7 @@ internal sealed class SeededGroups(SeededCluster cluster, SeededGroupBug bug)
     /// <summary>The member asks again at once, so each round takes some time.</summary>
     private async Task<ActorCluster.Machine.Wire.Answer> ReceiveOwnEventsAsync(Replica replica, ParsedCommand command)
     {
-        await replica.Log.DelayAsync(100, default);
+        await replica.Time.DelayAsync(100, default);
         var receive = TopicChangeTranslation.OperationOf((ReceiveEvents)command.Operations[0].Value);
         return await replica.Log.ExecuteAsync(CommandBytes.Of(replica.System.Scheduler.Now, receive), default);
     }

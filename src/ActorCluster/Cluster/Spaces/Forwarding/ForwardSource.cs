@@ -3,6 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Events;
+using ActorCluster.Settings;
 using Google.Protobuf;
 
 namespace ActorCluster.Spaces;
@@ -26,34 +27,15 @@ internal sealed record ForwardRequest(ForwardVerb Verb, ForwardRule Rule, string
 /// The source's side of forwarding. A consumer group there follows the rule's position, so that the source shows its lag, and a topic that
 /// removes consumed events waits for it.
 /// </summary>
-internal static class ForwardSource
+internal sealed class ForwardSource(TopicService topics, RequestSettings limits)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
 
-    /// <summary>Returns the rule with its next position, and the operations that publish the events up to there.</summary>
-    /// <exception cref="RelayException">The source cannot be reached, or refuses.</exception>
-    /// <exception cref="ReadUnavailableException">The source is gone or not ready.</exception>
-    public static async Task<(ForwardRule Rule, Machine.Wire.Command Publishes)> AskAsync(
-        NodeSpaces spaces, ForwardRequest request, CancellationToken cancellation)
-    {
-        var name = request.Rule.SourceSpace;
-        var source = name == Space.Default ? null : await spaces.Plan.FindServedAsync(name, cancellation);
-        if ((source?.Id ?? 0) != request.Rule.SourceId)
-        {
-            throw new RelayException($"space '{name}' was deleted");
-        }
-
-        using var call = spaces.Access.Open(source, RelayProtocol.Events);
-        await call.SendAsync(JsonSerializer.SerializeToUtf8Bytes(request));
-        var rule = JsonSerializer.Deserialize<ForwardRule>((await call.RequireAsync(cancellation)).Span)!;
-        return (rule, Machine.Wire.Command.Parser.ParseFrom((await call.RequireAsync(cancellation)).Span));
-    }
-
     /// <summary>Answers <see cref="RelayProtocol.Events"/>.</summary>
-    public static async Task ServeAsync(Replica source, RelayCall call)
+    public async Task ServeAsync(RelayCall call)
     {
         var request = JsonSerializer.Deserialize<ForwardRequest>((await call.RequireAsync()).Span)!;
-        var (rule, calls, publishes) = (request.Rule, source.TopicService.Calls, new Machine.Wire.Command());
+        var (rule, calls, publishes) = (request.Rule, topics.Calls, new Machine.Wire.Command());
         var group = $"forward:{request.TargetSpace}:{(rule.Topic.Length < 100 ? rule.Topic : $"{StableId.Of([rule.Topic]):x}")}";
         var bounds = await calls.AskAsync<OffsetResult>(new OffsetQuery(rule.SourceTopic, StartAt.Now), Consistency.Lease, call.Aborted);
         switch (request.Verb)
@@ -69,7 +51,7 @@ internal static class ForwardSource
             case ForwardVerb.Fetch:
                 await CheckAsync(calls, rule, bounds, call.Aborted);
                 var holding = HoldAsync(calls, rule, group, call.Aborted);
-                var events = await FetchAsync(source, request, call.Aborted);
+                var events = await FetchAsync(request, call.Aborted);
                 await holding;
                 rule = events is [.., var last] ? rule with { Position = last.Offset.Value, PositionUnixMs = last.AtUnixMs } : rule;
                 publishes.Operations.Add(PublishesOf(rule.Topic, events).Select(TopicService.OperationOf));
@@ -111,10 +93,10 @@ internal static class ForwardSource
         GroupCalls calls, ForwardRule rule, string group, Consistency level, CancellationToken cancellation) =>
         calls.AskAsync<GroupResult>(new GroupQuery(rule.SourceTopic, group) { WithExistence = true }, level, cancellation);
 
-    private static async Task<IReadOnlyList<Event>> FetchAsync(Replica source, ForwardRequest request, CancellationToken cancellation)
+    private async Task<IReadOnlyList<Event>> FetchAsync(ForwardRequest request, CancellationToken cancellation)
     {
-        var (topics, rule) = (source.TopicService, request.Rule);
-        var query = new EventsQuery(rule.SourceTopic, new(rule.Position + 1), request.MaxEvents, source.Settings.Requests.MaxBytes / 2);
+        var rule = request.Rule;
+        var query = new EventsQuery(rule.SourceTopic, new(rule.Position + 1), request.MaxEvents, limits.MaxBytes / 2);
         using var news = topics.NewsOf(rule.SourceTopic);
         if ((await topics.Calls.AskAsync<EventsResult>(query, Consistency.Local, cancellation)).Events is [_, ..] events)
         {

@@ -7,7 +7,7 @@ using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 namespace ActorCluster.Spaces;
 
 /// <summary>At a log's leader, runs one rule that forwards events into that log.</summary>
-internal sealed class Forwarder(Replica target, NodeSpaces spaces, (string, string, string) key)
+internal sealed class Forwarder(IReplica target, string targetSpace, ForwardCalls sources, TimeProvider time, (string, string, string) key)
 {
     private const int MaxEvents = 500;
 
@@ -17,24 +17,24 @@ internal sealed class Forwarder(Replica target, NodeSpaces spaces, (string, stri
     private int _batchEvents = MaxEvents;
 
     /// <summary>Declares the task that gives each rule of a replica a task of its own.</summary>
-    public static void FollowRules(Replica target, NodeSpaces spaces)
+    public static void FollowRules(BackgroundRunner runner, IReplica target, Func<(string, string, string), Forwarder> create)
     {
-        var forwarders = new TaskGroup<(string Topic, string Space, string Source)>(target.Background, key =>
-            new("the forwarding", TaskRole.Leader, new Forwarder(target, spaces, key).ForwardBatchAsync)
+        var forwarders = new TaskGroup<(string Topic, string Space, string Source)>(runner, key =>
+            new("the forwarding", TaskRole.Leader, create(key).ForwardBatchAsync)
             {
                 Subject = $"of topic '{key.Source}' from space '{key.Space}' to topic '{key.Topic}'",
                 Retry = Backoff.OfMilliseconds(250, 1000),
             });
-        var following = target.Background.Add(new("the reading of the forwarding rules", TaskRole.Leader, async term =>
+        var following = runner.Add(new("the reading of the forwarding rules", TaskRole.Leader, async term =>
         {
             forwarders.Follow([.. (await RulesAsync(target, term)).Select(rule => rule.Key)], term);
             return NextRun.WhenWoken;
         }));
-        target.Background.On<ForwardsChanged>(_ => following.Wake());
-        target.Background.On<StateReplaced>(_ => following.Wake());
+        runner.On<ForwardsChanged>(_ => following.Wake());
+        runner.On<StateReplaced>(_ => following.Wake());
     }
 
-    private static async Task<IReadOnlyList<ForwardRule>> RulesAsync(Replica target, CancellationToken cancellation) =>
+    private static async Task<IReadOnlyList<ForwardRule>> RulesAsync(IReplica target, CancellationToken cancellation) =>
         ((FoundForwards)(await target.ReadAsync(new ForwardsQuery(), Consistency.Local, cancellation)).Result!).Rules;
 
     private async Task<NextRun> ForwardBatchAsync(CancellationToken cancellation)
@@ -44,8 +44,8 @@ internal sealed class Forwarder(Replica target, NodeSpaces spaces, (string, stri
             return NextRun.After(PauseWithoutRule);
         }
 
-        var request = new ForwardRequest(ForwardVerb.Fetch, rule, target.Scope.Space ?? Space.Default, _batchEvents);
-        var (next, publishes) = await ForwardSource.AskAsync(spaces, request, cancellation);
+        var request = new ForwardRequest(ForwardVerb.Fetch, rule, targetSpace, _batchEvents);
+        var (next, publishes) = await sources.AskAsync(request, cancellation);
         var isStored = next == rule || await TryStoreAsync(new(next, rule.Position), publishes);
         _batchEvents = isStored ? Math.Min(2 * _batchEvents, MaxEvents) : _batchEvents / 2;
         return NextRun.Now;
@@ -54,7 +54,7 @@ internal sealed class Forwarder(Replica target, NodeSpaces spaces, (string, stri
     /// <summary>Returns false if the batch is too large for one entry, and a smaller one may fit.</summary>
     private async Task<bool> TryStoreAsync(AdvanceForward advance, Machine.Wire.Command publishes)
     {
-        var command = CommandBytes.Of(target.System.Scheduler.Now, [SpaceKinds.ToWire(advance), .. publishes.Operations]);
+        var command = CommandBytes.Of(time.GetUtcNow(), [SpaceKinds.ToWire(advance), .. publishes.Operations]);
         var answer = await target.ExecuteAsync(command, CancellationToken.None);
         if (answer.Failure?.Code == Code.TooLarge && _batchEvents > 1)
         {

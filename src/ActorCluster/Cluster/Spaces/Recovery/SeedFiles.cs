@@ -3,36 +3,33 @@ using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Upkeep;
 
 namespace ActorCluster.Spaces;
 
 /// <summary>
 /// This node's seeds, each in a folder under <c>seeds</c>. A folder stays while a request works on it or the plan names it. Thread-safe.
 /// </summary>
-internal sealed class SeedFiles
+internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, Relay relay, DiskReserve disk)
 {
     private const string FileName = "space.backup";
     private const int PieceBytes = 256 << 10;
 
     private readonly ConcurrentDictionary<string, bool> _drafts = [];
-    private readonly NodeSpaces _spaces;
-    private readonly RunningTask _tidying;
+    private RunningTask? _tidying;
 
-    public SeedFiles(NodeSpaces spaces)
-    {
-        _spaces = spaces;
-        _tidying = Root.Background.Add(new("the removal of restored spaces' backups", TaskRole.ServingReplica, TidyAsync));
-    }
+    private string NodeFolder => nodeFolder;
 
-    private Replica Root => _spaces.Root;
+    private string Parent => Path.Combine(nodeFolder, "seeds");
 
-    private string Parent => Path.Combine(Root.Settings.DataDirectory, "seeds");
+    public void Start(BackgroundRunner runner) =>
+        _tidying = runner.Add(new("the removal of restored spaces' backups", TaskRole.ServingReplica, TidyAsync));
 
-    public void Tidy() => _tidying.Wake();
+    public void Tidy() => _tidying?.Wake();
 
     public Draft Begin()
     {
-        var seed = new SpaceSeed(Root.Name, Random.Shared.NextInt64());
+        var seed = new SpaceSeed(self, Random.Shared.NextInt64());
         _drafts[FolderOf(seed.Id)] = true;
         OwnerOnly.CreateFolder(FolderOf(seed.Id));
         return new(this, seed);
@@ -45,7 +42,7 @@ internal sealed class SeedFiles
         var part = path + ".fetching";
         try
         {
-            using var call = _spaces.Relay.Open(seed.Node, 0, RelayProtocol.Seed);
+            using var call = relay.Open(seed.Node, 0, RelayProtocol.Seed);
             var request = new RecordWriter();
             request.Number(seed.Id);
             await call.SendAsync(request.Written);
@@ -86,8 +83,8 @@ internal sealed class SeedFiles
         await using var file = OwnerOnly.OpenFile(path, FileMode.Create);
         await produce(bytes =>
         {
-            Root.Log.Disk.Count(bytes.Length);
-            return Root.Log.Disk.ProblemOf(Limits.Storage) is { } problem
+            disk.Count(bytes.Length);
+            return disk.ProblemOf(Limits.Storage) is { } problem
                 ? throw new NoRoomException(problem)
                 : file.WriteAsync(bytes).AsTask();
         });
@@ -105,7 +102,7 @@ internal sealed class SeedFiles
     {
         if (Directory.Exists(Parent) && Directory.GetDirectories(Parent).Except(_drafts.Keys).ToList() is [_, ..] folders)
         {
-            var plan = await _spaces.Plan.ReadAsync(Consistency.Linearizable, cancellation);
+            var plan = await plans.ReadAsync(Consistency.Linearizable, cancellation);
             var needed = plan.Spaces.Select(space => space.Seed).OfType<SpaceSeed>().Select(seed => FolderOf(seed.Id));
             foreach (var folder in folders.Except(needed))
             {
@@ -148,7 +145,7 @@ internal sealed class SeedFiles
 
             DiskFlush.FlushFolder(Folder);
             DiskFlush.FlushFolder(files.Parent);
-            DiskFlush.FlushFolder(files.Root.Settings.DataDirectory);
+            DiskFlush.FlushFolder(files.NodeFolder);
             return source.LastWrite;
         }
 

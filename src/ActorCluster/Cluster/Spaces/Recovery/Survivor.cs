@@ -1,9 +1,6 @@
 using System.Text.Json;
-using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Storage;
-using Akka.Event;
 
 namespace ActorCluster.Spaces;
 
@@ -25,9 +22,9 @@ internal sealed record Remains(long? SeedId, IReadOnlyList<string> Problems)
 /// One node's part in a rebuild. Its replica stays stopped for as long as the call is open, so the old group cannot acknowledge a write
 /// with its help after its state was read.
 /// </summary>
-internal sealed class Survivor(NodeSpaces spaces, NodeId node) : IDisposable
+internal sealed class Survivor(Relay relay, NodeId node) : IDisposable
 {
-    private readonly RelayCall _call = spaces.Relay.Open(node, 0, RelayProtocol.Salvage);
+    private readonly RelayCall _call = relay.Open(node, 0, RelayProtocol.Salvage);
 
     public NodeId Node => node;
 
@@ -35,33 +32,6 @@ internal sealed class Survivor(NodeSpaces spaces, NodeId node) : IDisposable
 
     /// <summary>Whether the node may have dropped its seed and restarted its replica.</summary>
     public bool IsLost => _call.Aborted.IsCancellationRequested;
-
-    /// <summary>Answers <see cref="RelayProtocol.Salvage"/>.</summary>
-    public static async Task ServeAsync(NodeSpaces spaces, RelayCall call)
-    {
-        var request = new CompactReader(await call.RequireAsync());
-        var group = (ulong)request.Number();
-        var bumpRevision = request.Number();
-        var hosted = spaces.Replicas.Find(group) ?? throw new ReadUnavailableException("it has not caught up with the plan");
-        await hosted.WhileStoppedAsync(async () =>
-        {
-            using var draft = spaces.Seeds.Begin();
-            await BlockingThreads.RunAsync(async () =>
-            {
-                var remains = await ReadAsync(spaces.Root, hosted.Folder, draft, bumpRevision);
-                await call.SendAsync(JsonSerializer.SerializeToUtf8Bytes(remains));
-            });
-            try
-            {
-                await call.ReceiveAsync();
-            }
-            finally
-            {
-                // The plan then keeps the replica from starting, if it was replaced.
-                await spaces.Plan.ReadAsync(Consistency.Linearizable);
-            }
-        });
-    }
 
     /// <exception cref="ReadUnavailableException">The node cannot tell what it has. It may have the newest writes.</exception>
     public async Task SalvageAsync(Space space, long bumpRevision, CancellationToken cancellation)
@@ -90,33 +60,4 @@ internal sealed class Survivor(NodeSpaces spaces, NodeId node) : IDisposable
     }
 
     public void Dispose() => _call.Dispose();
-
-    private static async Task<Remains> ReadAsync(Replica root, ReplicaFolder folder, SeedFiles.Draft draft, long bumpRevision)
-    {
-        if (!folder.Exists)
-        {
-            return new(null, ["its folder is gone"]);
-        }
-
-        try
-        {
-            await ReplicaJournal.CopyIntoAsync(root.System, folder);
-            List<string> problems = [];
-            using var stores = StoreFolder.TemporaryIn(draft.Folder, text => root.Scope.Log.Warning("{0}", text));
-            var state = SalvagedState.Read(root.Node.Operations, folder.Path, stores, problems.Add);
-            await draft.ReplaceAsync(write => BackupWriter.WriteAsync(state, write));
-            await draft.CompleteAsync(bumpRevision);
-            return new(draft.Seed.Id, problems)
-            {
-                Term = state.Applied.Term.Value,
-                Index = state.Applied.Index.Value,
-                Revision = state.Revision.Value,
-                LastWriteUnixMs = state.NowUnixMs,
-            };
-        }
-        catch (FormatException unusable)
-        {
-            return new(null, [unusable.Message]);
-        }
-    }
 }

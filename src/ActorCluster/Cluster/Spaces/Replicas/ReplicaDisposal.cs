@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Replication;
+using ActorCluster.Settings;
+using Akka.Actor;
 using Akka.Event;
 
 namespace ActorCluster.Spaces;
@@ -10,7 +12,8 @@ namespace ActorCluster.Spaces;
 /// Disposes of the replicas that this node no longer holds. A replica is deleted only if its space was deleted, or if it provably has no
 /// write that the others lack. Any other one is put aside for an operator. Each step can be repeated after a crash.
 /// </summary>
-internal sealed class ReplicaDisposal(Replica root)
+internal sealed class ReplicaDisposal(
+    string nodeFolder, JournalSettings journal, ActorSystem system, LogMaintenance maintenance, ILoggingAdapter logger)
 {
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
 
@@ -41,7 +44,7 @@ internal sealed class ReplicaDisposal(Replica root)
             }
         }
 
-        _putAside = [.. ReplicaFolder.AllIn(root.Settings.DataDirectory).Where(folder => folder == folder.AsPutAside)];
+        _putAside = [.. ReplicaFolder.AllIn(nodeFolder).Where(folder => folder == folder.AsPutAside)];
         if (failures.Count > 0)
         {
             throw new AggregateException(failures);
@@ -74,7 +77,7 @@ internal sealed class ReplicaDisposal(Replica root)
             return false;
         }
 
-        if (folder.Refusal is not null || (await ReplicaJournal.ReadAsync(root.System, folder)).Members is not { } members)
+        if (folder.Refusal is not null || (await ReplicaJournal.ReadAsync(system, folder)).Members is not { } members)
         {
             return true;
         }
@@ -95,7 +98,7 @@ internal sealed class ReplicaDisposal(Replica root)
     private Task CompleteAsync(ReplicaFolder putAside)
     {
         OwnerOnly.CreateFolder(putAside.AsDeleted.Path);
-        return ReplicaJournal.CopyIntoAsync(root.System, putAside);
+        return ReplicaJournal.CopyIntoAsync(system, putAside);
     }
 
     private async Task DeleteAsync(ReplicaFolder folder)
@@ -105,15 +108,15 @@ internal sealed class ReplicaDisposal(Replica root)
             DiskNames.MoveFolder(folder.Path, folder.AsDeleted.Path);
         }
 
-        await ReplicaJournal.EraseAsync(root.System, folder);
+        await ReplicaJournal.EraseAsync(system, folder);
 
         // No byte of the space may stay in a database's free pages or write-ahead log.
-        if (!root.Settings.Journal.IsSegments && !await root.Maintenance.PurgeJournalAsync(LogIndex.Zero, PurgeTimeout))
+        if (!journal.IsSegments && !await maintenance.PurgeJournalAsync(LogIndex.Zero, PurgeTimeout))
         {
             throw new IOException($"the journal cannot drop the events of {folder.PersistenceId} now");
         }
 
         DiskNames.DeleteFolder(folder.AsDeleted.Path);
-        root.System.Log.Info("{0} is deleted: this node no longer holds that replica.", folder.Path);
+        logger.Info("{0} is deleted: this node no longer holds that replica.", folder.Path);
     }
 }

@@ -1,36 +1,74 @@
-using ActorCluster.Core;
-using ActorCluster.Core.Raft;
-using ActorCluster.Core.Spaces;
+using ActorCluster.Backups;
 using ActorCluster.Settings;
+using Akka.Actor;
+using Akka.Event;
 
 namespace ActorCluster.Spaces;
 
-/// <summary>Starts a space's replica: the same log and features as the node's own, with a folder and actors of its own.</summary>
-internal sealed class ReplicaStart(NodeSpaces spaces)
-{
-    private static readonly TimeSpan LookupPause = TimeSpan.FromMilliseconds(200);
+/// <summary>Starts a replica's log and features. It then owns the scope, and the claim on its folder.</summary>
+internal delegate StartedReplica LaunchReplica(HostedSpace hosted, NodeSettings settings, LogScope scope, IDisposable claim);
 
-    private Replica Root => spaces.Root;
+/// <summary>The parts of a <see cref="HostedSpace"/> that exist only while it is awake.</summary>
+internal sealed record StartedReplica(RunningReplica Replica, PendingWork Work, GroupDuties Duties)
+{
+    public ReplicaReport Report() => Replica.Report(Duties.Warnings);
+}
+
+/// <summary>A replica has started, must wait, or has failed.</summary>
+internal readonly record struct StartOutcome(StartedReplica? Started = null, string? Shortage = null, NodeFailure? Failure = null);
+
+/// <summary>Starts a space's replica: the same log and features as the node's own, with a folder and actors of its own.</summary>
+internal sealed class ReplicaStart(
+    ReplicaAdmission admission, GroupSettings groups, FoundingBackups backups, INodeDisk disk, ActorSystem system, LaunchReplica launch)
+{
+    public async Task<StartOutcome> TryAsync(HostedSpace hosted, bool hasFailedBefore)
+    {
+        try
+        {
+            return await disk.RunAsync(() => AdmitAndStartAsync(hosted));
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or SettingsException or FormatException
+            or InvalidOperationException or ObjectDisposedException or AkkaException or System.Data.Common.DbException)
+        {
+            var level = system.WhenTerminated.IsCompleted || hasFailedBefore ? LogLevel.DebugLevel : LogLevel.ErrorLevel;
+            system.Log.Log(level, cause, "This node's replica of space {0} cannot start.", hosted.Space.Name);
+            return new(Failure: new($"it cannot start: {cause.Message}", cause, NodeFailureKind.Broken));
+        }
+    }
+
+    private async Task<StartOutcome> AdmitAndStartAsync(HostedSpace hosted)
+    {
+        var folder = hosted.Folder;
+        if ((admission.FenceOf(hosted.Space) ?? admission.Admit(hosted, folder.StateBytes)) is { } shortage)
+        {
+            return new(Shortage: shortage);
+        }
+
+        system.EventStream.Publish(new ReplicaWaking());
+        folder.MarkAwake();
+        if (folder.Refusal is { } refusal)
+        {
+            await ReplicaJournal.CopyIntoAsync(system, folder);
+            return new(Failure: new($"{refusal}. The folder to salvage is {folder.Path}", null, NodeFailureKind.Refused));
+        }
+
+        folder.DeleteJournal();
+        return new(await StartAsync(hosted));
+    }
 
     /// <exception cref="IOException">The folder cannot be used, or the space's backup is missing.</exception>
-    public async Task<Replica> StartAsync(Space space, ReplicaFolder folder, ReplicaRoom room, Func<long> quotaBytes)
+    private async Task<StartedReplica> StartAsync(HostedSpace hosted)
     {
-        var (settings, group) = (SettingsOf(space, folder, room), space.Layout.Group);
-        var scope = LogScope.Begin(Root.System, space.Name, space.Incarnation);
+        var space = hosted.Space;
+        var settings = groups.Of(space, hosted.Folder, hosted.Room!);
+        var scope = LogScope.Begin(system, space.Name, space.Incarnation);
         IDisposable? claim = null;
         try
         {
-            OwnerOnly.CreateFolder(folder.Path);
-            claim = Root.Environment.Disk.Claim(settings);
-            await spaces.Backups.PrepareAsync(space, settings);
-            var stores = Storage.StoreFolder.Of(settings, scope.Log, Root.Log.Snapshots.Stores);
-            var snapshots = Root.Log.Snapshots.Beside(DataDirectory.SnapshotsFolder(settings), stores);
-            var peers = Root.Node.Peers.Within(scope, envelope => spaces.Courier.Send(group, envelope));
-            return Root.Node.Start(new(settings, scope, peers, snapshots, claim)
-            {
-                Lookup = (asking, stopping) => LookUpAsync(space, folder.MemberId, asking.HasJoined, stopping),
-                QuotaBytes = quotaBytes,
-            });
+            OwnerOnly.CreateFolder(hosted.Folder.Path);
+            claim = disk.Claim(settings);
+            await backups.PrepareAsync(space, BackupRestore.PathOf(settings));
+            return launch(hosted, settings, scope, claim);
         }
         catch
         {
@@ -40,71 +78,7 @@ internal sealed class ReplicaStart(NodeSpaces spaces)
             throw;
         }
     }
-
-    /// <summary>Answers <see cref="RelayProtocol.Members"/>.</summary>
-    public static async Task ServeMembersAsync(Replica replica, RelayCall call)
-    {
-        await replica.CatchUpAsync(Consistency.Linearizable, call.Aborted);
-        var reply = new RecordWriter();
-        reply.Bytes(replica.Members.Encode().Span);
-        reply.Number((long)replica.View.ClusterId);
-        await call.SendAsync(reply.Written);
-    }
-
-    /// <summary>Once a space has served, an empty replica only joins. Otherwise three that lost their data would found it anew.</summary>
-    private NodeSettings SettingsOf(Space space, ReplicaFolder folder, ReplicaRoom room)
-    {
-        var (own, isFounding) = (Root.Settings, !space.Layout.IsServedIn(Root.ClusterId));
-        return own with
-        {
-            Members = [.. space.Layout.All.Select(replica => replica.Node).Distinct().Order().Select(MemberOf)],
-            Join = isFounding ? [] : [own.Self.Client],
-            DataDirectory = folder.Path,
-            Replica = new(folder.PersistenceId, own.DataDirectory),
-            Backups = null,
-            Repair = own.Repair with { JoinsWhenEmpty = false },
-            Store = own.Store with { MaxOpenFiles = room.StoreFiles },
-            ReadModelStore = own.ReadModelStore is { } shared
-                ? new(shared.ConnectionString, $"space_{StableId.Of([shared.Schema]) >> 32:x8}_{space.Id}", shared.TakeoverAfter)
-                : null,
-        };
-    }
-
-    /// <summary>Only the address for remoting matters. That of a removed member is never used.</summary>
-    private MemberSettings MemberOf(NodeId name) =>
-        name == Root.Name ? Root.Settings.Self with { Priority = 0 }
-        : HostPort.TryParse(Root.Members.Find(name)?.Remoting, out var remoting) ? new(name, remoting, remoting, remoting, 0)
-        : Root.Settings.Self with { Name = name, Priority = 0 };
-
-    /// <summary>Asks the other replicas in turn. A new replica waits until the group's leader has added it.</summary>
-    private async Task<KnownCluster> LookUpAsync(Space space, ulong memberId, bool hasJoined, CancellationToken stopping)
-    {
-        for (var turn = 0; ; turn++)
-        {
-            var layout = (spaces.Plan.Current.Find(space.Name) ?? space).Layout;
-            var others = layout.All.Select(replica => replica.Node).Where(name => name != Root.Name && spaces.Beats.IsUp(name)).ToList();
-            if (others.Count > 0 && await AskAsync(others[turn % others.Count], space.Layout.Group, stopping) is { } known
-                && (hasJoined || known.Members.Find(Root.Name)?.Id == memberId))
-            {
-                return known;
-            }
-
-            await Task.Delay(LookupPause, Root.Log.Time, stopping);
-        }
-    }
-
-    /// <summary>Reads a group's members at one of its nodes; null if that reaches no majority.</summary>
-    public async Task<KnownCluster?> AskAsync(NodeId peer, ulong group, CancellationToken stopping)
-    {
-        try
-        {
-            using var call = spaces.Relay.Open(peer, group, RelayProtocol.Members);
-            var reader = new CompactReader(await call.RequireAsync(stopping));
-            return new(Configuration.Decode(reader.Bytes().Span), (ulong)reader.Number());
-        }
-        catch (RelayException)
-        {
-            return null; // That replica has no majority now, or is new itself.
-        }
-    }
 }
+
+/// <summary>Asks for a beat at once, so that the other replicas of the space wake too.</summary>
+internal sealed record ReplicaWaking;

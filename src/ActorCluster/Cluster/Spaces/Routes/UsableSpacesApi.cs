@@ -4,17 +4,17 @@ using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Http.Routing;
+using ActorCluster.Settings;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http.Spaces;
 
 /// <summary>Tells an application which spaces it can serve, and which of them have changed. It wakes none of them.</summary>
-internal sealed class UsableSpacesApi(Replica replica)
+internal sealed class UsableSpacesApi(
+    PlanView plans, NodeBeats beats, HostedSpaces held, ReplicaGroup cluster, AuthView auth, SpaceSettings settings, TimeProvider time)
 {
-    private NodeSpaces Spaces => replica.Node.Spaces;
-
-    public static void Declare(RouteTable routes) => routes.Http(RouteScope.Cluster, replica => new UsableSpacesApi(replica)).Strict(
+    public static void Declare(HttpRoutes<UsableSpacesApi> web) => web.Strict(
         "GET", UsableSpaces.Path, api => api.ListAsync, AccessRule.Local(AccessRule.AnyUser),
         new("listUsableSpaces", "Lists the spaces in which the caller has a permission, without waking them", typeof(UsableSpaces))
         {
@@ -40,27 +40,27 @@ internal sealed class UsableSpacesApi(Replica replica)
     private async Task ListAsync(HttpContext context)
     {
         var pattern = PatternOf(context.Request);
-        var plan = Spaces.Plan.IsConfirmed ? Spaces.Plan.Current : await Spaces.Plan.ReadAsync(Consistency.Local, context.RequestAborted);
+        var plan = plans.IsConfirmed ? plans.Current : await plans.ReadAsync(Consistency.Local, context.RequestAborted);
         var caller = context.Features.Get<Caller>();
-        List<UsableSpace> usable = IsListed(Space.Default) ? [new(Space.Default, $"{new Incarnation(replica.ClusterId, 0, 0)}", 0)] : [];
+        List<UsableSpace> usable = IsListed(Space.Default) ? [new(Space.Default, $"{new Incarnation(cluster.ClusterId, 0, 0)}", 0)] : [];
         usable.AddRange(
             from space in plan.Spaces
-            where space.Layout.IsServedIn(replica.ClusterId) && IsListed(space.Name)
+            where plans.IsServed(space.Layout) && IsListed(space.Name)
             select new UsableSpace(space.Name, $"{space.Incarnation}", AppliedIn(space.Layout)));
         var digest = $"{StableId.Of([.. usable.Select(space => $"{space.Incarnation}/{space.Applied}")]):x}";
         await HttpReplies.WriteAsync(context, new UsableSpaces(
             context.Request.Query["known"] == digest ? null : usable,
             digest,
-            SpaceRoles.DefaultSpaceOf(replica.View.Auth.Current.State, caller?.Login.User),
-            (long)replica.Settings.Spaces.SleepAfter.TotalMilliseconds,
-            HasLeader: Spaces.Plan.IsConfirmed && replica.View.Member.Leader is not null,
-            replica.System.Scheduler.Now.ToUnixTimeMilliseconds()));
+            SpaceRoles.DefaultSpaceOf(auth.Current.State, caller?.Login.User),
+            (long)settings.SleepAfter.TotalMilliseconds,
+            HasLeader: plans.IsConfirmed && cluster.Leader is not null,
+            time.GetUtcNow().ToUnixTimeMilliseconds()));
 
         bool IsListed(string name) => pattern.Matches(name) && caller?.MayUse(name) != false;
     }
 
     /// <summary>A node of release 0.6 reports only its awake replicas.</summary>
-    private long AppliedIn(Layout layout) => layout.All.Select(seat => Spaces.Beats.Of(seat.Node))
+    private long AppliedIn(Layout layout) => layout.All.Select(seat => beats.Of(seat.Node))
         .Select(beat => beat?.Held?.GetValueOrDefault(layout.Group) ?? beat?.Replicas.GetValueOrDefault(layout.Group)?.Applied ?? 0)
-        .Append(Spaces.Replicas.Find(layout.Group)?.Applied ?? 0).Max();
+        .Append(held.Find(layout.Group)?.Applied ?? 0).Max();
 }

@@ -9,39 +9,25 @@ namespace ActorCluster.Spaces;
 /// Carries the messages of all spaces between nodes. Items that are sent while the thread pool works off its queue share one
 /// <see cref="Parcel"/>, so a busy node sends about as many network messages for many spaces as for one. Thread-safe.
 /// </summary>
-internal sealed class Courier
+internal sealed class Courier(ReplicaGroup cluster, PeerDirectory peers, Random random, Action<Action> queue)
 {
     private const string Name = "actorcluster-courier";
     private const int NumberBits = 40;
     private const int AloneAfter = 16;
 
     private readonly ConcurrentDictionary<NodeId, Link> _links = [];
-    private readonly Replica _root;
-    private readonly IActorRef _actor;
-    private readonly SynchronizationContext? _seeded = SynchronizationContext.Current;
+    private IActorRef _inbox = ActorRefs.Nobody;
     private ulong _lastGroup;
     private long _inRow;
 
-    public Courier(NodeSpaces spaces)
-    {
-        _root = spaces.Root;
-        _actor = _root.System.ActorOf(Props.Create<Inbox>(this, spaces), Name);
-    }
+    /// <summary>Whether a parcel is the first that its sender's process has sent to this node.</summary>
+    public static bool IsFirst(long number) => (number & ((1L << NumberBits) - 1)) == 0;
 
-    public Akka.Event.ILoggingAdapter Log => _root.System.Log;
+    /// <summary>Starts the <see cref="ParcelInbox"/>. Call this before anything is sent.</summary>
+    public void Start(LogScope scope, Props inbox) => _inbox = scope.ActorOf(inbox, Name);
 
-    /// <summary>Runs work after all that is queued already: on the thread pool, or in the context of a seeded run.</summary>
-    public void Queue(Action work)
-    {
-        if (_seeded is null)
-        {
-            ThreadPool.UnsafeQueueUserWorkItem(static run => run(), work, preferLocal: false);
-        }
-        else
-        {
-            _seeded.Post(_ => work(), null);
-        }
-    }
+    /// <inheritdoc cref="NodePlatform.Queue"/>
+    public void Queue(Action work) => queue(work);
 
     public void Send(NodeId to, ParcelItem item) => LinkTo(to).Add(item, isUrgent: false);
 
@@ -58,14 +44,16 @@ internal sealed class Courier
         }
     }
 
-    private Link LinkTo(NodeId to) => _links.GetOrAdd(to, static (peer, courier) => new(courier, peer), this);
+    private Link LinkTo(NodeId to) => _links.GetOrAdd(to, static (peer, courier) => courier.NewLink(peer), this);
 
-    private sealed class Link(Courier courier, NodeId peer)
+    private Link NewLink(NodeId to) => new(this, to, cluster, peers, random);
+
+    private sealed class Link(Courier courier, NodeId peer, ReplicaGroup cluster, PeerDirectory peers, Random random)
     {
         private readonly Lock _gate = new();
         private List<ParcelItem> _items = [];
         private long _bytes;
-        private long _number = courier._root.Environment.Random.NextInt64(1 << 22) << NumberBits;
+        private long _number = random.NextInt64(1 << 22) << NumberBits;
         private (Address? Address, IActorRef? Actor) _target;
 
         public void Add(ParcelItem item, bool isUrgent)
@@ -103,53 +91,19 @@ internal sealed class Courier
         {
             if (_items.Count > 0)
             {
-                var root = courier._root;
-                Target(root)?.Tell(new Parcel(root.Name, peer, root.ClusterId, _number++, _items), courier._actor);
+                Target()?.Tell(new Parcel(cluster.Self, peer, cluster.ClusterId, _number++, _items), courier._inbox);
                 (_items, _bytes) = ([], 0);
             }
         }
 
-        private IActorRef? Target(Replica root)
+        private IActorRef? Target()
         {
-            if (peer != root.Name && root.Peers.AddressOf(peer) is var address && address != _target.Address)
+            if (peer != cluster.Self && peers.AddressOf(peer) is var address && address != _target.Address)
             {
-                _target = (address, root.Peers.ActorOf(peer, $"/user/{Name}"));
+                _target = (address, peers.ActorOf(peer, $"/user/{Name}"));
             }
 
-            return peer == root.Name ? courier._actor : _target.Actor;
-        }
-    }
-
-    /// <summary>Remoting keeps the order of parcels, but loses some when a connection breaks. Their numbers reveal that.</summary>
-    private sealed class Inbox(Courier courier, NodeSpaces spaces) : UntypedActor
-    {
-        private readonly Dictionary<NodeId, long> _expected = [];
-
-        protected override void OnReceive(object message)
-        {
-            if (message is not Parcel(var from, var to, var cluster, var number, var items)
-                || to != courier._root.Name || cluster != courier._root.ClusterId)
-            {
-                return;
-            }
-
-            var isKnown = _expected.TryGetValue(from, out var expected);
-            var isFirst = (number & ((1L << NumberBits) - 1)) == 0;
-            if (isKnown && number != expected)
-            {
-                spaces.Relay.AbortWith(peer => peer == from);
-            }
-
-            if (number != expected && !isFirst)
-            {
-                courier.Send(from, new(ParcelKind.Reset, 0));
-            }
-
-            _expected[from] = number + 1;
-            for (var i = 0; i < items.Count; i++)
-            {
-                spaces.Receive(from, items[i], Sender);
-            }
+            return peer == cluster.Self ? courier._inbox : _target.Actor;
         }
     }
 }

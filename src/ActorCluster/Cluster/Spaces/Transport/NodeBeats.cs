@@ -43,9 +43,10 @@ internal sealed record ReplicaReport(string Role, long Term, bool IsServing, lon
 }
 
 /// <summary>Sends this node's <see cref="NodeBeat"/>, and keeps the latest of each node. Thread-safe.</summary>
-internal sealed class NodeBeats(Replica root, Courier courier)
+internal sealed class NodeBeats(ReplicaGroup cluster, Courier courier, TimeProvider time)
 {
     private const long UpForMs = 5000;
+    private const int PollMs = 50;
 
     /// <summary>A replica that fell asleep during a short stall of its leader would leave its group without a majority.</summary>
     private const long WantedForMs = 30_000;
@@ -55,13 +56,15 @@ internal sealed class NodeBeats(Replica root, Courier courier)
 
     /// <summary>Whether each node that runs has had time to be heard.</summary>
     public bool IsComplete =>
-        root.Log.NowMs - UpForMs > Volatile.Read(ref _firstSentMs) || root.Members.Members.All(member => IsUp(member.Name));
+        time.NowMs - UpForMs > Volatile.Read(ref _firstSentMs) || cluster.Members.Members.All(member => IsUp(member.Name));
 
     public bool IsUp(NodeId peer) => Of(peer) is not null;
 
+    public bool IsLost(NodeId peer) => peer != cluster.Self && !IsUp(peer) && IsComplete;
+
     /// <summary>Null if the node is silent.</summary>
     public NodeBeat? Of(NodeId peer) =>
-        _latest.TryGetValue(peer, out var last) && (peer == root.Name || AgeMs(last.AtMs) < UpForMs) ? last.Beat : null;
+        _latest.TryGetValue(peer, out var last) && (peer == cluster.Self || AgeMs(last.AtMs) < UpForMs) ? last.Beat : null;
 
     public ReplicaReport? Of(NodeId peer, ulong group) => Of(peer)?.Replicas.GetValueOrDefault(group);
 
@@ -80,26 +83,41 @@ internal sealed class NodeBeats(Replica root, Courier courier)
     public string ZoneOf(NodeId peer) => _latest.TryGetValue(peer, out var last) ? last.Beat.Zone : "";
 
     public bool IsWantedBy(NodeId peer, ulong group) =>
-        peer != root.Name && _latest.TryGetValue(peer, out var last) && AgeMs(last.AtMs) < WantedForMs && last.Beat.Wanted.Contains(group);
+        peer != cluster.Self && _latest.TryGetValue(peer, out var last) && AgeMs(last.AtMs) < WantedForMs
+        && last.Beat.Wanted.Contains(group);
 
     /// <summary>The node whose replica leads in the highest term; null while the group sleeps or elects.</summary>
     public NodeId? LeaderOf(Layout layout) => layout.All
         .Where(seat => Of(seat.Node, layout.Group) is { Role: "leader" })
         .OrderByDescending(seat => Of(seat.Node, layout.Group)?.Term).Select(seat => (NodeId?)seat.Node).FirstOrDefault();
 
+    public PlacementNode[] NodesOf(SpacePlan plan) =>
+    [
+        .. cluster.Members.Members.Select(member => member.Name).Select(name =>
+            new PlacementNode(name, ZoneOf(name), Of(name) is { IsAside: false }, plan.Draining.Contains(name))),
+    ];
+
+    public async Task WaitUntilCompleteAsync(CancellationToken cancellation)
+    {
+        while (!IsComplete)
+        {
+            await time.DelayAsync(PollMs, cancellation);
+        }
+    }
+
     public void Send(NodeBeat beat)
     {
-        _latest[root.Name] = (beat, root.Log.NowMs);
-        Interlocked.CompareExchange(ref _firstSentMs, root.Log.NowMs, long.MaxValue);
+        _latest[cluster.Self] = (beat, time.NowMs);
+        Interlocked.CompareExchange(ref _firstSentMs, time.NowMs, long.MaxValue);
         var bytes = JsonSerializer.SerializeToUtf8Bytes(beat);
-        foreach (var member in root.PeerCalls.Others)
+        foreach (var member in cluster.Members.Members.Select(each => each.Name).Where(name => name != cluster.Self))
         {
             courier.Send(member, new(ParcelKind.Beat, 0, bytes));
         }
     }
 
     public NodeBeat Take(NodeId from, ReadOnlyMemory<byte> bytes) =>
-        (_latest[from] = (JsonSerializer.Deserialize<NodeBeat>(bytes.Span)!, root.Log.NowMs)).Item1;
+        (_latest[from] = (JsonSerializer.Deserialize<NodeBeat>(bytes.Span)!, time.NowMs)).Item1;
 
-    private long AgeMs(long atMs) => root.Log.NowMs - atMs;
+    private long AgeMs(long atMs) => time.NowMs - atMs;
 }

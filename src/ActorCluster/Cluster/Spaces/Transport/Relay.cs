@@ -23,9 +23,9 @@ internal enum RelayProtocol : byte
 /// nor a login. A call has the ID n at the node that serves it, and -n at its caller. Thread-safe.
 /// </summary>
 /// <param name="courier">Carries the calls.</param>
-/// <param name="serve">Serves a call to a group at this node, and disposes of it.</param>
+/// <param name="beats">Tells which nodes are lost.</param>
 /// <param name="random">Gives each process other IDs than its predecessor had.</param>
-internal sealed class Relay(Courier courier, Func<ulong, RelayProtocol, RelayCall, Task> serve, Random random)
+internal sealed class Relay(Courier courier, NodeBeats beats, Random random)
 {
     private readonly ConcurrentDictionary<(NodeId Peer, long Id), RelayCall> _calls = [];
     private long _lastId = random.NextInt64(1L << 48);
@@ -43,19 +43,16 @@ internal sealed class Relay(Courier courier, Func<ulong, RelayProtocol, RelayCal
         return call;
     }
 
-    public void Take(NodeId from, ParcelItem item)
+    /// <summary>Begins the serving end of a call that another node has opened.</summary>
+    public (ulong Group, RelayProtocol Protocol, RelayCall Call) Accept(NodeId from, ParcelItem open)
     {
-        if (item.Kind == ParcelKind.Open)
-        {
-            var reader = new CompactReader(item.Bytes);
-            var (group, protocol, call) = ((ulong)reader.Number(), (RelayProtocol)reader.Octet(), Add(from, item.Id));
-            courier.Queue(() => serve(group, protocol, call).Observe("a relayed call", courier.Log));
-        }
-        else if (_calls.TryGetValue((from, item.Id), out var call))
-        {
-            call.Take(item);
-        }
+        var reader = new CompactReader(open.Bytes);
+        return ((ulong)reader.Number(), (RelayProtocol)reader.Octet(), Add(from, open.Id));
     }
+
+    public void Take(NodeId from, ParcelItem item) => _calls.GetValueOrDefault((from, item.Id))?.Take(item);
+
+    public void AbortWithLostNodes() => AbortWith(beats.IsLost);
 
     public void AbortWith(Func<NodeId, bool> isLost)
     {

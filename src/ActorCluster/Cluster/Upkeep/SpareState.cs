@@ -6,10 +6,16 @@ namespace ActorCluster.Upkeep;
 /// <summary>
 /// The state of a node's own newest snapshot, while the node cannot apply the log. It provides the intact events. Thread-safe.
 /// </summary>
-internal sealed class SpareState
+internal sealed class SpareState(IReplica log, StateDamage damage)
 {
     private readonly Lock _gate = new();
     private ReplicatedState? _state;
+
+    /// <summary>Whether the node has lost its own state.</summary>
+    public bool IsNeeded => damage.Fatal is not null;
+
+    public Task<T> InspectOwnOrSpareAsync<T>(Func<RuleContext, T> read) =>
+        IsNeeded ? Task.FromResult(Inspect(read)) : log.InspectAsync(read);
 
     /// <summary>Returns the previous state, which the caller then owns.</summary>
     public ReplicatedState? Exchange(ReplicatedState? state)

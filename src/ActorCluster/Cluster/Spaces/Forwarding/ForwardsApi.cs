@@ -10,17 +10,12 @@ using static ActorCluster.Http.Routing.AccessRule;
 namespace ActorCluster.Http.Spaces;
 
 /// <summary>The routes of the rules that forward another space's events into the selected one.</summary>
-internal sealed class ForwardsApi(Replica replica)
+internal sealed class ForwardsApi(IReplica log, string ownSpace, PlanView plans, ForwardCalls sources, TimeProvider time)
 {
     private const string One = "/v1/topics/{topic}/forwards/{space}/{source}";
 
-    private NodeSpaces Spaces => replica.Node.Spaces;
-
-    private string OwnSpace => replica.Scope.Space ?? Space.Default;
-
-    public static void Declare(RouteTable routes)
+    public static void Declare(HttpRoutes<ForwardsApi> web)
     {
-        var web = routes.Http(RouteScope.Space, replica => new ForwardsApi(replica));
         web.Strict("GET", "/v1/forwards", api => api.ListAsync, Root,
             new("listForwards", "Lists the rules that forward events into this space", typeof(ForwardList)) { IsRead = true });
         web.Strict("PUT", One, api => api.PutAsync, Root,
@@ -38,14 +33,14 @@ internal sealed class ForwardsApi(Replica replica)
 
     private async Task ListAsync(HttpContext context)
     {
-        var answer = await replica.ReadAsync(context, new ForwardsQuery());
+        var answer = await log.ReadAsync(context, new ForwardsQuery());
         await HttpReads.WriteAsync(context, answer, new ForwardList([.. ((FoundForwards)answer.Result!).Rules.Select(ReplyOf)]));
     }
 
     private async Task PutAsync(HttpContext context)
     {
         var (rule, body) = (RuleOf(context), await context.BodyAsync<ForwardBody>());
-        if ((Names.Check("topic", rule.SourceTopic)?.Message ?? (rule.SourceSpace == OwnSpace ? "name another space" : null)) is { } wrong)
+        if ((Names.Check("topic", rule.SourceTopic)?.Message ?? (rule.SourceSpace == ownSpace ? "name another space" : null)) is { } wrong)
         {
             throw new BadRequestException($"the source is invalid: {wrong}");
         }
@@ -55,7 +50,7 @@ internal sealed class ForwardsApi(Replica replica)
             throw new BadRequestException(invalid.Message);
         }
 
-        var id = rule.SourceSpace == Space.Default ? 0 : (await Spaces.Plan.FindServedAsync(rule.SourceSpace, context.RequestAborted))?.Id;
+        var id = rule.SourceSpace == Space.Default ? 0 : (await plans.FindServedAsync(rule.SourceSpace, context.RequestAborted))?.Id;
         rule = rule with { SourceId = id ?? throw new BadRequestException($"there is no space '{rule.SourceSpace}'") };
         rule = await AskSourceAsync(body.FromFirst ? ForwardVerb.BeginAtFirst : ForwardVerb.BeginNow, rule, context.RequestAborted);
         await ChangeAsync(new PutForward(rule), context.RequestAborted);
@@ -66,7 +61,7 @@ internal sealed class ForwardsApi(Replica replica)
     {
         // The source's group goes first, so that a request that has failed halfway can be repeated.
         var found = await FindAsync(RuleOf(context), context.RequestAborted);
-        if (found is not null && (found.SourceId == 0 || Spaces.Plan.Current.Find(found.SourceSpace)?.Id == found.SourceId))
+        if (found is not null && (found.SourceId == 0 || plans.Current.Find(found.SourceSpace)?.Id == found.SourceId))
         {
             await AskSourceAsync(ForwardVerb.End, found, context.RequestAborted);
         }
@@ -77,18 +72,18 @@ internal sealed class ForwardsApi(Replica replica)
     }
 
     private async Task<ForwardRule?> FindAsync(ForwardRule like, CancellationToken cancellation) =>
-        ((FoundForwards)(await replica.ReadAsync(new ForwardsQuery(), Consistency.Linearizable, cancellation)).Result!).Rules
+        ((FoundForwards)(await log.ReadAsync(new ForwardsQuery(), Consistency.Linearizable, cancellation)).Result!).Rules
             .FirstOrDefault(rule => rule.Key == like.Key);
 
     private async Task ChangeAsync(ForwardOperation change, CancellationToken cancellation) =>
-        (await replica.ExecuteAsync(CommandBytes.Of(replica.System.Scheduler.Now, SpaceKinds.ToWire(change)), cancellation))
+        (await log.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), SpaceKinds.ToWire(change)), cancellation))
             .EnsureSuccess();
 
     private async Task<ForwardRule> AskSourceAsync(ForwardVerb verb, ForwardRule rule, CancellationToken cancellation)
     {
         try
         {
-            return (await ForwardSource.AskAsync(Spaces, new(verb, rule, OwnSpace), cancellation)).Rule;
+            return (await sources.AskAsync(new(verb, rule, ownSpace), cancellation)).Rule;
         }
         catch (RelayException cause)
         {

@@ -1,0 +1,30 @@
+using ActorCluster.Http.Routing;
+using ActorCluster.Http.Spaces;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>Restores a space from a backup, or rebuilds one that has lost its majority.</summary>
+internal sealed class SpaceRecoveryFeature : ServedFeature
+{
+    public override void Start(Replica replica)
+    {
+        if (replica is { IsDefault: true, Node: var node })
+        {
+            var salvage = new ReplicaSalvage(node.Plan, node.HostedSpaces, node.Seeds, node.Operations, node.System, node.System.Log);
+            node.Offer(RelayProtocol.Salvage, _ => salvage.ServeAsync);
+            node.Offer(RelayProtocol.Seed, _ => node.Seeds.ServeAsync);
+        }
+    }
+
+    public override void Declare(RouteTable routes) => SpaceRecoveryApi.Declare(routes.Http(RouteScope.Cluster, root =>
+    {
+        var node = root.Node;
+        var refounding = new Refounding(node.Plan, node.Beats, node.HostedSpaces, root.Group, root.Settings.Spaces, root.UpkeepTime);
+        return new SpaceRecoveryApi(
+            new SpaceRestorer(node.Plan, node.Seeds, node.GroupRetirement, refounding, root.Scope.Log),
+            new SpaceRebuilder(node.Plan, node.Beats, node.Relay, node.GroupLookup, node.GroupRetirement, refounding, root.Scope.Log),
+            node.SpaceReplies);
+    }));
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+}

@@ -1,0 +1,71 @@
+using ActorCluster.Backups;
+using ActorCluster.Client.Administration;
+using ActorCluster.Core.Spaces;
+using Akka.Event;
+using static ActorCluster.Spaces.Refounding;
+using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+
+namespace ActorCluster.Spaces;
+
+/// <summary>Restores a space from a backup. A refusal is a <see cref="CommandFailedException"/>.</summary>
+internal sealed class SpaceRestorer(
+    PlanView plans, SeedFiles seeds, GroupRetirement retirement, Refounding refounding, ILoggingAdapter logger)
+{
+    private const int UploadPieceBytes = 64 << 10;
+
+    public async Task RestoreAsync(string name, Stream backup, SpaceRestoreOptions options, CancellationToken cancellation)
+    {
+        var plan = await plans.ReadAsync(Consistency.Linearizable, cancellation);
+        var replaced = options.Replace ? plan.Find(name) : null;
+        var settings = refounding.SettingsOf(
+            name, options.Replicas ?? replaced?.ReplicaCount ?? 3, options.QuotaBytes ?? replaced?.QuotaBytes ?? 0);
+        using (var draft = seeds.Begin())
+        {
+            var refound = new RefoundSpace(settings, draft.Seed, replaced?.Id ?? 0, replaced?.Layout.Group ?? 0);
+            await plans.CheckAsync(refound, Consistency.Local, cancellation);
+            await BlockingThreads.RunAsync(async () =>
+            {
+                refound = refound with { SavedAtUnixMs = await ReceiveAsync(name, backup, draft, options, cancellation) };
+            });
+
+            // The replaced space may have moved during the upload.
+            plan = await plans.ReadAsync(Consistency.Linearizable, cancellation);
+            var old = plan.Find(name);
+            await (old is null ? Task.CompletedTask : retirement.RequirePossibleAsync(old, options.GoneNodes, cancellation));
+            await plans.ChangeAsync(refound, CancellationToken.None);
+            await (old is null ? Task.CompletedTask : retirement.ConfirmAsync(old, options.GoneNodes, cancellation));
+        }
+
+        logger.Info("Space {0} is restored from a backup.", name);
+        await refounding.WaitUntilServedAsync(name, cancellation);
+    }
+
+    /// <returns>The seed's <see cref="RefoundSpace.SavedAtUnixMs"/>.</returns>
+    private static async Task<long?> ReceiveAsync(
+        string name, Stream backup, SeedFiles.Draft draft, SpaceRestoreOptions options, CancellationToken cancellation)
+    {
+        try
+        {
+            await draft.ReplaceAsync(async write =>
+            {
+                for (var buffer = new byte[UploadPieceBytes]; await backup.ReadAsync(buffer, cancellation) is > 0 and var count;)
+                {
+                    await write(buffer.AsMemory(0, count));
+                }
+            });
+            var source = RestoreSource.Of(new BackupFile(draft.FilePath));
+            var chosen = SpaceExtract.Choose(source.Spaces, options.FromSpace, name, options.Replace);
+            await draft.ReplaceAsync(write => SpaceExtract.WriteAsync(source, chosen, write));
+            var lastWrite = await draft.CompleteAsync(options.BumpRevision);
+            return (options.ExtractOf ?? chosen) == name ? lastWrite?.ToUnixTimeMilliseconds() ?? 0 : null;
+        }
+        catch (FormatException wrong)
+        {
+            throw Refusal(Code.Invalid, wrong.Message.Replace(draft.FilePath, "the file", StringComparison.Ordinal));
+        }
+        catch (SeedFiles.NoRoomException full)
+        {
+            throw Refusal(Code.NoSpace, $"space '{name}' is not restored: {full.Message}");
+        }
+    }
+}

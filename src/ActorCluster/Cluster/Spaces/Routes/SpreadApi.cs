@@ -1,0 +1,24 @@
+using ActorCluster.Client.Messages;
+using ActorCluster.Http.Routing;
+using ActorCluster.Spaces;
+using Microsoft.AspNetCore.Http;
+using static ActorCluster.Http.Routing.AccessRule;
+
+namespace ActorCluster.Http.Spaces;
+
+/// <summary>The route that creates a spread topic.</summary>
+internal sealed class SpreadApi(TopicSpreading spreading, bool isDefaultSpace)
+{
+    public static void Declare(HttpRoutes<SpreadApi> web) =>
+        web.Strict("PUT", "/v1/topics/{topic}/spread", api => api.SpreadAsync, Root,
+            new("spreadTopic", "Creates a topic whose partitions are in several spaces", typeof(SpreadBody), typeof(SpreadBody)));
+
+    private async Task SpreadAsync(HttpContext context)
+    {
+        var body = isDefaultSpace
+            ? await context.BodyAsync<SpreadBody>()
+            : throw new BadRequestException("spread it from the default space");
+        await spreading.CreateAsync(new(context.NameInPath("topic"), body.Partitions, body.Spaces), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, body);
+    }
+}
