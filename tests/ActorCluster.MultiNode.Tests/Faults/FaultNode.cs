@@ -37,6 +37,9 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
     /// <summary>The program of another release that it is started with; null: this build's.</summary>
     public string? Program { get; set; }
 
+    /// <summary>Environment variables for its next process.</summary>
+    public Dictionary<string, string> Variables { get; } = [];
+
     public int ProcessId => process!.Id;
 
     public bool IsRunning => process is { HasExited: false };
@@ -76,6 +79,11 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
 
         if (prefix.Count > 0) start = new ProcessStartInfo(prefix[0], [.. prefix.Skip(1), start.FileName, .. start.ArgumentList]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        foreach (var (name, value) in Variables)
+        {
+            start.Environment[name] = value;
+        }
+
         process = Process.Start(start)!;
         IsDead = false;
         process.OutputDataReceived += (_, line) => Take(line.Data);

@@ -1,104 +1,104 @@
-using System.Runtime.InteropServices;
-using ActorCluster.Core.Formats;
+using System.Diagnostics;
+using ActorCluster.Client;
+using ActorCluster.Core.Storage;
+using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.Storage;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Hosting;
 
-/// <summary>RocksDB's flushes of one node's folders fail, as in a virtual machine's shared folder. Other nodes are not affected.</summary>
+/// <summary>A preloaded library fails a node's flushes of folders, as a virtual machine's shared folder does.</summary>
 public sealed class UnflushableFolderTests
 {
-    private const int InputOutputError = 5;
-    private const int InvalidArgument = 22;
+    private const string Library = """
+        #include <errno.h>
+        #include <sys/stat.h>
+        #include <sys/syscall.h>
+        #include <unistd.h>
 
-    private static readonly bool IsSupported = OperatingSystem.IsLinux();
-    private static string s_folder = "";
-    private static int s_error;
-    private static int s_failures;
+        int fsync(int descriptor) {
+            struct stat file;
+            if (fstat(descriptor, &file) == 0 && S_ISDIR(file.st_mode)) {
+                errno = FAILURE;
+                return -1;
+            }
+            return syscall(SYS_fsync, descriptor);
+        }
+        """;
 
-    [Fact]
-    public async Task A_node_writes_checkpoints_and_starts_from_them()
+    [FactNeeding("cc")]
+    public async Task A_node_keeps_its_data_when_it_moves_between_a_shared_folder_and_a_local_disk()
     {
-        if (!IsSupported)
+        await using var cluster = await FaultCluster.LayOutAsync();
+        var node = cluster.Nodes[0];
+        var library = await CompileAsync(Path.GetDirectoryName(node.SettingsFile)!, "EINVAL");
+        await File.WriteAllTextAsync(node.SettingsFile, SettingsOf(node));
+        var snapshots = new DirectoryInfo(Path.Combine(node.DataFolder, "snapshots"));
+        var written = 0;
+        foreach (var isShared in new[] { true, false, true, false })
         {
-            return;
+            node.Variables["LD_PRELOAD"] = isShared ? library : "";
+            node.Start();
+            await cluster.WhenServingAsync();
+            await using var client = new ActorClusterClient(node.Client);
+            for (var number = 0; number < written; number++)
+            {
+                Assert.Equal($"v{number}", (await client.Keys.GetAsync($"k{number}"))?.Value.ToString());
+            }
+
+            await Eventually.HoldsAsync("the snapshots are those of this engine", async () =>
+            {
+                await client.Keys.PutAsync($"k{written}", $"v{written}");
+                written++;
+                return Has("*.snapshot") && Has("*.table") != isShared && written % 25 == 0;
+            });
+            await node.StopAsync();
         }
 
-        await using var served = new ServedNode("n1", ServedNode.Member("n1"));
-        for (var run = 0; run < 2; run++)
-        {
-            FailFlushes(served.Folder, InvalidArgument);
-            await served.StartAsync();
-            await served.Node.WhenServing.WaitAsync(ServedNode.Patience);
-            await Eventually.HoldsAsync(
-                "the format is agreed", () => served.Node.Replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
-            await MemberCommands.PutAsync(served.Client, $"k{run}", "v");
-            Assert.True(await served.Node.Replica.Maintenance.SnapshotAsync(dropsTail: true));
+        Assert.Contains(node.Output, line => line.Contains("cannot flush folders, so the memory engine is used"));
 
-            Assert.Equal("v", await MemberCommands.GetAsync(served.Client, "k0"));
-            Assert.NotEmpty(Directory.GetFiles(served.Node.Replica.Log.Snapshots.Path, "*.table"));
-            Assert.True(s_failures > 1);
-            await served.StopAsync();
-        }
+        bool Has(string pattern) => Directory.Exists(snapshots.FullName) && snapshots.GetFiles(pattern).Length > 0;
+    }
+
+    [FactNeeding("cc")]
+    public async Task A_flush_that_fails_for_another_reason_still_fails_the_store()
+    {
+        await using var cluster = await FaultCluster.LayOutAsync();
+        var node = cluster.Nodes[0];
+        node.Variables["LD_PRELOAD"] = await CompileAsync(Path.GetDirectoryName(node.SettingsFile)!, "EIO");
+        await File.WriteAllTextAsync(node.SettingsFile, SettingsOf(node));
+
+        node.Start();
+
+        await Eventually.HoldsAsync("the node has stopped", () => !node.IsRunning && node.Output.Any(line => line.Contains("fsync")));
+        Assert.DoesNotContain(node.Output, line => line.Contains("memory engine"));
     }
 
     [Fact]
-    public void A_flush_that_fails_for_another_reason_still_fails_the_store()
+    public void A_checkpoint_that_does_not_fit_in_memory_is_refused_with_the_remedy()
     {
-        if (!IsSupported)
-        {
-            return;
-        }
+        using var stores = StoreFolder.TemporaryIn(Path.GetTempPath(), Assert.Fail)!;
+        var store = stores.Open();
+        var table = new Table(254);
+        store.Put(table, [1], new byte[1000]);
 
-        var folder = Directory.CreateTempSubdirectory("actorcluster-test-");
-        using (var stores = StoreFolder.TemporaryIn(folder.FullName, Assert.Fail)!)
-        {
-            FailFlushes(folder.FullName, InputOutputError);
-            Assert.Contains("fsync", Assert.Throws<IOException>(() => stores.Open()).Message);
-        }
-
-        folder.Delete();
+        Assert.Equal(new byte[1000], MemoryCopy.Of(store, maxBytes: 2000).Get(table, [1]));
+        Assert.Contains("local disk", Assert.Throws<IOException>(() => MemoryCopy.Of(store, maxBytes: 1000)).Message);
     }
 
-    [Fact]
-    public unsafe void A_failed_flush_of_a_file_is_not_tolerated()
+    private static string SettingsOf(FaultNode node) => $$"""
+        actorcluster.members.n1 { client = "{{node.Client}}", http = "{{node.Http}}", remoting = "{{node.Remoting}}" }
+        actorcluster.snapshot.entries = 20
+        """;
+
+    private static async Task<string> CompileAsync(string folder, string error)
     {
-        if (!IsSupported)
-        {
-            return;
-        }
-
-        FailFlushes("no folder", InvalidArgument);
-        Assert.True(RocksFolderFlush.TryTolerate());
-        var flush = (delegate* unmanaged<int, int>)*ImportTable.EntryOf(Rocks.Handle, "fsync");
-
-        // Linux refuses to flush this file with the error that a shared folder gives.
-        using var file = File.OpenHandle("/dev/null");
-        Assert.Equal(-1, flush((int)file.DangerousGetHandle()));
+        var source = Path.Combine(folder, "unflushable.c");
+        var library = Path.ChangeExtension(source, "so");
+        await File.WriteAllTextAsync(source, Library.Replace("FAILURE", error));
+        using var compiler = Process.Start(ForeignProgram.Command("cc", "-shared", "-fPIC", "-o", library, source))!;
+        await compiler.WaitForExitAsync();
+        Assert.Equal(0, compiler.ExitCode);
+        return library;
     }
-
-    private static unsafe void FailFlushes(string folder, int error)
-    {
-        s_folder = folder;
-        s_error = error;
-        s_failures = 0;
-        *ImportTable.EntryOf(Rocks.Handle, "fsync") = (nint)(delegate* unmanaged<int, int>)&Flush;
-    }
-
-    [UnmanagedCallersOnly]
-    private static int Flush(int descriptor)
-    {
-        var path = new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget;
-        if (!Directory.Exists(path) || !path.StartsWith(s_folder, StringComparison.Ordinal))
-        {
-            return Fsync(descriptor);
-        }
-
-        Interlocked.Increment(ref s_failures);
-        Marshal.SetLastSystemError(s_error);
-        return -1;
-    }
-
-    [DllImport("libc", EntryPoint = "fsync")]
-    private static extern int Fsync(int descriptor);
 }

@@ -13,6 +13,9 @@ internal static class DiskFlush
     private const int BadDescriptor = 9;
     private const int InvalidArgument = 22;
 
+    /// <summary>The errors of file systems that cannot flush a folder at all, such as the shared folders of virtual machines.</summary>
+    public static IReadOnlyList<int> UnsupportedForFolder => [InvalidArgument, BadDescriptor, NotSupported];
+
     private static int NotSupported => OperatingSystem.IsLinux() ? 95 : 45;
 
     /// <exception cref="IOException">The disk has failed or is full. Not thrown if the file system does not support flushing.</exception>
@@ -59,14 +62,11 @@ internal static class DiskFlush
         }
 
         using var folder = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (ErrorOf(Fsync, folder) is not 0 and var error && !IsUnsupportedForFolder(error))
+        if (ErrorOf(Fsync, folder) is not 0 and var error && !UnsupportedForFolder.Contains(error))
         {
             throw new IOException($"the folder {path} cannot be flushed: {Marshal.GetPInvokeErrorMessage(error)}");
         }
     }
-
-    /// <summary>Some file systems, such as the shared folders of virtual machines, cannot flush a folder at all.</summary>
-    public static bool IsUnsupportedForFolder(int error) => error is InvalidArgument or BadDescriptor || error == NotSupported;
 
     /// <summary>
     /// Makes the next flush write the whole file. After a failed flush, also one of an earlier process, the cache shows bytes that the

@@ -39,7 +39,8 @@ internal sealed record RestoreSource(
 
         try
         {
-            var (state, checksum, warnings) = EtcdSnapshot.Read(file, mayLackChecksum, scratch?.Open());
+            var store = scratch is { IsReadOnly: false } ? scratch.Open() : null;
+            var (state, checksum, warnings) = EtcdSnapshot.Read(file, mayLackChecksum, store);
             return new(state.Revision.Value, null, file.Length, checksum, BackupWriter.BlocksOf(state))
             {
                 IsFromEtcd = true,

@@ -138,7 +138,7 @@ internal sealed class ReplicatedLog : IReplica
             Disk,
             () => node.Checkup.Heap?.Problem,
             _setup.QuotaBytes is { } quota ? new(View.SpaceName!, quota, View, Requests.BytesInFlight) : null,
-            new(replica.Settings.Keys.QuotaBytes, Snapshots.Stores is null ? Settings.HeapLimit.Bytes : null));
+            new(replica.Settings.Keys.QuotaBytes, Snapshots.LoadsToHeap ? Settings.HeapLimit.Bytes : null));
         return new(replica.Settings, View, node.Operations, Requests, formats, room);
     }
 

@@ -43,6 +43,11 @@ internal static class CheckpointFiles
                 + "and only a backup converts a cluster to 'memory'");
         }
 
+        if (stores.IsReadOnly && files.Count == 0)
+        {
+            return new MemoryStore();
+        }
+
         var store = stores.Open(target => files.Sum(file => Place(folder, file, target)));
         store.KnownFiles = HashesOf(files);
         return store;

@@ -6,8 +6,11 @@ internal interface ISnapshotFolder
     /// <summary>Where it is, for messages.</summary>
     string Path { get; }
 
-    /// <summary>Opens the stores of loaded states; null if they are in memory.</summary>
+    /// <summary>Opens the stores of loaded states; null without RocksDB.</summary>
     Storage.StoreFolder? Stores => null;
+
+    /// <summary>Whether loaded states keep their rows in the heap.</summary>
+    bool LoadsToHeap => Stores is null or { IsReadOnly: true };
 
     /// <summary>The segments of the replica's journal; null if it has none.</summary>
     IEntryFiles? Entries { get; set; }

@@ -71,9 +71,15 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         var store = folder.OpenStore([.. eventFiles.Where(each => each.StoreName is not null)]);
         try
         {
+            var storedIndex = store is Storage.RocksStore { OpenedBytes: > 0 } opened ? opened.StoredIndex : id.Last.Index.Value;
+            if (store is Storage.RocksStore checkpoint && folder.Stores is { IsReadOnly: true })
+            {
+                store = Storage.MemoryCopy.Of(checkpoint, Settings.HeapLimit.Bytes / 2);
+                checkpoint.Dispose();
+            }
+
             var loader = new StateLoader(store) { EventFiles = [.. eventFiles.Where(each => each.StoreName is null)] };
             var state = Read(file, loader, unload);
-            var storedIndex = store is Storage.RocksStore { OpenedBytes: > 0 } opened ? opened.StoredIndex : id.Last.Index.Value;
             return state.Applied == id.Last && storedIndex == id.Last.Index.Value
                 ? (new SnapshotInfo(id, state.Configuration, file.Length + eventFiles.Sum(each => each.Length), checksum), state)
                 : throw new FormatException($"it goes through {state.Applied} (its store: {storedIndex}), which is not what its name says");

@@ -11,14 +11,10 @@ internal static unsafe class Rocks
 {
     private const string Library = "rocksdb";
 
-    private static readonly (nint Handle, string? Problem) Loaded = Load();
-
-    public static bool IsAvailable => Loaded.Problem is null;
+    public static bool IsAvailable => LoadProblem is null;
 
     /// <summary>Why the library cannot be loaded; null if it is.</summary>
-    public static string? LoadProblem => Loaded.Problem;
-
-    public static nint Handle => Loaded.Handle;
+    public static string? LoadProblem { get; } = Load();
 
     /// <summary>Whether the package has a library for this platform.</summary>
     public static bool IsIncluded => RuntimeInformation.ProcessArchitecture switch
@@ -73,6 +69,10 @@ internal static unsafe class Rocks
 
     [DllImport(Library, EntryPoint = "rocksdb_open_column_families")]
     public static extern nint Open(nint options, byte[] path, int count, byte** names, nint* familyOptions, nint* families, nint* error);
+
+    [DllImport(Library, EntryPoint = "rocksdb_open_for_read_only_column_families")]
+    public static extern nint OpenReadOnly(
+        nint options, byte[] path, int count, byte** names, nint* familyOptions, nint* families, byte refusesLog, nint* error);
 
     [DllImport(Library, EntryPoint = "rocksdb_column_family_handle_destroy")]
     public static extern void DestroyFamily(nint family);
@@ -239,7 +239,7 @@ internal static unsafe class Rocks
     [DllImport(Library, EntryPoint = "rocksdb_livefiles_destroy")]
     public static extern void DestroyLiveFiles(nint files);
 
-    private static (nint Handle, string? Problem) Load()
+    private static string? Load()
     {
         var isMusl = RuntimeInformation.RuntimeIdentifier.Contains("musl", StringComparison.Ordinal);
         var file = isMusl ? $"{Library}-musl" : Library;
@@ -254,11 +254,11 @@ internal static unsafe class Rocks
         {
             if (!NativeLibrary.TryLoad(otherFile, assembly, null, out library))
             {
-                return (0, NativeLibraries.Explain(file, cause));
+                return NativeLibraries.Explain(file, cause);
             }
         }
 
         NativeLibrary.SetDllImportResolver(assembly, (name, _, _) => name == Library ? library : 0);
-        return (library, null);
+        return null;
     }
 }

@@ -49,7 +49,8 @@ internal sealed unsafe class RocksDatabase : NativeHandle
     /// <param name="memoryBytes">At most half is for the two write buffers of each family.</param>
     /// <param name="blocks">The block cache.</param>
     /// <param name="maxOpenFiles">Further tables are opened for each read.</param>
-    public RocksDatabase(string folder, long memoryBytes, BlockCache blocks, int maxOpenFiles)
+    /// <param name="isReadOnly">RocksDB then flushes nothing.</param>
+    public RocksDatabase(string folder, long memoryBytes, BlockCache blocks, int maxOpenFiles, bool isReadOnly)
     {
         Folder = folder;
         using var held = blocks.Hold();
@@ -61,7 +62,9 @@ internal sealed unsafe class RocksDatabase : NativeHandle
         fixed (nint* families = Families)
         {
             var names = stackalloc byte*[] { first, second };
-            handle = Rocks.Open(options[0], Rocks.Text(folder), Families.Length, names, options, families, &error);
+            handle = isReadOnly
+                ? Rocks.OpenReadOnly(options[0], Rocks.Text(folder), Families.Length, names, options, families, refusesLog: 0, &error)
+                : Rocks.Open(options[0], Rocks.Text(folder), Families.Length, names, options, families, &error);
         }
 
         Rocks.DestroyOptions(options[0]);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.InteropServices;
 using ActorCluster.Settings;
 using Akka.Event;
 
@@ -10,7 +11,7 @@ namespace ActorCluster.Storage;
 /// </summary>
 /// <param name="path">The folder.</param>
 /// <param name="memoryBytes">The native memory of each store.</param>
-/// <param name="warn">Reports files that cannot be deleted.</param>
+/// <param name="warn">Reports files that cannot be deleted, and a file system that RocksDB cannot write.</param>
 /// <param name="cacheOwner">Another folder, whose block cache these stores use too.</param>
 internal sealed class StoreFolder(string path, long memoryBytes, Action<string> warn, StoreFolder? cacheOwner = null) : IDisposable
 {
@@ -20,16 +21,20 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
 
     private readonly ConcurrentDictionary<string, RocksStore> _open = [];
     private readonly Lazy<BlockCache> _cache = cacheOwner?._cache ?? new(() => new BlockCache(memoryBytes / 2));
+    private bool? _isReadOnly;
 
     public int MaxOpenFiles { get; init; } = Settings.StoreSettings.MostOpenFiles;
 
     /// <summary>Whether the stores keep their <see cref="RocksStore.Bytes"/>. Only a named space has a quota.</summary>
     public bool IsMeasured { get; init; }
 
+    /// <summary>RocksDB cannot write where folders cannot be flushed. Stores then only read checkpoints into memory.</summary>
+    public bool IsReadOnly => _isReadOnly ??= cacheOwner?.IsReadOnly ?? RefusesFolderFlush();
+
     public long FileBytes =>
         _open.Values.Select(store => store.Database).Where(each => !each.IsClosed).Sum(each => each.Sum(RocksDatabase.FileBytes));
 
-    /// <summary>Empties the folder of the node's stores. Returns null if the node keeps its state in memory.</summary>
+    /// <summary>Empties the folder of the node's stores. Returns null if the node does not use RocksDB.</summary>
     /// <param name="settings">Those of the node, or of a replica.</param>
     /// <param name="log">Told of problems.</param>
     /// <param name="ofNode">For a replica: the folder whose cache it shares.</param>
@@ -70,20 +75,7 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
     {
         // A store opens a quarter of its tables at once, and a few other files.
         ConnectionBudget.OfProcess.MakeRoom((MaxOpenFiles / 4) + 16);
-        try
-        {
-            return OpenInNewFolder(fill);
-        }
-        catch (IOException cause) when (RocksFolderFlush.HasFailed(cause))
-        {
-            if (!RocksFolderFlush.TryTolerate())
-            {
-                const string remedy = "move the data directory to a local disk, or set actorcluster.store.engine = memory on all members";
-                throw new IOException($"the file system of {path} cannot flush a folder: {remedy} ({cause.Message})", cause);
-            }
-
-            return OpenInNewFolder(fill);
-        }
+        return OpenInNewFolder(fill, IsReadOnly);
     }
 
     /// <summary>Closes the stores. A read or a compaction on another thread keeps its store open, so this waits for those.</summary>
@@ -107,14 +99,39 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         Clear();
     }
 
-    private RocksStore OpenInNewFolder(Func<string, long>? fill)
+    /// <summary>Opens an empty store, because the call by which RocksDB flushes a folder depends on the system.</summary>
+    private bool RefusesFolderFlush()
+    {
+        try
+        {
+            OpenInNewFolder(fill: null, isReadOnly: false).Dispose();
+            return false;
+        }
+        catch (IOException cause) when (IsUnsupportedFlush(cause.Message))
+        {
+            warn($"The file system of {path} cannot flush folders, so the memory engine is used, and the whole state must fit in memory. "
+                + "Use a local disk for a large state.");
+            return true;
+        }
+        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        {
+            // Another failure, such as a full disk, is reported when the real store opens.
+            return false;
+        }
+
+        // RocksDB says "While fsync: a directory: Invalid argument".
+        static bool IsUnsupportedFlush(string message) => DiskFlush.UnsupportedForFolder.Any(
+            error => message.EndsWith($": a directory: {Marshal.GetPInvokeErrorMessage(error)}", StringComparison.Ordinal));
+    }
+
+    private RocksStore OpenInNewFolder(Func<string, long>? fill, bool isReadOnly)
     {
         OwnerOnly.CreateFolder(path);
         var folder = OwnerOnly.CreateFolder(Path.Combine(path, Path.GetRandomFileName()[..8])).FullName;
         try
         {
             var bytes = fill?.Invoke(folder) ?? 0;
-            var database = new RocksDatabase(folder, memoryBytes, _cache.Value, MaxOpenFiles) { Closed = () => Delete(folder) };
+            var database = new RocksDatabase(folder, memoryBytes, _cache.Value, MaxOpenFiles, isReadOnly) { Closed = () => Delete(folder) };
             var store = _open[folder] = new RocksStore(database) { OpenedBytes = bytes };
             if (IsMeasured)
             {
