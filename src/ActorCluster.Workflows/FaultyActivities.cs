@@ -23,16 +23,31 @@ internal sealed class FaultyActivities(FaultInjector faults, DataConverter value
             return;
         }
 
-        // The SDK has no middleware, and its public list of activities lacks their versions.
-        var property = typeof(DurableTaskRegistry).GetProperty(Factories, BindingFlags.Instance | BindingFlags.NonPublic);
-        var factories = property?.GetValue(registry) as IDictionary
-            ?? throw new NotSupportedException("the fault mode cannot repeat activities with this version of the Durable Task SDK");
+        var factories = FactoriesOf(registry);
         var all = new FaultyActivities(faults, services.GetRequiredService<ClusterChannel>().Values);
         foreach (var key in factories.Keys.Cast<object>().ToList())
         {
             var create = (Func<IServiceProvider, ITaskActivity>)factories[key]!;
             factories[key] = new Func<IServiceProvider, ITaskActivity>(scope => new Wrapper(all, create, scope));
         }
+    }
+
+    /// <summary>The SDK has no middleware, and a replacement for its task factory is not told an activity's version.</summary>
+    private static IDictionary FactoriesOf(DurableTaskRegistry registry)
+    {
+#pragma warning disable RS0030 // The public list of activities is read-only and lacks their versions. An unknown SDK fails below.
+        var property = typeof(DurableTaskRegistry).GetProperty(Factories, BindingFlags.Instance | BindingFlags.NonPublic);
+#pragma warning restore RS0030
+        if (property?.GetValue(registry) is IDictionary { IsReadOnly: false } factories
+            && factories.Values.Cast<object>().ToHashSet().SetEquals(registry.GetActivities().Select(each => each.Value)))
+        {
+            return factories;
+        }
+
+        var version = typeof(DurableTaskRegistry).Assembly.GetName().Version;
+        throw new NotSupportedException(
+            $"the fault mode cannot repeat activities with version {version} of the Durable Task SDK: "
+            + "use the version that ActorCluster.Workflows references, or run the test without faults");
     }
 
     /// <summary>As on another worker, each run has services and a copy of the input of its own.</summary>

@@ -67,9 +67,12 @@ internal sealed class StateComparison
         }
 
         var gaps = Number("_freeCount");
-        return !(gaps == 0 || (gaps == 1 && Number("_freeList") is { } gap && gap == Number("_count") - 1));
+        return !(gaps == 0 || (gaps == 1 && Number("_freeList") == Number("_count") - 1));
 
-        int? Number(string field) => type.GetField(field, TypeFields.Declared)?.GetValue(collection) as int?;
+#pragma warning disable RS0030 // No public member shows the gaps. On an unknown runtime, the snapshot is left out with this warning.
+        int Number(string field) => type.GetField(field, TypeFields.Declared)?.GetValue(collection) as int?
+            ?? throw new NotSupportedException($"a {type.Name} cannot be compared on .NET {Environment.Version}; use a sorted collection");
+#pragma warning restore RS0030
     }
 
     /// <summary>A collection no longer finds a key that was changed after it was added, but its copy would.</summary>

@@ -1,4 +1,4 @@
-using System.Reflection;
+using System.Collections;
 
 namespace ActorCluster.Client;
 
@@ -11,23 +11,41 @@ internal static class CollectionComparers
 
     private static object? SpecialOf(object collection)
     {
-        var property = collection.GetType().GetProperties(BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic)
-            .FirstOrDefault(each => each.Name is "Comparer" or "KeyComparer" or "Dictionary" or "Set"
+        if (WrappedBy(collection) is { } inner)
+        {
+            return SpecialOf(inner);
+        }
+
+        var property = collection.GetType().GetProperties()
+            .FirstOrDefault(each => each.Name is "Comparer" or "KeyComparer"
                 && each.PropertyType.IsGenericType && TypeFields.IsOfFramework(each.DeclaringType!));
         if (property?.GetValue(collection) is not { } found)
         {
             return null;
         }
 
-        if (TypeFields.IsCollection(property.PropertyType))
-        {
-            // A read-only wrapper has the comparer of the collection inside.
-            return SpecialOf(found);
-        }
-
         var sorts = property.PropertyType.GetGenericTypeDefinition() == typeof(IComparer<>);
         var standard = (sorts ? typeof(Comparer<>) : typeof(EqualityComparer<>)).MakeGenericType(property.PropertyType.GenericTypeArguments)
             .GetProperty(nameof(Comparer<object>.Default))!.GetValue(null);
         return found.Equals(standard) || (!sorts && found.Equals(StringComparer.Ordinal)) ? null : found;
+    }
+
+    /// <summary>The collection inside a read-only wrapper, which has the comparer; null for any other collection.</summary>
+    private static object? WrappedBy(object collection)
+    {
+        for (var type = collection.GetType(); type is not null; type = type.BaseType)
+        {
+            // .NET 8 has no ReadOnlySet, so the classes are found by name.
+            if (type is { Namespace: "System.Collections.ObjectModel", Name: "ReadOnlyDictionary`2" or "ReadOnlySet`1" })
+            {
+                var name = collection is IDictionary ? "Dictionary" : "Set";
+#pragma warning disable RS0030 // These protected properties are documented API, and no public member gives the comparer.
+                return type.GetProperty(name, TypeFields.Declared)?.GetValue(collection)
+                    ?? throw new NotSupportedException($"the comparer of a {type.Name} cannot be checked on .NET {Environment.Version}");
+#pragma warning restore RS0030
+            }
+        }
+
+        return null;
     }
 }

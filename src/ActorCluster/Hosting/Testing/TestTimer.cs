@@ -4,6 +4,7 @@ namespace ActorCluster.Testing;
 internal sealed class TestTimer : ITimer
 {
     private static readonly TimeSpan LongestRealWait = TimeSpan.FromDays(1);
+    private static readonly Type DelayTask = Task.Delay(Timeout.Infinite).GetType();
 
     private readonly TestTime _time;
     private readonly Action _callback;
@@ -16,9 +17,9 @@ internal sealed class TestTimer : ITimer
         (_time, Flow, _callback) = (time, flow, () => callback(state));
         _real = new Timer(_ => Fire(), null, Timeout.Infinite, Timeout.Infinite);
 
-        // Only its state tells Task.Delay from a timeout around real work. Were the type renamed, skips would wait longer, but not fail.
-        IsSleep = state is Task && state.GetType().Name.StartsWith("DelayPromise", StringComparison.Ordinal);
-        Loop = PeriodicLoop.Of(state);
+        // Only its state tells Task.Delay from a timeout around real work.
+        IsSleep = DelayTask.IsInstanceOfType(state);
+        Loop = PeriodicLoop.Of(callback, state);
     }
 
     /// <summary>The flow that created the timer; null for the node's polling.</summary>
