@@ -11,6 +11,7 @@ internal sealed class ApplyMethod<T>
 
     private readonly MethodInfo _method;
     private readonly Func<T, object, StreamEvent, T?> _apply;
+    private bool _mayDispatch;
 
     private ApplyMethod(MethodInfo method, ParameterInfo eventParameter)
     {
@@ -50,24 +51,33 @@ internal sealed class ApplyMethod<T>
                 throw new InvalidOperationException($"{Describe(method)} can never be called: it must not be generic, must take one event "
                     + $"(also a {typeof(T).Name} if static, and optionally a StreamEvent), and return nothing or a {typeof(T).Name}");
             }
-            else if (rival is not null && !rival.Overrides(method) && !IsHelper(method))
+            else if (rival is not null && !rival.Overrides(method) && !method.IsStatic && !IsOfInterface(method))
             {
                 throw new InvalidOperationException($"{Describe(method)} can never be called: {rival} takes the same events");
             }
         }
 
-        return found.FindAll(method => !method.DispatchesTo(found));
+        found.ForEach(method => method._mayDispatch = method.MayDispatchTo(found));
+        return found.FindAll(method => !method._mayDispatch || DynamicCalls.HasOtherCandidate(method._method));
     }
 
-    public T Apply(T state, object data, StreamEvent stored) =>
-        _apply(state, data, stored) ?? throw new InvalidOperationException($"{this} returned null");
+    public T Apply(T state, object data, StreamEvent stored)
+    {
+        if (_mayDispatch)
+        {
+            throw new InvalidOperationException(
+                $"only {this} takes a {data.GetType().Name}, and it may call itself without end, because its class uses 'dynamic'. "
+                + "If it is a dispatcher, rename it. If it handles events, give it a StreamEvent parameter");
+        }
+
+        return _apply(state, data, stored) ?? throw new InvalidOperationException($"{this} returned null");
+    }
 
     public override string ToString() => Describe(_method);
 
     /// <summary><c>Apply(object e) => Apply((dynamic)e)</c> would call itself without end for an event that no other takes.</summary>
-    private bool DispatchesTo(List<ApplyMethod<T>> methods) =>
-        methods.Exists(other => other != this && EventType.IsAssignableFrom(other.EventType))
-        && MethodCalls.IncludesDynamic(_method, "Apply");
+    private bool MayDispatchTo(List<ApplyMethod<T>> methods) =>
+        methods.Exists(other => other != this && EventType.IsAssignableFrom(other.EventType)) && DynamicCalls.MayReach(_method);
 
     private bool Overrides(MethodInfo other) => _method.DeclaringType != other.DeclaringType && _method.IsStatic == other.IsStatic;
 
@@ -108,17 +118,18 @@ internal sealed class ApplyMethod<T>
     private static bool IsMetadata(ParameterInfo parameter) =>
         parameter.ParameterType == typeof(StreamEvent) || parameter.ParameterType == typeof(Event);
 
-    /// <summary>Whether a method has another purpose: it implements an interface, or the aggregate's own code calls it.</summary>
+    private static bool IsOfInterface(MethodInfo method) => method.Name != "Apply" || method.DeclaringType!.IsInterface;
+
+    /// <summary>
+    /// A static or generic method with another signature counts as a helper: an event that was meant for it fails the load anyway. An
+    /// aggregate that skips other types would hide that mistake, so there a helper must not look like a handler.
+    /// </summary>
     private static bool IsHelper(MethodInfo method)
     {
-        if (method.Name != "Apply" || method.DeclaringType!.IsInterface)
-        {
-            return true;
-        }
-
-        var callers = Hierarchy().SelectMany(type => type.GetNestedTypes(BindingFlags.NonPublic).Append(type))
-            .SelectMany(type => type.GetMethods(AllDeclared).Concat<MethodBase>(type.GetConstructors(AllDeclared)));
-        return (method.IsStatic || method.IsGenericMethod)
-            && callers.Any(caller => caller != method && MethodCalls.Includes(caller, method));
+        var skipsEvents = typeof(T).GetCustomAttribute<AggregateAttribute>()?.SkipOtherTypes == true;
+        var looksLikeHandler = (method.IsPublic || !method.IsGenericMethod)
+            && (method.ReturnType == typeof(void) || method.ReturnType == typeof(T))
+            && method.GetParameters().Count(parameter => !IsMetadata(parameter) && parameter.ParameterType != typeof(T)) == 1;
+        return IsOfInterface(method) || ((method.IsStatic || method.IsGenericMethod) && !(skipsEvents && looksLikeHandler));
     }
 }

@@ -20,8 +20,8 @@ internal static class MemberSetters
 
         var storage = TypeFields.StorageOf(member);
         var set = property.Set ?? (member is PropertyInfo { CanWrite: true } writable ? PrivateSetter(writable, storage) : null);
-        if (set is null && storage is not null && !TypeFields.IsAutomatic(member)
-            && contract.Properties.Any(other => IsSetterOf(storage, other)))
+        var isView = set is null && storage is not null && !TypeFields.IsAutomatic(member);
+        if (isView && contract.Properties.Any(other => CanSet(other) && storage!.Name == (other.AttributeProvider as FieldInfo)?.Name))
         {
             // This getter is only a view of another member's field.
             return;
@@ -38,53 +38,79 @@ internal static class MemberSetters
         {
             property.Set = added;
         }
-    }
 
-    /// <summary>
-    /// A getter such as <c>Total => _cents / 100m</c> shows data that the reader cannot restore. Its value in the JSON is compared with
-    /// the finished object's. Getters that only combine other members are ignored.
-    /// </summary>
-    public static void GuardComputed(JsonTypeInfo contract)
-    {
-        var hidden = TypeFields.Hidden(contract).Where(field => !TypeFields.IsOpen(field)).ToList();
-        foreach (var property in contract.Properties)
+        if (isView && property.Set is { } setField)
         {
-            if (property is not { Get: not null, AttributeProvider: MemberInfo member } || TypeFields.IsRead(property)
-                || TypeFields.IsIgnored(member) || !hidden.Any(field => TypeFields.Exposes(member, field)))
-            {
-                continue;
-            }
-
-            if (contract.Type.IsValueType)
-            {
-                property.Set = (owner, value) => Require(property, owner, value);
-                continue;
-            }
-
-            ConditionalWeakTable<object, object?> expected = [];
-            property.Set = expected.AddOrUpdate;
-            contract.OnDeserialized += owner =>
-            {
-                if (expected.TryGetValue(owner, out var value) && expected.Remove(owner))
-                {
-                    Require(property, owner, value);
-                }
-            };
+            property.Set = UnlessShared(setField, property, storage!, contract);
         }
     }
 
-    private static bool IsSetterOf(FieldInfo storage, JsonPropertyInfo property) =>
-        property is { Get: not null, AttributeProvider: FieldInfo { IsInitOnly: false } or PropertyInfo { CanWrite: true } }
-            or { Get: not null, Set: not null }
-        && TypeFields.Exposes(property.AttributeProvider, storage);
-
-    private static void Require(JsonPropertyInfo property, object owner, object? value)
+    /// <summary>A setter that runs when all other members are read. A struct has no identity, so its setter runs at once.</summary>
+    public static Action<object, object?> AfterReading(JsonTypeInfo contract, Action<object, object?> set)
     {
-        var found = property.Get!(owner);
-        if (!Equals(found, value) && !JsonElement.DeepEquals(JsonOf(found, property), JsonOf(value, property)))
+        if (contract.Type.IsValueType)
         {
-            throw new NotSupportedException(
-                $"{property.DeclaringType.Name}.{TypeFields.NameOf(property)} cannot be restored: give it a setter, or [JsonIgnore].");
+            return set;
+        }
+
+        ConditionalWeakTable<object, object?> waiting = [];
+        contract.OnDeserialized += owner =>
+        {
+            if (waiting.TryGetValue(owner, out var value) && waiting.Remove(owner))
+            {
+                set(owner, value);
+            }
+        };
+        return waiting.AddOrUpdate;
+    }
+
+    public static bool Gives(JsonPropertyInfo property, object owner, object? value) => property.Get!(owner) is var found
+        && (Equals(found, value) || JsonElement.DeepEquals(JsonOf(found, property), JsonOf(value, property)));
+
+    public static NotSupportedException NotRestorable(JsonPropertyInfo property) =>
+        new($"{property.DeclaringType.Name}.{TypeFields.NameOf(property)} cannot be restored: give it a setter, or [JsonIgnore].");
+
+    private static bool CanSet(JsonPropertyInfo property) =>
+        property is { Get: not null, AttributeProvider: FieldInfo { IsInitOnly: false } or PropertyInfo { CanWrite: true } }
+            or { Get: not null, Set: not null, AttributeProvider: FieldInfo };
+
+    /// <summary>
+    /// <c>Amount => _amount / 100</c> must not overwrite what <c>Cents { get => _amount; set => … }</c> has set. So a field that a settable
+    /// property shows too is filled last, and only if the view still lacks its value.
+    /// </summary>
+    private static Action<object, object?> UnlessShared(
+        Action<object, object?> set, JsonPropertyInfo view, FieldInfo storage, JsonTypeInfo contract)
+    {
+        var rivals = contract.Properties
+            .Where(other => CanSet(other) && other.AttributeProvider is PropertyInfo member && TypeFields.StorageOf(member) is null)
+            .Select(other => other.Get!).ToList();
+        if (rivals.Count == 0)
+        {
+            return set;
+        }
+
+        var setLast = contract.Type.IsValueType ? null : AfterReading(contract, SetIfMissing);
+        return (owner, value) =>
+        {
+            var isUnset = GetterResults.IsUnset(storage, owner);
+            var content = isUnset && storage.FieldType.IsInstanceOfType(value) ? value : storage.GetValue(owner);
+            var isShared = rivals.Exists(rival => GetterResults.DependsOn(rival, storage, owner, content));
+            (isShared ? setLast : set)?.Invoke(owner, value);
+        };
+
+        void SetIfMissing(object owner, object? value)
+        {
+            if (Gives(view, owner, value))
+            {
+                return;
+            }
+
+            var before = rivals.ConvertAll(rival => GetterResults.Of(rival, owner));
+            set(owner, value);
+            if (!GetterResults.AreEqual(before, rivals.ConvertAll(rival => GetterResults.Of(rival, owner))))
+            {
+                throw NotRestorable(view);
+            }
         }
     }
 
@@ -127,7 +153,10 @@ internal static class MemberSetters
         void SetAndConfirm(object owner, object? value)
         {
             storage.SetValue(owner, value);
-            Require(property, owner, value);
+            if (!Gives(property, owner, value))
+            {
+                throw NotRestorable(property);
+            }
         }
     }
 

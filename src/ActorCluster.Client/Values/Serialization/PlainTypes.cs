@@ -1,12 +1,12 @@
-using System.Buffers.Binary;
 using System.Reflection;
-using System.Reflection.Emit;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace ActorCluster.Client;
 
-/// <summary>Recognizes the types whose values always come back equal, so that writing them needs no comparison.</summary>
+/// <summary>
+/// Recognizes the types whose values need not be read back. Only <see cref="RecordConstructors"/> could change such a value.
+/// </summary>
 internal static class PlainTypes
 {
     private static readonly Type[] s_collections =
@@ -50,28 +50,10 @@ internal static class PlainTypes
         bool IsPlain(JsonPropertyInfo property) =>
             property is { Get: not null, CustomConverter: null, AttributeProvider: MemberInfo member }
             && TypeFields.IsAutomatic(member) && !TypeFields.IsPopulated(property)
-            && (property.AssociatedParameter is not { } parameter || IsStoredUnchanged(parameter, member, contract))
+            && (property.AssociatedParameter is not { } parameter || IsOfRecord(parameter, contract.Type))
             && Includes(property.PropertyType, options, seen);
     }
 
-    /// <summary>The constructor of a record has the instructions for <c>this.Member = parameter</c>, with nothing between them.</summary>
-    private static bool IsStoredUnchanged(JsonParameterInfo parameter, MemberInfo member, JsonTypeInfo contract)
-    {
-        if (TypeFields.IsGenerated(contract.Type))
-        {
-            return true;
-        }
-
-        if (contract.Type.GetMethod("<Clone>$") is null || TypeFields.StorageOf(member) is not { } storage
-            || (contract.ConstructorAttributeProvider as ConstructorInfo)?.GetMethodBody()?.GetILAsByteArray() is not { } code)
-        {
-            return false;
-        }
-
-        var (self, argument) = ((byte)OpCodes.Ldarg_0.Value, (byte)(parameter.Position + 1));
-        byte[] load = argument <= 3 ? [(byte)(self + argument)] : [(byte)OpCodes.Ldarg_S.Value, argument];
-        byte[] store = [self, .. load, (byte)OpCodes.Stfld.Value, 0, 0, 0, 0];
-        BinaryPrimitives.WriteInt32LittleEndian(store.AsSpan(^sizeof(int)), storage.MetadataToken);
-        return code.AsSpan().IndexOf(store) >= 0;
-    }
+    private static bool IsOfRecord(JsonParameterInfo parameter, Type type) =>
+        !parameter.IsMemberInitializer && (TypeFields.IsGenerated(type) || TypeFields.IsRecord(type));
 }

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
@@ -102,7 +103,7 @@ internal static class RenamedMembers
             // Computed members are written too. One counts only if it is the member's former name, as in Amount => Value.
             if (members.GetValueOrDefault(stored.Name) is { Get: not null } computed)
             {
-                return Forwards(computed, member);
+                return Forwards(computed, member, stored.Value, json, contract);
             }
 
             var isOptional = member.IsGetNullable || member.AssociatedParameter is { HasDefaultValue: true };
@@ -126,12 +127,26 @@ internal static class RenamedMembers
         };
     }
 
-    /// <summary>Whether a getter does nothing but return another property: ldarg.0, a call with its token, ret.</summary>
-    private static bool Forwards(JsonPropertyInfo computed, JsonPropertyInfo member) =>
-        computed.AttributeProvider is PropertyInfo { GetMethod: { } getter }
-        && member.AttributeProvider is PropertyInfo { GetMethod: { } target }
-        && getter.Module == target.Module && getter.GetMethodBody()?.GetILAsByteArray() is { Length: 7 } code
-        && BitConverter.ToInt32(code, 2) == target.MetadataToken;
+    /// <summary>Whether a getter equals the missing member, both with that member's default and with the getter's stored value.</summary>
+    private static bool Forwards(
+        JsonPropertyInfo computed, JsonPropertyInfo member, JsonElement stored, JsonElement json, JsonTypeInfo contract)
+    {
+        if (!computed.PropertyType.IsAssignableFrom(member.PropertyType) || !AreEqualIn(() => json.Deserialize(contract), out var unset))
+        {
+            return false;
+        }
+
+        var renamed = JsonObject.Create(json)!;
+        renamed[member.Name] = JsonNode.Parse(stored.GetRawText());
+        return AreEqualIn(() => renamed.Deserialize(contract), out var value) && !GetterResults.AreEqual(value, unset);
+
+        bool AreEqualIn(Func<object?> read, out object? found)
+        {
+            var results = GetterResults.Of(_ => read() is { } owner ? (computed.Get!(owner), member.Get!(owner)) : null, json);
+            found = (results as ITuple)?[1];
+            return results is ITuple both && Equals(both[0], found);
+        }
+    }
 
     private static Dictionary<string, JsonPropertyInfo> MembersOf(JsonTypeInfo contract)
     {

@@ -47,6 +47,19 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
         return Compare(value, copy, contract.Options);
     }
 
+    public bool HaveEqualFields(object? one, object? other) => Compare(one, other, null) is null;
+
+    /// <summary>Prefers the copy's content, because an ignored getter may change a collection that it shows.</summary>
+    private static bool IsIgnored(FieldInfo field, object value, object copy) =>
+        GetterResults.IsShownByIgnored(field, copy, field.GetValue(copy))
+        || GetterResults.IsShownByIgnored(field, copy, field.GetValue(value));
+
+    /// <summary>Whether a member of the JSON, or an ignored one, shows a field of a value that cannot be read back.</summary>
+    private static bool IsShown(FieldInfo field, object value, List<JsonPropertyInfo> members) =>
+        members.Exists(each => each.AttributeProvider is MemberInfo member && (TypeFields.Backs(field, member)
+            || (!TypeFields.IsAutomatic(member) && GetterResults.Shows(each.Get!, field, value, field.GetValue(value)))))
+        || GetterResults.IsShownByIgnored(field, value, field.GetValue(value));
+
     private static ValueLoss? First(IEnumerable<ValueLoss?> losses) => losses.FirstOrDefault(loss => loss is not null);
 
     /// <summary>A query or an iterator is not run a second time, because it may give other items.</summary>
@@ -82,8 +95,7 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
 
         var members = contract.Properties.Where(property => property.Get is not null).ToList();
         var lost = (isCollection ? BesideItems(contract.Type) : TypeFields.Hidden(contract)).FirstOrDefault(field =>
-            !members.Exists(member => TypeFields.Exposes(member.AttributeProvider, field))
-            && TypeFields.HoldsData(field, value, copy: null) && !Equals(field.GetValue(value), TypeFields.DefaultOf(field.FieldType)));
+            TypeFields.HoldsData(field, value, copy: null) && !GetterResults.IsUnset(field, value) && !IsShown(field, value, members));
         return lost is not null ? s_hidden.Under($".{TypeFields.NameOf(lost)}")
             : isCollection ? First((ItemsOf(value) ?? []).Select((item, index) => Alone(item)?.Under($"[{index}]")))
             : First(members.Where(member => member.CustomConverter is null)
@@ -149,12 +161,18 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
         return First(contract.Properties.Select(each => CompareMember(value, copy, each)?.Under($".{TypeFields.NameOf(each)}")))
             ?? CompareFields(value, copy, TypeFields.Hidden(contract).Where(field => !IsCachedHash(field)));
 
-        bool IsCachedHash(FieldInfo field) => field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase)
-            && (Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType) == typeof(int) && value.Equals(copy);
+        bool IsCachedHash(FieldInfo field) => TypeFields.IsNamedAsHash(field) && value.Equals(copy);
     }
 
     private ValueLoss? CompareMember(object value, object copy, JsonPropertyInfo property)
     {
+        if (ComputedMembers.MayShowHiddenData(property))
+        {
+            // Writing has called this getter on the value. If it has a cache, the copy's must be filled too.
+            GetterResults.Of(property.Get!, copy);
+            return null;
+        }
+
         if (property.Get is not { } get || (property.CustomConverter is not null && TypeFields.IsOfFramework(property.PropertyType))
             || TypeFields.RoleOf(property) is not { HoldsData: true } role)
         {
@@ -174,7 +192,7 @@ internal sealed class RoundTrip(ValueSerializer values, bool mustBeReadable)
 
     private ValueLoss? CompareFields(object value, object copy, IEnumerable<FieldInfo> fields) =>
         fields.FirstOrDefault(field => TypeFields.HoldsData(field, value, copy)
-            && Compare(field.GetValue(value), field.GetValue(copy), null) is not null) is { } lost
+            && Compare(field.GetValue(value), field.GetValue(copy), null) is not null && !IsIgnored(field, value, copy)) is { } lost
             ? s_hidden.Under($".{TypeFields.NameOf(lost)}")
             : null;
 

@@ -1,4 +1,3 @@
-using System.Buffers.Binary;
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
@@ -44,7 +43,8 @@ internal static class TypeFields
     });
 
     public static bool IsRead(JsonPropertyInfo property) =>
-        property.Set is not null || property.AssociatedParameter is not null || IsPopulated(property);
+        (property.Set is not null && !ComputedMembers.MayShowHiddenData(property))
+        || property.AssociatedParameter is not null || IsPopulated(property);
 
     public static bool IsPopulated(JsonPropertyInfo property) =>
         property is { Get: not null, PropertyType: { IsValueType: false, IsArray: false } } && property.PropertyType != typeof(string)
@@ -53,10 +53,12 @@ internal static class TypeFields
 
     /// <summary>The field behind a member: the compiler's, or one such as <c>_lines</c> for <c>Lines</c>; null if there is none.</summary>
     public static FieldInfo? StorageOf(MemberInfo member) => member as FieldInfo
-        ?? member.DeclaringType!.GetFields(Declared).FirstOrDefault(field => Backs(field, member) && Exposes(member, field));
+        ?? member.DeclaringType!.GetFields(Declared).Where(field => Backs(field, member))
+            .Where(field => !IsOfAutoProperty(field) || NameOf(field) == member.Name)
+            .OrderByDescending(IsOfAutoProperty).ThenBy(IsGenerated).FirstOrDefault();
 
     public static bool IsAutomatic(MemberInfo member) => member is FieldInfo || IsGenerated(member.DeclaringType!)
-        || (member is PropertyInfo property && property.GetAccessors(nonPublic: true).All(IsGenerated));
+        || (member is PropertyInfo property && new[] { property.GetMethod, property.SetMethod }.OfType<MethodInfo>().All(IsGenerated));
 
     public static bool IsGenerated(MemberInfo member) => member.IsDefined(typeof(CompilerGeneratedAttribute));
 
@@ -75,19 +77,19 @@ internal static class TypeFields
     public static object? DefaultOf(Type type) =>
         type.IsValueType && Nullable.GetUnderlyingType(type) is null ? RuntimeHelpers.GetUninitializedObject(type) : null;
 
-    /// <summary>Whether the code of a member's getter mentions a field. Generic code has other tokens, so there the name decides.</summary>
-    public static bool Exposes(ICustomAttributeProvider? member, FieldInfo field)
-    {
-        if (member is not PropertyInfo property || field.DeclaringType!.IsGenericType
-            || property.GetMethod?.GetMethodBody()?.GetILAsByteArray() is not { } code)
-        {
-            return member is MemberInfo named && Backs(field, named);
-        }
+    /// <summary>Whether a field has a member's name, as <c>_lines</c> and <c>m_lines</c> have for <c>Lines</c>.</summary>
+    public static bool Backs(FieldInfo field, MemberInfo member) => field.Name == member.Name
+        || (NameOf(field) is ['m', '_', .. var rest] ? rest : NameOf(field).TrimStart('_'))
+            .Equals(member.Name, StringComparison.OrdinalIgnoreCase);
 
-        Span<byte> token = stackalloc byte[sizeof(int)];
-        BinaryPrimitives.WriteInt32LittleEndian(token, field.MetadataToken);
-        return property.Module == field.Module && code.AsSpan().IndexOf(token) >= 0;
-    }
+    public static bool IsNamedAsHash(FieldInfo field) => field.Name.Contains("hash", StringComparison.OrdinalIgnoreCase)
+        && (Nullable.GetUnderlyingType(field.FieldType) ?? field.FieldType) == typeof(int);
+
+    /// <summary>The ignored properties that may show a field of another name, as <c>Events => _pending</c> does.</summary>
+    public static IEnumerable<PropertyInfo> IgnoredGettersBeside(FieldInfo field) => IsOfAutoProperty(field)
+        ? []
+        : field.DeclaringType!.GetProperties(Declared)
+            .Where(each => each.CanRead && IsIgnored(each) && !IsAutomatic(each) && each.GetIndexParameters().Length == 0);
 
     /// <summary>Whether only its content tells if a field holds data or a service.</summary>
     public static bool IsOpen(FieldInfo field) => field.FieldType is var type && (type == typeof(object)
@@ -118,11 +120,9 @@ internal static class TypeFields
             && !type.IsAssignableTo(typeof(TimeProvider)) && type.Namespace?.StartsWith("Microsoft.", StringComparison.Ordinal) != true;
     }
 
-    private static bool IsRecord(Type type) => type.GetMember("<Clone>$").Length > 0;
+    public static bool IsRecord(Type type) => type.GetMember("<Clone>$").Length > 0;
 
-    private static bool Backs(FieldInfo field, MemberInfo member) => field.Name == member.Name
-        || (NameOf(field) is ['m', '_', .. var rest] ? rest : NameOf(field).TrimStart('_'))
-            .Equals(member.Name, StringComparison.OrdinalIgnoreCase);
+    private static bool IsOfAutoProperty(FieldInfo field) => field.Name.EndsWith(">k__BackingField", StringComparison.Ordinal);
 
     /// <summary>The application's resolver has removed the public property of this field from the contract.</summary>
     private static bool IsLeftOut(FieldInfo field, JsonTypeInfo contract) =>
@@ -137,5 +137,5 @@ internal static class TypeFields
 
     private static bool IsData(FieldInfo field) => !IsService(field.FieldType) && !(IsOpen(field) && IsOfFramework(field.DeclaringType!))
         && !IsIgnored(field) && !field.IsDefined(typeof(NonSerializedAttribute))
-        && !field.DeclaringType!.GetProperties(Declared).Any(property => IsIgnored(property) && Exposes(property, field));
+        && !field.DeclaringType!.GetProperties(Declared).Any(property => IsIgnored(property) && StorageOf(property)?.Name == field.Name);
 }

@@ -38,7 +38,7 @@ internal static class ValueContracts
             WriteClearedValue(property, blank);
         }
 
-        MemberSetters.GuardComputed(contract);
+        ComputedMembers.Guard(contract);
         RefuseSubclasses(contract);
     }
 
@@ -150,27 +150,38 @@ internal static class ValueContracts
             return;
         }
 
-        ConcurrentDictionary<Type, string?> problems = new();
+        ConcurrentDictionary<Type, FieldInfo[]> added = new();
         contract.OnSerializing += value =>
         {
-            if (value.GetType() != declared && problems.GetOrAdd(value.GetType(), SubclassProblem, contract) is { } problem)
+            if (value.GetType() != declared
+                && SubclassProblem(value, added.GetOrAdd(value.GetType(), FieldsAddedBy, contract), contract) is { } problem)
             {
                 throw new JsonException(problem);
             }
         };
     }
 
-    /// <summary>A proxy stands for its base class. An abstract type that shows all data loses nothing, and reading it fails.</summary>
-    private static string? SubclassProblem(Type actual, JsonTypeInfo declared)
-    {
-        var lost = TypeFields.Data(actual)
+    private static FieldInfo[] FieldsAddedBy(Type actual, JsonTypeInfo declared) =>
+    [
+        .. TypeFields.Data(actual)
             .Where(field => !TypeFields.IsOpen(field) && !field.DeclaringType!.IsAssignableFrom(declared.Type))
-            .Select(field => TypeFields.NameOf(field).TrimStart('_'))
-            .Except(declared.Properties.Select(TypeFields.NameOf), StringComparer.OrdinalIgnoreCase).ToList();
+            .ExceptBy(declared.Properties.Select(TypeFields.NameOf), BareNameOf, StringComparer.OrdinalIgnoreCase),
+    ];
+
+    private static string BareNameOf(FieldInfo field) => TypeFields.NameOf(field).TrimStart('_');
+
+    /// <summary>A proxy stands for its base class. An abstract type that shows all data loses nothing, and reading it fails.</summary>
+    private static string? SubclassProblem(object value, FieldInfo[] added, JsonTypeInfo declared)
+    {
+        var actual = value.GetType();
+        var lost = added.Where(field => !IsIgnored(field)).Select(BareNameOf).ToList();
         var members = lost.Count == 0 ? "" : $", without {string.Join(", ", lost)}";
         return actual.Assembly.IsDynamic || (declared.Type.IsAbstract && lost.Count == 0)
             ? null
             : $"a {actual.Name} would be kept only as a {declared.Type.Name}{members}; add [JsonDerivedType]";
+
+        bool IsIgnored(FieldInfo field) => TypeFields.IgnoredGettersBeside(field).Any()
+            && (GetterResults.IsUnset(field, value) || GetterResults.IsShownByIgnored(field, value, field.GetValue(value)));
     }
 
     private static bool IsStack(Type? type) => type is not null

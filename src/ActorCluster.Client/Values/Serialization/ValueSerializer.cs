@@ -196,7 +196,7 @@ internal sealed class ValueSerializer
     private void Verify(object value, Type type, Bytes json, bool mustBeReadable)
     {
         var (contract, isPlainValue, isPlainState) = Examined(type);
-        var isPlain = mustBeReadable ? isPlainState : isPlainValue;
+        var isPlain = (mustBeReadable ? isPlainState : isPlainValue) && RecordConstructors.Keep(value, contract);
 
         // The writer replaces half of a surrogate pair with this escape.
         if ((!isPlain || json.Span.IndexOf(@"\uFFFD"u8) >= 0) && new RoundTrip(this, mustBeReadable).Of(value, contract, json) is { } loss)

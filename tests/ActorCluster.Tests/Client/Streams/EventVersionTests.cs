@@ -15,6 +15,7 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     [InlineData(typeof(Forwarding), """{"amount": 5}""", "$.Value")]
     [InlineData(typeof(Forwarding), """{"sum": 5}""", "$.Value")]
     [InlineData(typeof(Renamed), """{"amount": "5.50"}""", "$.Value")]
+    [InlineData(typeof(Forwarding<decimal>), """{"amount": 5}""", "$.Value")]
     [InlineData(typeof(ZeroByDefault), """{"amount": 5}""", "$.Value")]
     [InlineData(typeof(Optional), """{"amount": 5, "charge": 1}""", "$.Fee")]
     [InlineData(typeof(Nested), """{"lines": [{"value": 1}, {"amount": 5}]}""", "$.Lines[1].Value")]
@@ -35,6 +36,8 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     [InlineData(typeof(Settable), """{"value": 5, "owner": "ann", "by": "bob"}""")]
     [InlineData(typeof(Renamed), """{"value": 5, "by": "ann"}""")]
     [InlineData(typeof(Forwarding), """{"value": 5, "amount": 5, "net": 5}""")]
+    [InlineData(typeof(Forwarding), """{"value": 0, "amount": 0, "net": 0}""")]
+    [InlineData(typeof(Forwarding), """{"value": 5, "net": 4}""")]
     [InlineData(typeof(Aliased), """{"amount": 5}""")]
     [InlineData(typeof(CardMeans), """{"kind": "card"}""")]
     public void Added_and_removed_members_are_no_error(Type type, string json) =>
@@ -136,6 +139,11 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
         public decimal Sum => Value;
 
         public decimal Net => Value - Fee;
+    }
+
+    private sealed record Forwarding<T>(T Value)
+    {
+        public T Amount => Value;
     }
 
     private sealed record ZeroByDefault(decimal Value = 0);

@@ -55,6 +55,16 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
     }
 
     [Fact]
+    public async Task A_general_method_that_may_be_a_dispatcher_is_neither_called_nor_skipped()
+    {
+        await AppendAsync(new CashIn(100));
+        Assert.Equal(100, (await LoadAsync<Raising>()).State.Balance);
+        await Cluster.Streams.AppendAsync(Topic, "k", 1, [new CashOut(30)]);
+        await AssertInvalidAsync("give it a StreamEvent parameter", LoadAsync<Raising>);
+        Assert.Equal(70, (await LoadAsync<RaisingWithMetadata>()).State.Balance);
+    }
+
+    [Fact]
     public async Task Two_classes_with_one_name_are_refused()
     {
         const string problem = "two classes for events of type 'Charged'";
@@ -192,6 +202,30 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
         public decimal Balance { get; set; }
 
         public void Apply(object data) => Apply((dynamic)data);
+
+        public void Apply(CashIn data) => Balance += data.Amount;
+    }
+
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class Raising
+    {
+        public decimal Balance { get; set; }
+
+        public void Raise(object data) => Apply((dynamic)data);
+
+        public void Apply(IMovement data) => Balance += data.Change;
+
+        public void Apply(CashIn data) => Balance += data.Amount;
+    }
+
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class RaisingWithMetadata
+    {
+        public decimal Balance { get; set; }
+
+        public void Raise(object data) => Apply((dynamic)data);
+
+        public void Apply(IMovement data, StreamEvent stored) => Balance += data.Change;
 
         public void Apply(CashIn data) => Balance += data.Amount;
     }

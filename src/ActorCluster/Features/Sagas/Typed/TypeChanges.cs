@@ -66,7 +66,8 @@ internal sealed class TypeChanges(TypeShape state, IReadOnlyDictionary<string, T
             // A member without a getter has [JsonIgnore], which says that its value is dropped on purpose.
             var wereRead = TypeShape.ReadPathsOf(shape);
             var unread = values.Where(value => !value.IsNull && value.Member is null or { Get: not null })
-                .Where(value => value.Member is null or { IsExtensionData: true } || !TypeFields.IsRead(value.Member));
+                .Where(value => value.Member is null or { IsExtensionData: true } || !TypeFields.IsRead(value.Member))
+                .Where(value => value.Member is null || !ComputedMembers.MayShowHiddenData(value.Member));
             lost = unread.Select(value => value.Path).Concat(defaults.Where(path => !now.Has(path))).Where(wereRead.Contains)
                 .Concat(lost.Where(path => !shape.TryGetProperty(path, out _)));
             known = wereRead;
