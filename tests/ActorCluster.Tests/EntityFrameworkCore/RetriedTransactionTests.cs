@@ -42,6 +42,27 @@ public sealed class RetriedTransactionTests(SharedNode node) : DatabaseTest(node
         Assert.Equal([2], await SentAsync());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Synchronous_retries_are_recognized_in_one_unit_of_work_after_another(bool sharesStrategy)
+    {
+        await using var db = await OpenAsync(failures: 0);
+        var shared = db.Database.CreateExecutionStrategy();
+        var attempt = 0;
+        foreach (var failures in new[] { 2, 1, 1, 0 })
+        {
+            _saves.Failures = failures;
+            (sharesStrategy ? shared : db.Database.CreateExecutionStrategy()).Execute(() =>
+            {
+                _app.Outbox.Publish(db, Topic, Placed(++attempt));
+                db.SaveChanges();
+            });
+        }
+
+        Assert.Equal([3, 5, 7, 8], await SentAsync());
+    }
+
     [Fact]
     public async Task Events_from_before_the_transaction_and_events_that_are_not_added_again_are_kept()
     {
