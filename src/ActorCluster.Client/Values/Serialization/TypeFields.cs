@@ -14,7 +14,9 @@ internal sealed record MemberRole(bool HoldsData, FieldInfo? Behind = null);
 /// <summary>Relates the fields in which a type keeps its data to the members that JSON shows.</summary>
 internal static class TypeFields
 {
+#pragma warning disable RS0030 // The application's own classes keep data and Apply methods in private members.
     public const BindingFlags Declared = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+#pragma warning restore RS0030
 
     private static readonly ConcurrentDictionary<Type, FieldInfo[]> s_data = new();
     private static readonly ConditionalWeakTable<JsonTypeInfo, FieldInfo[]> s_hidden = [];

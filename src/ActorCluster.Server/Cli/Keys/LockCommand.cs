@@ -126,7 +126,9 @@ internal static class LockCommand
     private static Process Start(ProcessStartInfo start)
     {
         // .NET ignores SIGPIPE, and a program would inherit that: 'yes | head' in it would go wrong. A handler is not inherited.
+#pragma warning disable RS0030 // A public function of libc serves as a signal handler. Nothing is patched.
         if (!OperatingSystem.IsWindows() && NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "getpid", out var harmless))
+#pragma warning restore RS0030
         {
             _ = Handle(SigPipe, harmless);
         }

@@ -23,7 +23,9 @@ internal sealed class LimitedDotNetty : Transport, IAssociationEventListener
     public LimitedDotNetty(ActorSystem system, Config config)
     {
         const BindingFlags flags = BindingFlags.Public | BindingFlags.Instance | BindingFlags.DoNotWrapExceptions;
+#pragma warning disable RS0030 // Akka.NET publishes this name as its transport-class setting. Without the class, the start fails.
         _inner = (Transport)Activator.CreateInstance(Type.GetType(InnerClass, throwOnError: true)!, flags, null, [system, config], null)!;
+#pragma warning restore RS0030
         System = system;
         Config = config;
         SchemeIdentifier = _inner.SchemeIdentifier;

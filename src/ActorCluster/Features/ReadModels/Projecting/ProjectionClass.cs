@@ -32,8 +32,10 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
     /// <summary>Checks that a class on keys or sagas overrides Retract. An empty override says that its rows are meant to stay.</summary>
     public ProjectionClass CheckedAs(Type type)
     {
+#pragma warning disable RS0030 // Retract is our own protected method.
         var lacksRetract = Source.Kind != SourceKind.Topic && !type.GetMethods(BindingFlags.Instance | BindingFlags.NonPublic)
             .Any(method => method.Name == "Retract" && !IsOurs(method) && IsOurs(method.GetBaseDefinition()));
+#pragma warning restore RS0030
         var warning = $"read model {Name} keeps the rows of deleted and changed {(Source.Kind == SourceKind.Keys ? "keys" : "sagas")}, "
             + $"because {type.Name} does not override Retract; override it, with an empty body if the rows are meant to stay";
         return lacksRetract ? this with { Warning = warning } : this;
