@@ -1,15 +1,21 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core;
 
 /// <summary>One change that a command makes to the replicated state. Each feature defines its own operations.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Operation;
 
 /// <summary>The result of an operation.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record OperationResult;
 
 /// <summary>A read-only request to the replicated state.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Query;
 
 /// <summary>The result of a query.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record QueryResult;
 
 /// <summary>
@@ -18,9 +24,11 @@ public abstract record QueryResult;
 /// </summary>
 /// <param name="Reason">The kind of rule that the request breaks.</param>
 /// <param name="Message">What happened, where, and what to do.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Rejection(RejectionReason Reason, string Message);
 
 /// <summary>Why the state machine rejects an operation or a query.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RejectionReason
 {
     /// <summary>The request is malformed; a retry does not help.</summary>

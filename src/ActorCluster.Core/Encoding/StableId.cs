@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core;
@@ -6,6 +7,7 @@ namespace ActorCluster.Core;
 /// Derives IDs from names with 64-bit FNV-1a, so that they are the same on every machine and in every version. An ID is never 0, which
 /// etcd's clients treat as "none".
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StableId
 {
     private const ulong Offset = 14695981039346656037;

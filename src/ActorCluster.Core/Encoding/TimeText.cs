@@ -1,9 +1,11 @@
+using System.ComponentModel;
 using System.Globalization;
 using System.Text.RegularExpressions;
 
 namespace ActorCluster.Core;
 
 /// <summary>Parses dates and times in the forms that people and programs write.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static partial class TimeText
 {
     /// <summary>

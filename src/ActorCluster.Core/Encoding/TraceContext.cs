@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Diagnostics;
 
 namespace ActorCluster.Core;
 
 /// <summary>A position in a distributed trace, as given by the W3C Trace Context headers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TraceContext
 {
     /// <summary>The maximum length of <c>tracestate</c>, in characters. A longer value is dropped.</summary>

@@ -5,6 +5,7 @@ namespace ActorCluster.Core.Histories;
 
 /// <summary>A point on the monotonic clock that all recorded operations share.</summary>
 /// <param name="Nanoseconds">Since whenever that clock began.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Moment(long Nanoseconds) : IComparable<Moment>
 {
     public int CompareTo(Moment other) => Nanoseconds.CompareTo(other.Nanoseconds);
@@ -16,6 +17,7 @@ public readonly record struct Moment(long Nanoseconds) : IComparable<Moment>
 }
 
 /// <summary>What a client asked for.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OperationKind
 {
     Get,
@@ -27,6 +29,7 @@ public enum OperationKind
 }
 
 /// <summary>What the client learnt of it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum OperationOutcome
 {
     /// <summary>It was answered.</summary>
@@ -57,6 +60,7 @@ public enum ReadLevel
 /// <param name="Start">Before the request went out.</param>
 /// <param name="End">After the answer was there.</param>
 /// <param name="Outcome">What the client learnt.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecordedOperation(
     int Number, string Client, OperationKind Kind, string Key, Moment Start, Moment End, OperationOutcome Outcome)
 {

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>A Raft term (§5.1). Terms count from 1; 0 precedes the first term.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Term(long Value) : IComparable<Term>
 {
     public static readonly Term Zero = new(0);
@@ -18,6 +21,7 @@ public readonly record struct Term(long Value) : IComparable<Term>
 }
 
 /// <summary>A position in the log. The first entry is at 1; 0 is the position before it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static readonly LogIndex Zero = new(0);
@@ -41,6 +45,7 @@ public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 /// Identifies an entry: two entries with the same term and index are the same entry (log matching, §5.3).
 /// Ordered as §5.4.1 compares logs: by term, then by index.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct EntryId(Term Term, LogIndex Index) : IComparable<EntryId>
 {
     public static readonly EntryId Zero = new(Term.Zero, LogIndex.Zero);

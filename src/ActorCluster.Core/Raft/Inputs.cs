@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>An event that a role handles in one step.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Input
 {
     private Input()

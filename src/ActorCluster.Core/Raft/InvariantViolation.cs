@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -19,6 +21,7 @@ namespace ActorCluster.Core.Raft;
 /// <item>A snapshot covers only committed entries, and a member compacts only entries that one of its snapshots covers (§7).</item>
 /// </list>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantViolation(int rule, string what, string state) : Exception($"rule {rule} is broken: {what}. State: {state}")
 {
     /// <summary>The rule's number in the list above.</summary>

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
 /// The binary encoding of Raft messages: a number for the kind, the term, and then the message's own fields in order. A later version adds
 /// its new fields at the end of a message. An earlier version does not read them, and a field that is missing gets its default value.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MessageCoding
 {
     private enum Kind : byte

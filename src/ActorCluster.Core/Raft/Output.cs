@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -20,6 +22,7 @@ namespace ActorCluster.Core.Raft;
 /// The target of this leader's leadership transfer; the leader takes no proposals during the transfer. If this becomes null again while the
 /// member still leads, the leader has abandoned the transfer.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Output(
     Role Next,
     IReadOnlyList<JournalEvent> Persist,
@@ -71,10 +74,12 @@ public sealed record Output(
 /// The reads may be answered once this index is applied. Null if they cannot be confirmed now; request them again.
 /// </param>
 /// <param name="Proof">How the index was confirmed; null if there is no index.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadDecision(long ReadId, LogIndex? Index, ReadProof? Proof = null);
 
 /// <summary>The evidence that a read is linearizable.</summary>
 /// <param name="Leader">The leader that gave the read index.</param>
 /// <param name="Term">The leader's term at that time.</param>
 /// <param name="FromLease">True if the leader relied on its lease; false if a quorum confirmed its leadership.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReadProof(NodeId Leader, Term Term, bool FromLease);

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>The entry point to the Raft rules.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Raft
 {
     /// <summary>Creates a member's first role after a start or restart: a follower that knows no leader.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>Timeouts and limits of the Raft rules. Time is counted in ticks; the shell sets the length of a tick.</summary>
@@ -28,6 +30,7 @@ namespace ActorCluster.Core.Raft;
 /// if that is more.
 /// </param>
 /// <param name="Compaction">The options for log compaction.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RaftOptions(
     int MinElectionTimeoutTicks,
     int MaxElectionTimeoutTicks,
@@ -136,4 +139,5 @@ public sealed record RaftOptions(
 /// one snapshot after another and never catch up.
 /// </param>
 /// <param name="MaxChunkBytes">The size limit of one snapshot chunk sent to a member.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompactionOptions(int TailEntries, long TailBytes, long HeldBytes, int MaxChunkBytes);

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Formats;
 
 namespace ActorCluster.Core.Machine;
@@ -7,6 +8,7 @@ namespace ActorCluster.Core.Machine;
 /// Repeating the operation changes nothing.
 /// </summary>
 /// <param name="Format">The format's number.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AgreeOnFormat(int Format) : Operation
 {
     /// <summary>The first format that is recorded. Its rules compare repeated events, and let retention wait for read models.</summary>
@@ -14,6 +16,7 @@ public sealed record AgreeOnFormat(int Format) : Operation
 }
 
 /// <summary>The result of <see cref="AgreeOnFormat"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FormatAgreed : OperationResult;
 
 /// <summary>Writes the agreed format into a snapshot. A release that lacks the format's rules refuses this block.</summary>

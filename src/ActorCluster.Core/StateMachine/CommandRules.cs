@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
@@ -11,6 +12,7 @@ namespace ActorCluster.Core.Machine;
 /// Rules for combining operations in one command. Each operation is checked against the state before the command, so no operation may
 /// depend on another's outcome.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandRules
 {
     /// <summary>Returns why the operations cannot form one command, or null if they can.</summary>

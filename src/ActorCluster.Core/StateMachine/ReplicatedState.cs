@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
@@ -19,6 +20,7 @@ namespace ActorCluster.Core.Machine;
 /// <item>A command makes at most one revision.</item>
 /// </list>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class ReplicatedState
 {
     /// <summary>Far more than an alarm's size, because each change copies the list.</summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Raft;
 using static ActorCluster.Core.Machine.StateFormat;
@@ -9,6 +10,7 @@ namespace ActorCluster.Core.Machine;
 /// The first block of a serialized state. No other block names the members, so replacing this block turns the state into that of another
 /// cluster.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateBeginning
 {
     private readonly StateHead _head;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine;
@@ -6,6 +7,7 @@ namespace ActorCluster.Core.Machine;
 /// A query for the whole state as of the first call. Each call returns one piece, and entries are applied between calls. The caller must
 /// repeat the query until the stream ends, or once more after setting <see cref="IsGivenUp"/>.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StateCopy : Query
 {
     private const int PieceBytes = 256 << 10;
@@ -52,4 +54,5 @@ public sealed record StateCopy : Query
 }
 
 /// <param name="Blocks">The next bytes of the stream; empty at its end.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StatePiece(IReadOnlyList<ReadOnlyMemory<byte>> Blocks) : QueryResult;

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
@@ -8,6 +9,7 @@ namespace ActorCluster.Core.Machine;
 /// Counts that any thread may read while entries are applied to a <see cref="ReplicatedState"/>. Each number is correct on its own, but two
 /// numbers may come from different moments.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateCounts
 {
     private readonly EventStore _events;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using ActorCluster.Core.Raft;
 using static ActorCluster.Core.Machine.StateFormat;
 
@@ -9,6 +10,7 @@ namespace ActorCluster.Core.Machine;
 /// the blocks. Always dispose the cursor, even if the snapshot is abandoned: until then the state keeps data that it would otherwise
 /// discard.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateCursor : IDisposable
 {
     private readonly RecordWriter _block = new();

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
@@ -18,6 +19,7 @@ namespace ActorCluster.Core.Machine;
 /// </code>
 /// The loaded state may point into the buffers that were passed in.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateLoader
 {
     private readonly IStore _store;

@@ -58,6 +58,7 @@ public sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key
 }
 
 /// <summary>What operations on topics and groups give.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record EventResult : OperationResult
 {
     private protected EventResult()
@@ -66,6 +67,7 @@ public abstract record EventResult : OperationResult
 }
 
 /// <summary>The offsets of the first and the last event; zero for delayed events, and for a branch that was not taken.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Published(Offset First, Offset Last) : EventResult
 {
     /// <summary>How many events were not stored, because their message IDs are known.</summary>
@@ -78,13 +80,16 @@ public sealed record Published(Offset First, Offset Last) : EventResult
 /// <param name="Events">What is handed out; empty where there is nothing, or where the group is busy.</param>
 /// <param name="Position">The last offset the group has acknowledged.</param>
 /// <param name="Busy">Who has them, where it is another member.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Fetched(IReadOnlyList<Event> Events, Offset Position, BusyGroup? Busy) : EventResult;
 
 /// <param name="Member">Has the group's events.</param>
 /// <param name="UntilUnixMs">From then on another member gets them, in milliseconds since 1970 (UTC).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BusyGroup(string Member, long UntilUnixMs);
 
 /// <param name="Position">The last offset the group has acknowledged.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Acknowledged(Offset Position) : EventResult;
 
 /// <summary>Reads a topic.</summary>
@@ -92,6 +97,7 @@ public sealed record Acknowledged(Offset Position) : EventResult;
 /// <param name="From">The first offset wanted; at least 1.</param>
 /// <param name="MaxEvents">At least 1.</param>
 /// <param name="MaxBytes">Of data; the first event comes whatever its size.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EventsQuery(string Topic, Offset From, int MaxEvents, int MaxBytes) : Query
 {
     /// <summary>If retention has removed the first event wanted, the answer begins later. Otherwise the query is refused.</summary>
@@ -103,6 +109,7 @@ public sealed record EventsQuery(string Topic, Offset From, int MaxEvents, int M
 
 /// <param name="Events">In order, from the first one wanted.</param>
 /// <param name="Last">The topic's last offset.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : QueryResult
 {
     /// <summary>The first offset that the topic still has.</summary>
@@ -123,16 +130,20 @@ public sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : Qu
 }
 
 /// <summary>Which topics there are.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicsQuery : Query;
 
 /// <param name="Topics">Ordered by name.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicsResult(IReadOnlyList<TopicInfo> Topics) : QueryResult;
 
 /// <param name="Topic">Its name.</param>
 /// <param name="Last">Its last offset.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicInfo(string Topic, Offset Last);
 
 /// <summary>Where a consumer group stands.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupQuery(string Topic, string Group) : Query
 {
     /// <summary>Asks for <see cref="GroupResult.Exists"/> too. Without it, results equal those that earlier releases gave.</summary>
@@ -142,6 +153,7 @@ public sealed record GroupQuery(string Topic, string Group) : Query
 /// <param name="Position">The last offset it has acknowledged; 0 for a group never heard of.</param>
 /// <param name="Last">The topic's last offset.</param>
 /// <param name="Delivery">What is handed out and not yet acknowledged.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? Delivery) : QueryResult
 {
     /// <summary>False for a group that was never created, or was deleted; null if it was not asked for.</summary>
@@ -156,4 +168,5 @@ public sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? De
 /// <param name="Member">Whose.</param>
 /// <param name="Last">Up to which offset; from the group's position on.</param>
 /// <param name="UntilUnixMs">From then on another member gets them, in milliseconds since 1970 (UTC).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupDelivery(string Member, Offset Last, long UntilUnixMs);

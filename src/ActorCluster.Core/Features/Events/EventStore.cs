@@ -1,10 +1,12 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using ActorCluster.Core.Legacy;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>All topics and all consumer groups.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class EventStore
 {
     /// <summary>The most data, in bytes, that is handed to a group's member at once; one event comes whatever its size.</summary>

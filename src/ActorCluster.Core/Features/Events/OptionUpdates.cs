@@ -1,7 +1,10 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>Properties of <see cref="TopicOptions"/> and <see cref="GroupOptions"/>, by their names; numbered as in the log.</summary>
 [Flags]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ChangedOptions
 {
     None = 0,
@@ -27,9 +30,11 @@ public enum ChangedOptions
 }
 
 /// <summary>Asks for the options of a topic and of one of its groups, as they are stored.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredOptionsQuery(string Topic, string Group = "") : EventQuery;
 
 /// <summary>The result of a <see cref="StoredOptionsQuery"/>. A missing topic has the defaults, and a missing group null.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoredOptions(TopicOptions Topic, GroupOptions? Group) : QueryResult;
 
 /// <summary>Merges partial updates with the stored options when they are applied, so that concurrent updates all take effect.</summary>

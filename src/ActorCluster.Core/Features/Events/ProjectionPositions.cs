@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Events;
@@ -5,6 +6,7 @@ namespace ActorCluster.Core.Events;
 /// <summary>Replaces a member's list of the read models that follow topics.</summary>
 /// <param name="Member">The node's name.</param>
 /// <param name="Positions">Empty if the node has no such read model.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReportProjections(string Member, IReadOnlyList<ProjectedOffset> Positions) : EventOperation;
 
 /// <summary>How far a read model has consumed a topic.</summary>
@@ -12,12 +14,15 @@ public sealed record ReportProjections(string Member, IReadOnlyList<ProjectedOff
 /// <param name="Topic">The topic.</param>
 /// <param name="Through">The read model needs no event up to this offset any more.</param>
 /// <param name="IsShared">Whether all nodes use one set of tables.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ProjectedOffset(string Model, string Topic, long Through, bool IsShared);
 
 /// <summary>Asks for a member's last <see cref="ReportProjections"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReportedProjectionsQuery(string Member) : EventQuery;
 
 /// <summary>The result of a <see cref="ReportedProjectionsQuery"/>; null if the member has never reported.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReportedProjections(IReadOnlyList<ProjectedOffset>? Positions) : QueryResult;
 
 /// <summary>

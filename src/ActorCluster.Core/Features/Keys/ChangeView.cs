@@ -23,6 +23,7 @@ public readonly record struct KeyChange(KeyValue Current, KeyValue? Previous)
 /// <param name="Oldest">A running watch can go on from this revision. Not later than <paramref name="Compacted"/>.</param>
 /// <param name="Compacted">A new watch can begin at this revision.</param>
 /// <param name="Revision">The store's revision.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeView(ReadOnlyMemory<KeyChange> Changes, Revision Oldest, Revision Compacted, Revision Revision)
 {
     /// <summary>The view of an empty store.</summary>
@@ -46,7 +47,9 @@ public sealed record ChangeView(ReadOnlyMemory<KeyChange> Changes, Revision Olde
 }
 
 /// <summary>Asks for the changes that the store keeps.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangesQuery : KvQuery;
 
 /// <summary>The answer to a <see cref="ChangesQuery"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangesQueryResult(ChangeView View) : QueryResult;

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
 /// The watches that have read everything. Each is filed under the prefix that all its keys share, so a change costs one look-up for each
 /// length of a prefix, however many watches there are. A watch leaves with its first change and comes back once it has read all.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class IdleWatches<T>
     where T : WatchCursor
 {

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kv;
@@ -10,6 +11,7 @@ namespace ActorCluster.Core.Kv;
 /// <item>any other end: from the key on, without the end; a prefix "ab" is ["ab", "ac").</item>
 /// </list>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct KeyRange(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte> End)
 {
     private static readonly byte[] FromKeyOn = [0];

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>Operations on keys, as etcd v3 means them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record KvOperation : Operation
 {
     private protected KvOperation()
@@ -15,6 +18,7 @@ public abstract record KvOperation : Operation
 /// <param name="WithPrevious">The result shall hold the version before.</param>
 /// <param name="IgnoreValue">Keeps the key's value; the key must exist.</param>
 /// <param name="IgnoreLease">Keeps the key's lease; the key must exist.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Put(
     ReadOnlyMemory<byte> Key,
     ReadOnlyMemory<byte> Value,
@@ -26,14 +30,17 @@ public sealed record Put(
 /// <summary>Deletes keys. Where none was there, no revision is made.</summary>
 /// <param name="Keys">Which.</param>
 /// <param name="WithPrevious">The result shall hold what was deleted.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteRange(KeyRange Keys, bool WithPrevious = false) : KvOperation;
 
 /// <summary>Forgets what only reads before a revision can see. It makes no revision of its own.</summary>
 /// <param name="Revision">The oldest that can still be read.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Compact(Revision Revision) : KvOperation;
 
 /// <summary>Reads keys; inside a transaction it sees what the transaction wrote before it.</summary>
 /// <param name="Keys">Which.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReadRange(KeyRange Keys) : KvOperation
 {
     /// <summary>At most so many pairs; 0 or less: all.</summary>
@@ -71,6 +78,7 @@ public sealed record ReadRange(KeyRange Keys) : KvOperation
 /// <param name="Compares">All must hold for <paramref name="Success"/>.</param>
 /// <param name="Success">Done where they hold.</param>
 /// <param name="Failure">Done where one does not.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Txn(
     IReadOnlyList<KeyCompare> Compares, IReadOnlyList<KvOperation> Success, IReadOnlyList<KvOperation> Failure) : KvOperation
 {
@@ -93,10 +101,12 @@ internal sealed record SkippedWrite(KvResult Result) : KvOperation;
 /// <param name="Result">How it must stand to what is given.</param>
 /// <param name="Number">Given for all targets but <see cref="CompareTarget.Value"/>.</param>
 /// <param name="Value">Given for <see cref="CompareTarget.Value"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record KeyCompare(
     KeyRange Keys, CompareTarget Target, CompareResult Result, long Number = 0, ReadOnlyMemory<byte> Value = default);
 
 /// <summary>What is compared; numbered as on etcd's wire.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CompareTarget
 {
     Version = 0,
@@ -107,6 +117,7 @@ public enum CompareTarget
 }
 
 /// <summary>How the key's side must stand to the given one; numbered as on etcd's wire.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum CompareResult
 {
     Equal = 0,
@@ -116,6 +127,7 @@ public enum CompareResult
 }
 
 /// <summary>By what a read is sorted; numbered as on etcd's wire.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SortTarget
 {
     Key = 0,
@@ -126,6 +138,7 @@ public enum SortTarget
 }
 
 /// <summary>Which way a read is sorted; numbered as on etcd's wire.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum SortOrder
 {
     /// <summary>Ascending, as any other target than the key needs an order.</summary>

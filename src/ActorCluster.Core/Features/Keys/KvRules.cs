@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
 /// What can be said of operations without looking at the keys. The messages are those of etcd's wire, by which its clients know the
 /// error.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class KvRules
 {
     /// <summary>The default of <see cref="Txn.MaxOperations"/>.</summary>

@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>
 /// When leases run out, by one node's monotonic clock. Every node counts from the moment at which it applied the grant or renewal. That
 /// is after the client asked for it, so no node's deadline is early, and no two clocks are ever compared.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class LeaseDeadlines
 {
     /// <summary>A lease ends so long after its deadline: its client counts from the answer, which comes after the apply.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using System.Text;
 using ActorCluster.Core.Kv;
 
@@ -8,6 +9,7 @@ namespace ActorCluster.Core.Machine;
 /// <see cref="TxnResult"/> that has succeeded unless the command is such a repeat.
 /// </summary>
 /// <param name="Conditions">Compared with the state before the command.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RequireKeys(IReadOnlyList<KeyCompare> Conditions) : Operation
 {
     private const int MaxKeyBytesShown = 200;

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>No longer used, because the store holds all sagas.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface ISagaArchive
 {
     /// <summary>Keeps a record for as long as the result is referenced.</summary>
@@ -8,6 +11,7 @@ public interface ISagaArchive
 }
 
 /// <summary>A record in an <see cref="ISagaArchive"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IArchivedSaga
 {
     /// <summary>The bytes that were added.</summary>

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>
 /// Looks ahead to a saga's end. The event of the end is in the same entry as the last move, so it is written before that move is applied.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SagaEnd
 {
     /// <summary>

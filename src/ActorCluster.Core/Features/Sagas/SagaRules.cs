@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>
@@ -11,6 +13,7 @@ namespace ActorCluster.Core.Sagas;
 /// pay's compensation was put off                 → Compensating at reserve, then Stuck at pay
 /// </code>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class SagaRules
 {
     /// <summary>The answer to a move that <see cref="AdvanceSaga.NeedsTxn"/> if the comparisons do not hold.</summary>
@@ -180,6 +183,7 @@ public static class SagaRules
 }
 
 /// <summary>What a saga needs next.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record NextMove
 {
     private NextMove()

@@ -36,6 +36,7 @@ public enum SagaStatus
 /// <param name="History">What happened, in order.</param>
 /// <param name="StartedUnixMs">When it was started.</param>
 /// <param name="ChangedUnixMs">When it last moved.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SagaState(
     string Id,
     string Definition,
@@ -82,4 +83,5 @@ public sealed record SagaState(
 /// The page on sagas explains "due", "admitted", "waiting", "received", "missed", "canceled", "stopped", "stuck", "overtaken" and "mended".
 /// </param>
 /// <param name="Error">What went wrong, or what could not be kept of an output; empty where nothing did.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SagaHistoryEntry(long AtUnixMs, int Step, int Attempt, bool Compensating, string Outcome, string Error);

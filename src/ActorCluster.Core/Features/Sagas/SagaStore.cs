@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas.Rows;
@@ -6,6 +7,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Sagas;
 
 /// <summary>All sagas, and what one saga's move means for others: its parent hears of its end, and a queued one takes its place.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SagaStore
 {
     private readonly SagaTable _table;

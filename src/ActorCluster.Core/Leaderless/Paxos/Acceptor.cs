@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Paxos;
@@ -7,6 +8,7 @@ namespace ActorCluster.Core.Paxos;
 /// <param name="SendAfterPersist">
 /// To the sender, once this and everything before it is on disk: all of it promises or shows what must be there.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AcceptorOutput(IReadOnlyList<PaxosEvent> Persist, IReadOnlyList<ProposerMessage> SendAfterPersist);
 
 /// <summary>
@@ -19,6 +21,7 @@ public readonly record struct AcceptorOutput(IReadOnlyList<PaxosEvent> Persist, 
 /// <item>An acceptor never goes back to an earlier era.</item>
 /// </list>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Acceptor
 {
     /// <summary>So many names are listed in one message.</summary>

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>What an acceptor asks for in answer to one message.</summary>
 /// <param name="To">The proposer that the replies go to.</param>
 /// <param name="Output">What to write and to send.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct AcceptorAnswer(Voter To, AcceptorOutput Output);
 
 /// <summary>
@@ -12,6 +15,7 @@ public readonly record struct AcceptorAnswer(Voter To, AcceptorOutput Output);
 /// </summary>
 /// <param name="acceptor">Takes the messages.</param>
 /// <param name="patienceTicks">So long a promised ballot keeps others waiting.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class AcceptorTurns(Func<AcceptorMessage, AcceptorOutput> acceptor, int patienceTicks)
 {
     private readonly Dictionary<string, Turn> _turns = new(StringComparer.Ordinal);

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>
@@ -7,6 +9,7 @@ namespace ActorCluster.Core.Paxos;
 /// <param name="Round">Above every round that the proposer has heard of.</param>
 /// <param name="Proposer">The node that proposes.</param>
 /// <param name="Start">Drawn for each start of that node.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Ballot(long Round, NodeId Proposer, ulong Start) : IComparable<Ballot>
 {
     /// <summary>Below every proposal.</summary>

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Paxos;
@@ -6,6 +7,7 @@ namespace ActorCluster.Core.Paxos;
 /// How messages and journal events of registers look in bytes: a number for the kind, then the fields in their order. What a later version
 /// says more stands at the end.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class PaxosCoding
 {
     private enum Kind : byte

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Paxos;
 
 /// <summary>What a register holds.</summary>
@@ -10,6 +12,7 @@ namespace ActorCluster.Core.Paxos;
 /// <param name="Forgotten">
 /// When the register began, deletions up to this ballot had been forgotten: of earlier writes nothing is known. Zero for none.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterState(long Version, ReadOnlyMemory<byte>? Data, IReadOnlyList<Ballot> Writers, Ballot Forgotten)
 {
     /// <summary>So many writers are remembered.</summary>
@@ -32,12 +35,14 @@ public sealed record RegisterState(long Version, ReadOnlyMemory<byte>? Data, IRe
 }
 
 /// <summary>What an acceptor has accepted last for a register.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AcceptedState(Ballot Ballot, RegisterState State);
 
 /// <summary>
 /// What is left of all registers that an acceptor has forgotten: it takes no ballot up to this one for a register that it does not know,
 /// and no forgotten register had a higher version. So a late message cannot bring a deleted register back.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Floor(Ballot Ballot, long Version)
 {
     public static readonly Floor None = new(Ballot.Zero, 0);
@@ -52,10 +57,12 @@ public sealed record Floor(Ballot Ballot, long Version)
 /// <param name="Kind">What for.</param>
 /// <param name="Data">What to write.</param>
 /// <param name="Expected">It is written only if the register has this version, 0: if it does not exist; null: in any case.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterOperation(
     long Id, string Key, RegisterOperationKind Kind, ReadOnlyMemory<byte> Data = default, long? Expected = null);
 
 /// <summary>What a register is asked for.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RegisterOperationKind
 {
     Get,
@@ -67,6 +74,7 @@ public enum RegisterOperationKind
 }
 
 /// <summary>How an operation ended.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RegisterOutcome
 {
     /// <summary>It found what it expected, and has written where it was to write.</summary>
@@ -90,6 +98,7 @@ public enum RegisterOutcome
 /// <param name="Ballot">The proposal that this rests on; zero where nobody has ever written it.</param>
 /// <param name="Accepted">So many voters have accepted that or, of a register that does not exist, have said so…</param>
 /// <param name="Voters">…of so many.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RegisterResult(
     long Id, RegisterOutcome Outcome, RegisterState Found, RegisterState State, Ballot Ballot, int Accepted, int Voters)
 {

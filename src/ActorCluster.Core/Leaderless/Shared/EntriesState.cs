@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 
 namespace ActorCluster.Core.Shared;
 
@@ -11,6 +12,7 @@ namespace ActorCluster.Core.Shared;
 /// For example, a and b both know x. If a removes x while b sets it again, x stays: a has not seen b's new change.
 /// </para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EntriesState : SharedState
 {
     /// <summary>No entries.</summary>

@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace ActorCluster.Core.Raft;
 /// were deleted after a compaction, the fold starts in the middle. It is complete again once it reaches the
 /// <see cref="JournalEvent.Compacted"/> event that allowed the deletion.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PersistedState
 {
     /// <summary>

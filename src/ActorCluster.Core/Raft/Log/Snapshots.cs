@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>Identifies a snapshot by its last included entry. Two snapshots with the same ID hold the same state (§7).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct SnapshotId(EntryId Last)
 {
     public override string ToString() => $"snapshot through {Last}";
@@ -13,6 +16,7 @@ public readonly record struct SnapshotId(EntryId Last)
 /// </param>
 /// <param name="Size">The file's length in bytes; at least one.</param>
 /// <param name="Checksum">CRC-32C of the whole file.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotInfo(SnapshotId Id, Configuration At, long Size, uint Checksum)
 {
     /// <summary>The last included entry.</summary>
@@ -33,6 +37,7 @@ public sealed record SnapshotInfo(SnapshotId Id, Configuration At, long Size, ui
 /// The chunk's offset in the file. It directly follows the previous chunk, unless the shell has skipped some bytes.
 /// </param>
 /// <param name="Data">The bytes.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreChunk(SnapshotInfo Snapshot, long Offset, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Whether this chunk completes the file.</summary>

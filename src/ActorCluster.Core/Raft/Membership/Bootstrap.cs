@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core.Raft;
 
 /// <summary>Creates the first journal events and the ID of a new cluster.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Bootstrap
 {
     /// <summary>

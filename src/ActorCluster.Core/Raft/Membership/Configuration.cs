@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -8,6 +10,7 @@ namespace ActorCluster.Core.Raft;
 /// not, because b and c could form a separate majority of the old voters. Learners receive the whole log but never count toward a quorum.
 /// </para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Configuration
 {
     /// <summary>A leader adds no member beyond this many, voters and learners together.</summary>

@@ -1,6 +1,9 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>A membership change that is requested from the leader (§6).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ConfigurationChange
 {
     private ConfigurationChange()
@@ -48,6 +51,7 @@ public abstract record ConfigurationChange
 }
 
 /// <summary>Why a membership change was refused.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ChangeRefusal
 {
     /// <summary>Another change is still in progress.</summary>
@@ -85,6 +89,7 @@ public enum ChangeRefusal
 }
 
 /// <summary>The result of a membership change.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ChangeOutcome
 {
     /// <summary>The change is committed and complete.</summary>
@@ -107,4 +112,5 @@ public enum ChangeOutcome
 /// <param name="Outcome">How the change ended.</param>
 /// <param name="Refusal">The reason, if the change was refused.</param>
 /// <param name="Text">The reason as a human-readable message, if the change was refused; otherwise empty.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ChangeDecision(long RequestId, ChangeOutcome Outcome, ChangeRefusal? Refusal, string Text);

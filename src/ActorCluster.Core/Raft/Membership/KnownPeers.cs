@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>How to handle a message, based on its sender's identity.</summary>
@@ -34,6 +36,7 @@ internal enum IdentityVerdict
 /// counted entries that the copy lacks, and must still be in the same term.
 /// </para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class KnownPeers
 {
     /// <summary>

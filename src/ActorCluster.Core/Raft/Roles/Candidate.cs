@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -19,6 +21,7 @@ namespace ActorCluster.Core.Raft;
 /// that part and elect this member, which after a crash would lead without those entries.
 /// </para>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Candidate : Role
 {
     private readonly HashSet<NodeId> _votes;

@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
 /// The role that replicates the leader's log, votes, and starts an election when its election timeout expires (§5.2, §5.3).
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Follower : Role
 {
     private readonly List<(long ReadId, int Deadline, Instant AskedAt)> _reads = [];

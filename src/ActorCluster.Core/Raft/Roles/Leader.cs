@@ -1,3 +1,5 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
@@ -5,6 +7,7 @@ namespace ActorCluster.Core.Raft;
 /// writes to its own disk in parallel with the followers. Its copy counts like any other member's: only after the journal confirms the
 /// write.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed partial class Leader : Role
 {
     private readonly ReadIndexQueue _reads;

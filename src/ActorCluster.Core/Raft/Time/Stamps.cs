@@ -1,9 +1,12 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>
 /// A time on one member's own clock, in ticks since its rules started. Instants from different members, or from different starts of one
 /// member, cannot be compared.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Instant(long Ticks) : IComparable<Instant>
 {
     /// <summary>Earlier than every other instant; marks an event that has not happened yet.</summary>
@@ -26,6 +29,7 @@ public readonly record struct Instant(long Ticks) : IComparable<Instant>
 /// The sender's time in a message; other members only echo it. The upper bits are chosen at random at every start of the rules, so that a
 /// stamp from an earlier start is not mistaken for a current one. Zero means no stamp.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Stamp(long Value)
 {
     internal const int TickBits = 31;
@@ -48,12 +52,14 @@ public readonly record struct Stamp(long Value)
 /// <param name="AgeTicks">
 /// The time from a quorum's last confirmation of the leader until this request was sent, on the leader's clock.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RequestStamps(Stamp SentAt, int LeaseTicks, Stamp Echo, long AgeTicks);
 
 /// <summary>The timing fields of a member's replies.</summary>
 /// <param name="Request">The request's stamp, echoed.</param>
 /// <param name="SentAt">When the reply was sent, on the responder's clock.</param>
 /// <param name="Promises">Whether the responder gives the promise that the request asked for.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplyStamps(Stamp Request, Stamp SentAt, bool Promises);
 
 /// <summary>
@@ -65,6 +71,7 @@ public readonly record struct ReplyStamps(Stamp Request, Stamp SentAt, bool Prom
 /// <param name="Since">
 /// Identifies the period in which that clock is trusted. Once a new period starts, the age of this bound can no longer be computed.
 /// </param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Freshness(LogIndex Index, Instant At, Stamp Since)
 {
     /// <summary>

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.ComponentModel;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Kv.Portable;
 using static ActorCluster.Core.Machine.StateFormat;
@@ -9,6 +10,7 @@ namespace ActorCluster.Core.Machine.Restoring;
 /// Raises the revision of a serialized state and compacts its keys there. Live keys keep their revisions and versions. The state is
 /// rewritten block by block, because its events may not fit into memory.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RevisionBump
 {
     /// <summary>The highest revision at which a cluster may begin. It leaves room for every later write.</summary>

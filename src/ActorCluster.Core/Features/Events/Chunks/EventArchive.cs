@@ -1,8 +1,11 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>
 /// Decides which chunks go to disk, and caches those that were read. It is local to a node: no answer depends on where a chunk is.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EventArchive
 {
     internal const long SmallestChunkBytes = SmallestFileBytes / 256;

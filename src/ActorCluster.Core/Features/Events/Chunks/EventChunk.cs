@@ -1,9 +1,11 @@
 using System.Collections.ObjectModel;
+using System.ComponentModel;
 using System.Text;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>A file of chunks that never changes. The rules only read it: its content is a function of the log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IEventFile
 {
     /// <summary>In bytes.</summary>
@@ -29,6 +31,7 @@ internal interface IBatchFile : IEventFile
 }
 
 /// <summary>Where a chunk is on disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ChunkPlace(IEventFile File, long Position, int Length)
 {
     /// <summary>Set if the file is a segment of the journal, which has no checksum for a part of an entry.</summary>
@@ -46,6 +49,7 @@ public readonly record struct ChunkPlace(IEventFile File, long Position, int Len
 /// event := at type key data parts [message-id traceparent tracestate count (name value)…] [expires-after] [erased-bytes] [form]
 /// </code>
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class EventChunk
 {
     /// <summary>A chunk ends after so many bytes; with ordinary events it stays off the large object heap.</summary>

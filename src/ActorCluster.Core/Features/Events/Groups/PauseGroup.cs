@@ -1,8 +1,10 @@
+using System.ComponentModel;
 using ActorCluster.Core.Formats;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>Stops or resumes the deliveries of a group. Its members can still settle the events that they hold.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PauseGroup(string Topic, string Group, bool IsPaused) : GroupChange(Topic, Group), IHandCoded
 {
     int IHandCoded.Kind => LogKind.PauseGroup;

@@ -1,8 +1,10 @@
 using System.Buffers.Text;
+using System.ComponentModel;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>What can be said of a <see cref="TopicChange"/> without looking at the topic.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class TopicChangeRules
 {
     private const long DayMs = EventRules.MaxRedeliverAfterMs;

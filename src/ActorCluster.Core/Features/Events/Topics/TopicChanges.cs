@@ -1,9 +1,13 @@
+using System.ComponentModel;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>An operation on one topic, other than publishing and the exclusive fetch.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TopicChange(string Topic) : EventOperation;
 
 /// <summary>Creates a topic, or replaces its options.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigureTopic(string Topic, TopicOptions Options) : TopicChange(Topic)
 {
     /// <summary>Changes only these options, and keeps the others; null: all.</summary>
@@ -11,12 +15,15 @@ public sealed record ConfigureTopic(string Topic, TopicOptions Options) : TopicC
 }
 
 /// <summary>Removes a topic's events, groups and options. Its offsets are never used again.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteTopic(string Topic) : TopicChange(Topic);
 
 /// <summary>Does what the clock has made due: removes old events, takes back overdue ones, dismisses silent members.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MaintainTopic(string Topic) : TopicChange(Topic);
 
 /// <summary>An operation on one consumer group.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record GroupChange(string Topic, string Group) : TopicChange(Topic)
 {
     /// <summary>The rule of a change that affects only the group, and whose result is the group's position.</summary>
@@ -26,6 +33,7 @@ public abstract record GroupChange(string Topic, string Group) : TopicChange(Top
 }
 
 /// <summary>Creates a group at <paramref name="From"/>, or replaces its options and leaves it where it is.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigureGroup(string Topic, string Group, GroupOptions Options, StartAt From = default) : GroupChange(Topic, Group)
 {
     /// <summary>Changes only these options, and keeps the others; null: all.</summary>
@@ -33,12 +41,15 @@ public sealed record ConfigureGroup(string Topic, string Group, GroupOptions Opt
 }
 
 /// <summary>Forgets a group.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeleteGroup(string Topic, string Group) : GroupChange(Topic, Group);
 
 /// <summary>Moves a group, forwards or back, and fences all its members.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SeekGroup(string Topic, string Group, StartAt To) : GroupChange(Topic, Group);
 
 /// <summary>Hands a member the next events of its keys. A member joins by asking.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReceiveEvents(string Topic, string Group, string Member, int MaxEvents) : GroupChange(Topic, Group)
 {
     /// <summary>How long the member may hold them; 0: as the group says.</summary>
@@ -70,6 +81,7 @@ public sealed record ReceiveEvents(string Topic, string Group, string Member, in
 }
 
 /// <summary>Says what became of events that a member holds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SettleEvents(
     string Topic, string Group, string Member, long Generation, Settlement Outcome, IReadOnlyList<long> Offsets)
     : GroupChange(Topic, Group)
@@ -91,6 +103,7 @@ public sealed record SettleEvents(
 }
 
 /// <summary>What became of an event; numbered as in the log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum Settlement
 {
     /// <summary>It is done.</summary>
@@ -110,17 +123,20 @@ public enum Settlement
 }
 
 /// <summary>A member gives up its keys and events. It changes nothing if the member has another generation; 0 matches any.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaveGroup(string Topic, string Group, string Member, long Generation = 0) : GroupChange(Topic, Group)
 {
     internal override void ApplyTo(ConsumerGroup group, long nowUnixMs) => group.Leave(this);
 }
 
 /// <summary>Hands dead letters to their group again, or discards them. Without offsets it means all.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RedriveGroup(string Topic, string Group, IReadOnlyList<long> Offsets, bool Discard = false)
     : GroupChange(Topic, Group);
 
 /// <summary>The result of a <see cref="TopicChange"/>.</summary>
 /// <param name="Position">The group's position afterwards; zero where there is no group.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicChanged(Offset Position = default) : EventResult
 {
     /// <summary>Whether the topic or group was created.</summary>
@@ -140,7 +156,9 @@ public sealed record TopicChanged(Offset Position = default) : EventResult
 /// <param name="Generation">The generation in which the member joined; it settles events with it.</param>
 /// <param name="Events">Those of one key are in order.</param>
 /// <param name="RedeliverAfterMs">How long it may hold them.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Received(long Generation, IReadOnlyList<DeliveredEvent> Events, long RedeliverAfterMs) : EventResult;
 
 /// <summary>An event, and how often the group was handed it, from 1.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DeliveredEvent(Event Event, int Delivery);

@@ -1,11 +1,14 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 
 namespace ActorCluster.Core.Events;
 
 /// <summary>Questions that <see cref="EventStore.Ask(EventQuery)"/> answers.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record EventQuery : Query;
 
 /// <summary>Asks for <see cref="TopicStatuses"/>: of one topic, which must exist, or of all.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicStatusQuery(string? Topic = null) : EventQuery
 {
     /// <summary>Of all: only those whose names begin with this.</summary>
@@ -19,6 +22,7 @@ public sealed record TopicStatusQuery(string? Topic = null) : EventQuery
 }
 
 /// <summary>Topics, ordered by name.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicStatuses(IReadOnlyList<TopicStatus> Topics) : QueryResult;
 
 /// <summary>What a topic holds.</summary>
@@ -28,6 +32,7 @@ public sealed record TopicStatuses(IReadOnlyList<TopicStatus> Topics) : QueryRes
 /// <param name="Bytes">Of its events' data, types, keys, IDs and headers.</param>
 /// <param name="Groups">The names of its groups.</param>
 /// <param name="Options">What it keeps.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicStatus(
     string Topic, long FirstOffset, long LastOffset, long Bytes, IReadOnlyList<string> Groups, TopicOptions Options)
 {
@@ -46,6 +51,7 @@ public sealed record TopicStatus(
 }
 
 /// <summary>Asks for <see cref="GroupStatuses"/>: of the group with this name, if there is one, or of all of a topic.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupStatusQuery(string Topic, string? Group = null) : EventQuery
 {
     /// <summary>Of all: only those whose names begin with this.</summary>
@@ -59,6 +65,7 @@ public sealed record GroupStatusQuery(string Topic, string? Group = null) : Even
 }
 
 /// <summary>Groups, ordered by name, and their topic's last offset.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupStatuses(IReadOnlyList<GroupStatus> Groups, Offset Last) : QueryResult;
 
 /// <summary>Where a consumer group stands.</summary>
@@ -70,6 +77,7 @@ public sealed record GroupStatuses(IReadOnlyList<GroupStatus> Groups, Offset Las
 /// <param name="Members">Ordered by name.</param>
 /// <param name="Delivery">What keeps an exclusive fetch waiting.</param>
 /// <param name="Options">With the name of the dead-letter topic, and without the web hook's secret.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupStatus(
     string Group, long Position, long Lag, int DeadLetters, long Missed, IReadOnlyList<GroupMemberStatus> Members,
     GroupDelivery? Delivery, GroupOptions Options)
@@ -95,22 +103,28 @@ public sealed record GroupStatus(
 /// <param name="Failures">How many attempts have failed.</param>
 /// <param name="Reason">Why the last one has.</param>
 /// <param name="RetryAt">When its pause ends; null if it is held, ready, or a dead letter that blocks its key.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FailingEvent(long Offset, int Failures, string Reason, DateTimeOffset? RetryAt);
 
 /// <summary>A member, the generation in which it joined, and how many events it holds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupMemberStatus(string Member, long Generation, int Held);
 
 /// <summary>Asks for the offset that a start stands for now.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetQuery(string Topic, StartAt Start) : EventQuery;
 
 /// <summary>The answer to an <see cref="OffsetQuery"/>, with the first offset that the topic still has.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OffsetResult(Offset Offset, Offset First) : QueryResult;
 
 /// <summary>Asks when a member's next <see cref="ReceiveEvents"/> is worth an entry of the log.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReceiveDueQuery(string Topic, string Group, string Member) : EventQuery;
 
 /// <param name="AtUnixMs">0: at once; <see cref="long.MaxValue"/>: not before the topic changes.</param>
 /// <param name="Generation">The member's; 0 if it is none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
 {
     /// <summary>A delivery whose answer is lost would make its events dead letters.</summary>
@@ -139,16 +153,20 @@ public sealed record ReceiveDue(long AtUnixMs, long Generation) : QueryResult
 }
 
 /// <summary>Asks in which deliveries a member holds some events.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HeldDeliveriesQuery(string Topic, string Group, string Member, IReadOnlyList<long> Offsets) : EventQuery;
 
 /// <summary>The <see cref="DeliveredEvent.Delivery"/> for each offset of the query; 0 if the member does not hold it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HeldDeliveries(IReadOnlyList<int> Deliveries) : QueryResult;
 
 /// <summary>Asks what the leader has to do for topics.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicDutiesQuery : EventQuery;
 
 /// <param name="Maintenance">When each topic that waits for the clock needs a <see cref="MaintainTopic"/>.</param>
 /// <param name="Webhooks">The groups whose events are pushed.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Maintenance, IReadOnlyList<WebhookGroup> Webhooks)
     : QueryResult
 {
@@ -166,10 +184,13 @@ public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Ma
 }
 
 /// <summary>A group whose events are pushed, and how long one request may take.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WebhookGroup(string Topic, string Group, Webhook Webhook, long TimeoutMs);
 
 /// <summary>Asks for the web hook of one group.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WebhookQuery(string Topic, string Group) : EventQuery;
 
 /// <summary>The answer to a <see cref="WebhookQuery"/>; null if the group has no web hook, or does not exist.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WebhookResult(WebhookGroup? Group) : QueryResult;
