@@ -5,8 +5,8 @@ using ActorCluster.Settings;
 namespace ActorCluster.Machine;
 
 /// <summary>
-/// Cuts large payloads from pooled arrays that several of them share. A slab is in use as long as any of its payloads, so each log has its
-/// own slabs. Thread-safe.
+/// Cuts large payloads from arrays that several of them share. A slab lives as long as any of its payloads, so each log has its own slabs.
+/// Thread-safe.
 /// </summary>
 internal sealed class PayloadSlabs
 {
@@ -74,7 +74,7 @@ internal sealed class PayloadSlabs
     private static byte[] SlabFor(int size)
     {
         var length = (long)BitOperations.RoundUpToPowerOf2((ulong)size * MinPayloadsPerSlab);
-        return length <= MaxSlabBytes ? SlabPool.OfProcess.Take((int)length) : GC.AllocateUninitializedArray<byte>(size);
+        return GC.AllocateUninitializedArray<byte>(length <= MaxSlabBytes ? (int)length : size);
     }
 
     private bool TryClaim(ArraySegment<byte> payload, int moreBytes)
