@@ -1,5 +1,4 @@
 using ActorCluster.Background;
-using ActorCluster.Replication;
 using Akka.Event;
 
 namespace ActorCluster;
@@ -20,7 +19,6 @@ internal sealed class MonitoringFeature : Feature
         var checkup = replica.Node.Checkup;
         checkup.Run();
         runner.Add(BackgroundTask.Every(Interval, "the node's checkup", TaskRole.Replica, checkup.Run));
-        runner.Add(BackgroundTask.Once("the JIT warm-up", TaskRole.ServingReplica, () => JitWarmup.Play(replica.Settings.Raft.Options)));
 
         // The metrics appear once the node serves, or once its start has taken so long that an operator should know.
         var publishing = BackgroundTask.Once("the publishing of metrics", TaskRole.ServingReplica, replica.Metrics.Publish);
