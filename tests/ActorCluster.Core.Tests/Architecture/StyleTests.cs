@@ -11,8 +11,9 @@ namespace ActorCluster.Core.Tests.Architecture;
 /// </summary>
 public sealed class StyleTests
 {
+    public const string ListFile = "tests/ActorCluster.Core.Tests/Architecture/older-style.txt";
+
     private const int MaxLineLength = 140;
-    private const string ListFile = "tests/ActorCluster.Core.Tests/Architecture/older-style.txt";
 
     private static readonly Lazy<List<(string File, string Rule, int Line)>> Breaches = new(() =>
     [

@@ -1,0 +1,58 @@
+using Microsoft.CodeAnalysis;
+using Microsoft.CodeAnalysis.CSharp;
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace ActorCluster.Core.Tests.Architecture;
+
+/// <summary>Source files with their compiler symbols. They are bound without packages, so a name may have only candidates.</summary>
+internal sealed class BoundSource(params IEnumerable<(string Path, string Code)> files)
+{
+    private const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.IO; "
+        + "global using System.Linq; global using System.Threading; global using System.Threading.Tasks;";
+
+    private static readonly Lazy<BoundSource> AllPackages = new(() => new(
+        from file in Repository.SourcesOf("src")
+        let path = Path.GetRelativePath(Repository.Root, file).Replace('\\', '/')
+        where !path.StartsWith("src/examples/", StringComparison.Ordinal) && !path.Contains("/Polyfills/", StringComparison.Ordinal)
+        select (path, File.ReadAllText(file))));
+
+    private readonly CSharpCompilation _compilation = CSharpCompilation.Create(
+        "product",
+        [.. files.Select(file => CSharpSyntaxTree.ParseText(file.Code, path: file.Path)), CSharpSyntaxTree.ParseText(ImplicitUsings)],
+        [MetadataReference.CreateFromFile(typeof(object).Assembly.Location)]);
+
+    /// <summary>All packages as one project.</summary>
+    public static BoundSource Product => AllPackages.Value;
+
+    /// <summary>The declared types, nested ones and extension blocks included.</summary>
+    public IEnumerable<INamedTypeSymbol> Types => TypesIn(_compilation.Assembly.GlobalNamespace);
+
+    public IEnumerable<ISymbol> Members => Types.SelectMany(type => type.GetMembers()).Where(member => member is not ITypeSymbol);
+
+    public static IEnumerable<string> FilesOf(ISymbol symbol) => symbol.Locations.Select(place => place.SourceTree!.FilePath);
+
+    public static void AssertNone(IEnumerable<string> found, string rule)
+    {
+        var places = string.Join('\n', found.Distinct());
+        Xunit.Assert.True(places.Length == 0, $"{rule}:\n{places}");
+    }
+
+    /// <summary>Finds where these symbols are named. Binding is slow, so only identifiers with their names are bound.</summary>
+    public IEnumerable<(string File, ISymbol Symbol)> UsesOf(IEnumerable<ISymbol> symbols)
+    {
+        var wanted = symbols.ToHashSet(SymbolEqualityComparer.Default);
+        var names = wanted.Select(symbol => symbol.Name).ToHashSet();
+        return from file in _compilation.SyntaxTrees
+               let model = _compilation.GetSemanticModel(file)
+               from name in file.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
+               where names.Contains(name.Identifier.Text)
+               let bound = model.GetSymbolInfo(name)
+               from found in bound.CandidateSymbols.Append(bound.Symbol).OfType<ISymbol>()
+               let symbol = ((found as IMethodSymbol)?.ReducedFrom ?? found).OriginalDefinition
+               where wanted.Contains(symbol)
+               select (file.FilePath, symbol);
+    }
+
+    private static IEnumerable<INamedTypeSymbol> TypesIn(INamespaceOrTypeSymbol container) => container.GetTypeMembers()
+        .Concat(container.GetMembers().OfType<INamespaceOrTypeSymbol>().SelectMany(TypesIn));
+}
