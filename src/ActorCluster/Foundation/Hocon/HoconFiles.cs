@@ -71,8 +71,9 @@ internal sealed class HoconFiles
         {
             return ReadText(path);
         }
-        catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException || (path.Contains('*') && !Path.Exists(path)))
         {
+            // Windows reports a pattern as an invalid name, not as a missing file.
             return null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
