@@ -1,12 +1,13 @@
-using System.Net;
+using System.Threading.Channels;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Hosting;
 using ActorCluster.MultiNode.Tests.Harness;
 using ActorCluster.MultiNode.Tests.Kafka;
-using ActorCluster.Server.Nodes;
+using ActorCluster.Tests.Client;
 using ActorCluster.TestSupport;
 using Confluent.Kafka;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;
@@ -117,9 +118,10 @@ public sealed class SpaceClientsTests : IAsyncLifetime
     [Fact]
     public async Task Calls_from_two_spaces_have_different_ids()
     {
-        var url = $"http://127.0.0.1:{FreePorts.Take(1)[0]}/";
-        using var service = new HttpListener { Prefixes = { url } };
-        service.Start();
+        var calls = Channel.CreateUnbounded<Dictionary<string, string>>();
+        await using var service = await ScriptedNode.StartAsync(HttpProtocols.Http1, async call =>
+            await calls.Writer.WriteAsync(call.Request.Headers.ToDictionary(header => header.Key, header => $"{header.Value}")));
+        var url = $"http://{service.Address}/";
         var definition = Path.Combine(_outside.Folder, "saga.json");
         await File.WriteAllTextAsync(definition, $$"""{"name": "d", "steps": [{"name": "pay", "action": {"url": "{{url}}"} }]}""");
 
@@ -135,9 +137,8 @@ public sealed class SpaceClientsTests : IAsyncLifetime
 
         async Task<string?> NextAsync(string header)
         {
-            var call = await service.GetContextAsync().WaitAsync(ServedNode.Patience);
-            call.Response.Close();
-            return call.Request.Headers[header];
+            var headers = await calls.Reader.ReadAsync().AsTask().WaitAsync(ServedNode.Patience);
+            return headers[header];
         }
     }
 

@@ -4,6 +4,11 @@ using System.IO.Compression;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using System.Web;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Tests.Sagas;
 
@@ -14,20 +19,24 @@ namespace ActorCluster.Tests.Sagas;
 /// </summary>
 internal sealed class TrialService : IDisposable
 {
-    private readonly HttpListener _listener = new();
+    private readonly WebApplication _web;
     private readonly ConcurrentDictionary<string, int> _counts = new();
 
     public TrialService()
     {
-        Url = $"http://127.0.0.1:{FreePort()}";
-        _listener.Prefixes.Add($"{Url}/");
-        _listener.Start();
-        Serving = ServeAsync();
+        var builder = WebApplication.CreateEmptyBuilder(new());
+        builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel =>
+        {
+            kestrel.Listen(IPAddress.Loopback, 0);
+            kestrel.RequestHeaderEncodingSelector = _ => Encoding.UTF8;
+        });
+        _web = builder.Build();
+        _web.Run(AnswerAsync);
+        Task.Run(() => _web.StartAsync()).GetAwaiter().GetResult();
+        Url = _web.Urls.Single();
     }
 
     public string Url { get; }
-
-    public Task Serving { get; }
 
     public ConcurrentQueue<string> Calls { get; } = new();
 
@@ -43,33 +52,19 @@ internal sealed class TrialService : IDisposable
         return ((IPEndPoint)probe.LocalEndpoint).Port;
     }
 
-    public void Dispose() => _listener.Close();
+    public void Dispose() => ((IDisposable)_web).Dispose();
 
-    private async Task ServeAsync()
-    {
-        while (_listener.IsListening)
-        {
-            try
-            {
-                await AnswerAsync(await _listener.GetContextAsync());
-            }
-            catch (Exception cause) when (cause is HttpListenerException or ObjectDisposedException)
-            {
-                // The test is over, or the caller did not wait for its answer.
-            }
-        }
-    }
-
-    private async Task AnswerAsync(HttpListenerContext context)
+    private async Task AnswerAsync(HttpContext context)
     {
         var (request, answer) = (context.Request, context.Response);
-        using var reader = new StreamReader(request.InputStream);
-        Calls.Enqueue($"{request.HttpMethod} {request.Url!.AbsolutePath} {await reader.ReadToEndAsync()}".TrimEnd());
-        Cookies.Enqueue(request.Headers["Cookie"]);
-        var headers = request.Headers.AllKeys.Order(StringComparer.Ordinal).Select(name => $"{name}: {request.Headers[name]}");
-        Headers.Enqueue(Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(string.Join('\n', headers))));
-        var ask = request.QueryString;
-        var count = _counts.AddOrUpdate($"{request.Url.AbsolutePath} {request.Headers["Idempotency-Key"]}", 1, (_, before) => before + 1);
+        using var reader = new StreamReader(request.Body);
+        var path = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget.Split('?')[0];
+        Calls.Enqueue($"{request.Method} {path} {await reader.ReadToEndAsync()}".TrimEnd());
+        Cookies.Enqueue(request.Headers.Cookie);
+        var headers = request.Headers.Keys.Order(StringComparer.Ordinal).Select(name => $"{name}: {request.Headers[name]}");
+        Headers.Enqueue(string.Join('\n', headers));
+        var ask = HttpUtility.ParseQueryString(request.QueryString.ToString());
+        var count = _counts.AddOrUpdate($"{path} {request.Headers["Idempotency-Key"]}", 1, (_, before) => before + 1);
         var isAsAsked = count <= int.Parse(ask["first"] ?? "1000", CultureInfo.InvariantCulture);
         var body = Encoding.Latin1.GetBytes(ask["size"] is { } size ? new string('x', int.Parse(size, CultureInfo.InvariantCulture)) : ask["body"] ?? "{}");
         answer.StatusCode = isAsAsked ? int.Parse(ask["code"] ?? "200", CultureInfo.InvariantCulture)
@@ -94,15 +89,8 @@ internal sealed class TrialService : IDisposable
             body = packed.ToArray();
         }
 
-        answer.ContentLength64 = body.Length + (ask["cut"] is null ? 0 : 1);
-        await answer.OutputStream.WriteAsync(body);
-        if (ask["cut"] is null)
-        {
-            answer.Close();
-        }
-        else
-        {
-            answer.Abort();
-        }
+        // Kestrel closes the connection after a body that is too short.
+        answer.ContentLength = body.Length + (ask["cut"] is null ? 0 : 1);
+        await answer.Body.WriteAsync(body);
     }
 }
