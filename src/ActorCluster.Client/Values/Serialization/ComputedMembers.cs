@@ -41,16 +41,22 @@ internal static class ComputedMembers
 
         void Check(JsonPropertyInfo property, object owner, object? value)
         {
-            if (!MemberSetters.Gives(property, owner, value) && unrestored.Exists(field => MayCause(field, property, owner)))
+            if (MemberSetters.Gives(property, owner, value))
+            {
+                return;
+            }
+
+            // A member such as IsOverdue changes by itself. That is no loss if it shows none of the fields.
+            var numbers = unrestored.FindAll(NumberFields.Includes);
+            if (NumberFields.Affect(property.Get!, numbers, owner) || unrestored.Except(numbers).Any(one => MayShow(one, property, owner)))
             {
                 throw MemberSetters.NotRestorable(property);
             }
         }
 
-        // A member such as IsOverdue changes by itself. A cache, or a flag or collection that it does not show, is not the cause.
-        bool MayCause(FieldInfo field, JsonPropertyInfo property, object owner) => field.GetValue(owner) switch
+        // In doubt, a getter shows every field but the cache of another getter.
+        bool MayShow(FieldInfo field, JsonPropertyInfo property, object owner) => field.GetValue(owner) switch
         {
-            bool => unrestored.Count(each => each.FieldType == typeof(bool)) > 1 || GetterResults.Shows(property.Get!, field, owner, true),
             IEnumerable items and not string => GetterResults.Shows(property.Get!, field, owner, items),
             _ => GetterResults.Fills(property.Get!, field, owner)
                 || !(computed.Exists(other => GetterResults.Fills(other.Get!, field, owner))

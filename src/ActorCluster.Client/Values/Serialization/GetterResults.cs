@@ -57,7 +57,7 @@ internal static class GetterResults
         TypeFields.IgnoredGettersBeside(field).Any(property => Shows(property.GetValue, field, owner, content));
 
     /// <summary>A shallow copy with one other field. Null gives a field of a value type its default.</summary>
-    private static object CopyOf(object owner, FieldInfo changed, object? content)
+    public static object CopyOf(object owner, FieldInfo changed, object? content)
     {
         var copy = RuntimeHelpers.GetUninitializedObject(owner.GetType());
         GC.SuppressFinalize(copy);

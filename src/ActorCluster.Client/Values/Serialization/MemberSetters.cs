@@ -34,7 +34,7 @@ internal static class MemberSetters
                 : isDirect && !storage.FieldType.IsArray ? (owner, items) => set(owner, WithComparerOf(storage.GetValue(owner), items))
                 : set;
         }
-        else if (property.Set is null && (set ?? FieldSetter(property, member, storage)) is { } added)
+        else if (property.Set is null && (set ?? FieldSetter(property, member, storage, contract)) is { } added)
         {
             property.Set = added;
         }
@@ -46,7 +46,8 @@ internal static class MemberSetters
     }
 
     /// <summary>A setter that runs when all other members are read. A struct has no identity, so its setter runs at once.</summary>
-    public static Action<object, object?> AfterReading(JsonTypeInfo contract, Action<object, object?> set)
+    /// <remarks>With <paramref name="isFirst"/>, it runs before the class's own <c>OnDeserialized</c>.</remarks>
+    public static Action<object, object?> AfterReading(JsonTypeInfo contract, Action<object, object?> set, bool isFirst = false)
     {
         if (contract.Type.IsValueType)
         {
@@ -54,13 +55,14 @@ internal static class MemberSetters
         }
 
         ConditionalWeakTable<object, object?> waiting = [];
-        contract.OnDeserialized += owner =>
+        Action<object> finish = owner =>
         {
             if (waiting.TryGetValue(owner, out var value) && waiting.Remove(owner))
             {
                 set(owner, value);
             }
         };
+        contract.OnDeserialized = isFirst ? finish + contract.OnDeserialized : contract.OnDeserialized + finish;
         return waiting.AddOrUpdate;
     }
 
@@ -89,7 +91,7 @@ internal static class MemberSetters
             return set;
         }
 
-        var setLast = contract.Type.IsValueType ? null : AfterReading(contract, SetIfMissing);
+        var setLast = contract.Type.IsValueType ? null : AfterReading(contract, SetIfMissing, isFirst: true);
         return (owner, value) =>
         {
             var isUnset = GetterResults.IsUnset(storage, owner);
@@ -107,7 +109,8 @@ internal static class MemberSetters
 
             var before = rivals.ConvertAll(rival => GetterResults.Of(rival, owner));
             set(owner, value);
-            if (!GetterResults.AreEqual(before, rivals.ConvertAll(rival => GetterResults.Of(rival, owner))))
+            if (!Gives(view, owner, value)
+                || !GetterResults.AreEqual(before, rivals.ConvertAll(rival => GetterResults.Of(rival, owner))))
             {
                 throw NotRestorable(view);
             }
@@ -140,19 +143,20 @@ internal static class MemberSetters
         };
     }
 
-    private static Action<object, object?>? FieldSetter(JsonPropertyInfo property, MemberInfo member, FieldInfo? storage)
+    private static Action<object, object?>? FieldSetter(
+        JsonPropertyInfo property, MemberInfo member, FieldInfo? storage, JsonTypeInfo contract)
     {
         if (storage is null || !storage.FieldType.IsAssignableFrom(property.PropertyType))
         {
             return null;
         }
 
-        return TypeFields.IsAutomatic(member) ? storage.SetValue : SetAndConfirm;
+        Action<object, object?> set = storage.SetValue;
+        return TypeFields.IsAutomatic(member) ? set : set + AfterReading(contract, Confirm, isFirst: true);
 
-        // The getter may do more than return its field.
-        void SetAndConfirm(object owner, object? value)
+        // The getter may do more than return its field, and may use members that are read later.
+        void Confirm(object owner, object? value)
         {
-            storage.SetValue(owner, value);
             if (!Gives(property, owner, value))
             {
                 throw NotRestorable(property);

@@ -104,6 +104,8 @@ public sealed class HandWrittenMemberTests
     private sealed class Bill
     {
         private readonly List<string> _log = [];
+        private readonly decimal _rate = 0.2m;
+        private long _touches;
         private bool _isDirty;
         private string? _text;
         private int _term;
@@ -114,17 +116,18 @@ public sealed class HandWrittenMemberTests
 
         public string Summary => _text ??= $"{Days} days";
 
-        public void Touch() => _isDirty |= _log.Count > 0;
+        public void Touch() => _isDirty |= _log.Count > _rate * _touches++;
     }
 
     private sealed class Counter
     {
         private int _count;
+        private long _cents;
 
         public int Total => Sum();
 
-        public void Add() => _count++;
+        public void Add() => _cents += _count++;
 
-        private int Sum() => _count;
+        private int Sum() => (int)(_count * _cents / 100);
     }
 }
