@@ -12,8 +12,8 @@ namespace ActorCluster.Tests.Events;
 public sealed class LargeBacklogTests : PatientTestKit
 {
     [Theory]
-    [InlineData(140, 6)]
-    [InlineData(40, 1)]
+    [InlineData(140, 9)]
+    [InlineData(40, 3)]
     public async Task A_large_backlog_is_searched_in_short_entries(int megabytes, int entries)
     {
         var replica = new FakeReplica(Sys);
