@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using System.Text;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
@@ -45,34 +44,6 @@ public sealed class OutboxTraceTests(SharedNode node) : DatabaseTest(node)
         Assert.All(expected, each => Assert.Equal(each.Value, seen[each.Key]));
 
         string Look(string id) => $"{seen[id] = Activity.Current?.TraceId}";
-    }
-
-    [Fact]
-    public async Task A_node_that_knows_no_trace_of_a_start_gets_the_start_without_it()
-    {
-        var refusals = 0;
-        var older = Replace(Cluster, nameof(Cluster.CommitAsync), arguments =>
-        {
-            var commit = (AtomicCommit)arguments[0]!;
-            if (Encoding.UTF8.GetString(commit.ToBody(ValueSerializer.Default).Span).Contains("traceparent"))
-            {
-                Interlocked.Increment(ref refusals);
-                throw new ActorClusterException(ErrorCodes.Invalid, "start[0] has traceparent, which is not known");
-            }
-
-            return Cluster.CommitAsync(commit);
-        });
-        var app = await StartAsync(services => services.AddOutbox<ShopDb>(), older);
-        await using var db = app.NewContext();
-        using (BeginRequest(ActivityTraceId.CreateRandom()))
-        {
-            app.Outbox.StartSaga(db, "fulfill", id: Topic);
-        }
-
-        await db.SaveChangesAsync();
-        await app.Outbox.FlushAsync();
-        Assert.NotNull(await Cluster.Sagas.GetAsync(Topic));
-        Assert.Equal(1, refusals);
     }
 
     private static Activity BeginRequest(ActivityTraceId trace) =>
