@@ -42,7 +42,7 @@ internal static class NodeHost
         try
         {
             var node = ClusterNode.Start(config, name);
-            node.Replica.Node.Checkup.Heap = settings.Memory.FullPercent > 0 ? HeapWatch.OfProcess(settings.Memory.FullPercent) : null;
+            node.Checkup.Heap = settings.Memory.FullPercent > 0 ? HeapWatch.OfProcess(settings.Memory.FullPercent) : null;
             var links = new NodeLinks(node, settings);
             stop.Line += links.Take;
             await using var clients = await ClientListener.StartAsync(node);

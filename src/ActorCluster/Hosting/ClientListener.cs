@@ -34,7 +34,7 @@ public sealed class ClientListener : IAsyncDisposable
         {
             kestrel.AddServerHeader = false;
             kestrel.RequestHeaderEncodingSelector = name => AuthorityEncoding.Of(name) ?? CloudEventBodies.EncodingOf(name);
-            kestrel.Limits.MaxRequestBodySize = node.Replica.Served.MaxBodyBytes;
+            kestrel.Limits.MaxRequestBodySize = node.Served.MaxBodyBytes;
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
             kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
@@ -42,7 +42,7 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
             new ClientPorts(kestrel, node.Settings, node.System.Log).ListenForHttp();
         });
-        var target = new RequestTarget(node.Replica.Served, web.Lifetime.ApplicationStopping);
+        var target = new RequestTarget(node.Served, web.Lifetime.ApplicationStopping);
         web.Run(context => pipeline.AnswerAsync(context, target));
         return await StartServerAsync(web);
     }
@@ -86,7 +86,7 @@ public sealed class ClientListener : IAsyncDisposable
         builder.Services.AddSingleton<IConnectionListenerFactory>(services => new LimitedConnections(
             ActivatorUtilities.CreateInstance<SocketTransportFactory>(services),
             ConnectionBudget.OfProcess,
-            node.Replica.Node.Checkup.NoteRefusedClient));
+            node.Checkup.NoteRefusedClient));
         builder.WebHost.UseKestrelCore().ConfigureKestrel(configure);
         return builder.Build();
     }

@@ -57,7 +57,7 @@ public sealed partial class ClusterNode
     /// <param name="projections">Read models that the application defines as classes.</param>
     /// <param name="setups">Additional setups for the node's actor system.</param>
     /// <param name="values">The serializer with the application's JSON options.</param>
-    /// <param name="environment">The disk, the network and the clock; by default those of this process.</param>
+    /// <param name="platform">The disk, the network and the clock; by default those of this process.</param>
     internal static ClusterNode Start(
         Config config,
         NodeId name,
@@ -66,13 +66,13 @@ public sealed partial class ClusterNode
         IEnumerable<ProjectionClass> projections,
         IReadOnlyList<Setup> setups,
         Client.ValueSerializer? values = null,
-        NodePlatform? environment = null)
+        NodePlatform? platform = null)
     {
-        environment ??= NodePlatform.OfProcess;
+        platform ??= NodePlatform.OfProcess;
         var settings = NodeSettings.Read(config, name);
         RequiredLibraries.Load(settings);
         var features = FeatureList.Of(settings, sagas, projections, values ?? Client.ValueSerializer.Default);
-        var claim = environment.Disk.Claim(settings);
+        var claim = platform.Disk.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.
         var context = SynchronizationContext.Current;
@@ -96,7 +96,7 @@ public sealed partial class ClusterNode
             }
 
             settings = settings with { RemotingProtocol = ((ExtendedActorSystem)system).Provider.DefaultAddress.Protocol };
-            var node = new LocalNode(settings, system, environment, features);
+            var node = new LocalNode(settings, system, platform, features);
             var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(settings)) { Stores = StoreFolder.Of(settings, system.Log) };
             var replica = node.Start(new(settings, LogScope.Of(system), node.Peers, snapshots, claim)
             {

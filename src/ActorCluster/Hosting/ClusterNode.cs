@@ -58,6 +58,14 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>One for each running replica, and for the default one even after it has stopped.</summary>
     internal IEnumerable<SpaceProbe> Probes => Replica.Node.Replicas.Union([Replica]).Select(ProbeOf);
 
+    internal ServedReplica Served => Replica.Served;
+
+    internal NodeCheckup Checkup => Replica.Node.Checkup;
+
+    internal Client.ValueSerializer Values => Replica.Node.Values;
+
+    internal CodeCalls SagaCalls => Replica.SagaService.Calls;
+
     /// <summary>The name of this node.</summary>
     public NodeId Name => Settings.Name;
 

@@ -21,7 +21,7 @@ public static class ClusterNodeExtensions
         var transport = node.CreateTransport();
         return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
         {
-            Values = node.Replica.Node.Values,
+            Values = node.Values,
             Time = TimeSetup.Find(node.System) ?? TimeProvider.System,
         };
     }

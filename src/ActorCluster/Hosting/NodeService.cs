@@ -37,7 +37,7 @@ internal sealed partial class NodeService(
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         await node.StopAsync();
-        if (node.Replica.SagaService.Calls.Running is { Count: > 0 } steps)
+        if (node.SagaCalls.Running is { Count: > 0 } steps)
         {
             LogWaiting(node.Name.Name, steps.Count);
             await Task.WhenAny(Task.WhenAll(steps), Task.Delay(StepsEndWithin, cancellationToken));

@@ -23,7 +23,7 @@ public sealed partial class TestHookTests
     [InlineData("LocalDisk", "NodePlatform.cs")]
     [InlineData("NodePlatform.OfProcess", "ClusterNode.Lifetime.cs")]
     [InlineData("PeerAccess.ByRemoting", "NodePlatform.cs")]
-    [InlineData("SleepingScheduler", "/Foundation/Runtime/")]
+    [InlineData("SleepingScheduler", "/Foundation/")]
     public void Only_one_place_names_the_real_disk_clock_or_network(string name, string place)
     {
         var source = BoundSource.Product;

@@ -27,7 +27,7 @@ internal sealed class FillableDisk : LocalDisk
     /// <summary>Shows the replica a disk of 4 GiB, whose reserve is 256 MiB.</summary>
     public static void Show(Replica replica, long freeMiB)
     {
-        ((FillableDisk)replica.Environment.Disk)._shown[replica.Settings.DataDirectory] = new(4L << 30, freeMiB << 20);
+        ((FillableDisk)replica.Platform.Disk)._shown[replica.Settings.DataDirectory] = new(4L << 30, freeMiB << 20);
         replica.Log.Disk.Measure();
     }
 

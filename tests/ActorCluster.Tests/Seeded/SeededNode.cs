@@ -159,12 +159,12 @@ internal sealed class SeededNode
             system.EventStream.Subscribe(witness, typeof(Error));
             var peers = new PeerAccess(Endpoint.ActorAt, Watcher: null);
             var features = ActorCluster.Hosting.FeatureList.Of(_settings, Sagas, [], ActorCluster.Client.ValueSerializer.Default);
-            var environment = new NodePlatform(new InstantDisk(), _ => peers, new SchedulerTime(system.Scheduler), process.Random)
+            var platform = new NodePlatform(new InstantDisk(), _ => peers, new SchedulerTime(system.Scheduler), process.Random)
             {
                 Queue = work => process.Context.Post(_ => work(), null),
             };
-            var node = new LocalNode(_settings, system, environment, features with { Features = [.. Features.Where(IsSimulated)] });
-            var replica = node.Start(new(_settings, LogScope.Of(system), peers, Snapshots, environment.Disk.Claim(_settings))
+            var node = new LocalNode(_settings, system, platform, features with { Features = [.. Features.Where(IsSimulated)] });
+            var replica = node.Start(new(_settings, LogScope.Of(system), peers, Snapshots, platform.Disk.Claim(_settings))
             {
                 Lookup = (_, _) => Task.FromResult(Lookup()),
             });

@@ -29,9 +29,9 @@ internal sealed class SpaceHostingFeature : Feature
         var time = root.UpkeepTime;
         var plans = services.Add(new PlanView(root, root.Group, root.WhenServing, root.Time));
         var held = services.Add(new HostedSpaces());
-        var courier = services.Add(new Courier(root.Group, root.Peers, root.Environment.Random, root.Environment.Queue));
+        var courier = services.Add(new Courier(root.Group, root.Peers, root.Platform.Random, root.Platform.Queue));
         var beats = services.Add(new NodeBeats(root.Group, courier, time));
-        var relay = services.Add(new Relay(courier, beats, root.Environment.Random));
+        var relay = services.Add(new Relay(courier, beats, root.Platform.Random));
         var pauses = services.Add(new PauseWatch(() => time.NowMs, () => plans.ReadAsync(Consistency.Linearizable)));
         var uses = new ReplicaUses(plans, pauses, root.Settings.Requests.Timeout, time);
         services.Add(new SpaceAccess(root.Name, held, beats, relay, uses));
@@ -80,13 +80,13 @@ internal sealed class SpaceHostingFeature : Feature
             new ReplicaAdmission(root.Name, node.Plan, node.Beats, held, node.Heap),
             new GroupSettings(settings, root.Group),
             new FoundingBackups(BackupRestore.PathOf(settings), node.Seeds),
-            root.Environment.Disk,
+            root.Platform.Disk,
             root.System,
             (hosted, ofSpace, scope, claim) => PartsOf(hosted, Launch(root, hosted, ofSpace, scope, claim)));
         var replacement = new ReplicaReplacement(node.Plan, node.Beats, settings.Repair, root.Scope.Log);
         var care = new ReplicaCare(held, replacement, root.Background, root.UpkeepTime);
         var disposal = new ReplicaDisposal(settings.DataDirectory, settings.Journal, root.System, root.Maintenance, root.Scope.Log);
-        var former = new FormerReplicas(root.Name, settings.DataDirectory, node.Plan, held, disposal, root.Environment.Disk);
+        var former = new FormerReplicas(root.Name, settings.DataDirectory, node.Plan, held, disposal, root.Platform.Disk);
         former.Start(root.Background);
         return new(root.Group, settings.DataDirectory, node.Plan, held, care, former, (space, seat, folder) =>
         {

@@ -105,7 +105,7 @@ internal sealed class SagasFeature : ServedFeature
             Binding = replica.Scope.Binding,
             KeyPrefix = replica.Scope.KeyPrefix,
             AskMembers = () => ActionsQuestion.AskAsync(replica.PeerCalls),
-            Fatal = new FatalCalls(() => replica.Environment.Disk.OpenNote(notes), warnings, time, log),
+            Fatal = new FatalCalls(() => replica.Platform.Disk.OpenNote(notes), warnings, time, log),
             Application = setup.Get<ApplicationLifetime>() is { HasValue: true } application ? application.Value : null,
         };
         replica.Scope.OnStop(() => calls.Fatal?.Close());

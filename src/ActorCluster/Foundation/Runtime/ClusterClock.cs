@@ -40,6 +40,9 @@ internal sealed class ClusterClock(TimeProvider machine)
     /// </summary>
     public static ClusterClock Of(IScheduler scheduler) => (scheduler as SleepingScheduler)?.Clock ?? new(new SchedulerTime(scheduler));
 
+    /// <summary>A scheduler's time of day, without the correction by the cluster's time.</summary>
+    public static DateTimeOffset MachineNowOf(ITimeProvider clock) => (clock as SleepingScheduler)?.Clock.MachineNow ?? clock.Now;
+
     /// <summary>
     /// Records the time that a member has reported, if any. The role's actor calls this, <see cref="Follow"/> and <see cref="Lead"/>.
     /// </summary>

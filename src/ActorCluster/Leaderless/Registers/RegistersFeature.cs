@@ -25,7 +25,7 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
             new RegisterService(replica.Settings.Requests, () => replica.Capacity.GrowthProblemOf(HeapKind.Registers)));
         var acceptor = ActorProps.Of(() => new AcceptorActor(replica.Settings, replica.Fault, replica.View.Heap));
         var proposer = ActorProps.Of(() => new RegistersActor(
-            registers, replica.View, replica.WhenServing, replica.Peers, replica.Fault, acceptor, replica.Environment.Random));
+            registers, replica.View, replica.WhenServing, replica.Peers, replica.Fault, acceptor, replica.Platform.Random));
         var actor = replica.Scope.ActorOf(proposer, RegistersActor.Name);
         registers.Connect(actor);
         replica.View.ErasChanged += () => actor.Tell(new RegisterNews.MembersChanged(), ActorRefs.NoSender);

@@ -18,15 +18,15 @@ internal sealed class LocalNode
 
     /// <param name="settings">The node's settings, which are also those of the default space's replica.</param>
     /// <param name="system">An actor system created with <see cref="AkkaConfiguration"/>.</param>
-    /// <param name="environment">The disk, the network and the clock.</param>
+    /// <param name="platform">The disk, the network and the clock.</param>
     /// <param name="definition">The features, and what the application has defined for them.</param>
-    public LocalNode(NodeSettings settings, ActorSystem system, NodePlatform environment, NodeDefinition definition)
+    public LocalNode(NodeSettings settings, ActorSystem system, NodePlatform platform, NodeDefinition definition)
     {
         Settings = settings;
         System = system;
         Time = new SchedulerTime(system.Scheduler);
-        Environment = environment;
-        Peers = environment.Connect(system);
+        Platform = platform;
+        Peers = platform.Connect(system);
         _definition = definition;
         Checkup = new NodeCheckup(settings, system.Log)
         {
@@ -46,7 +46,7 @@ internal sealed class LocalNode
     /// <inheritdoc cref="SchedulerTime"/>
     public TimeProvider Time { get; }
 
-    public NodePlatform Environment { get; }
+    public NodePlatform Platform { get; }
 
     public PeerAccess Peers { get; }
 

@@ -43,7 +43,7 @@ internal sealed class Replica : IClientCommands
         Scope.OnStop(() => View.Heap.MoveTo(null));
         Group = new ReplicaGroup(View, Settings);
         Fault = new NodeFault(Scope);
-        Background = new BackgroundRunner(Scope, Environment.Disk);
+        Background = new BackgroundRunner(Scope, Platform.Disk);
         Peers = new(Settings, setup.Peers.Resolve) { Courier = setup.Peers.Courier };
         PeerCalls = new PeerCalls(Group, Peers, Scope);
         Log = new ReplicatedLog(this);
@@ -87,10 +87,10 @@ internal sealed class Replica : IClientCommands
 
     public bool IsDefault => Scope.Space is null;
 
-    public NodePlatform Environment => Node.Environment;
+    public NodePlatform Platform => Node.Platform;
 
     /// <summary>Times scrubs, repairs and the sleep of spaces.</summary>
-    public TimeProvider UpkeepTime => Environment.UpkeepTime;
+    public TimeProvider UpkeepTime => Platform.UpkeepTime;
 
     public ReplicaGroup Group { get; }
 
@@ -212,7 +212,7 @@ internal sealed class Replica : IClientCommands
         using (Setup.Claim)
         using (Setup.Snapshots.Stores)
         {
-            await Environment.Disk.RunAsync(async () =>
+            await Platform.Disk.RunAsync(async () =>
             {
                 await Scope.WhenStopped;
                 Log.Mark.Update();

@@ -29,15 +29,15 @@ internal sealed class ReplicatedLog : IReplica
         _fault = replica.Fault;
         var settings = replica.Settings;
         var scope = replica.Scope;
-        var environment = replica.Environment;
+        var platform = replica.Platform;
         View = replica.View;
         WhenServing = _firstRead.Task.Unwrap();
         Actors = new(scope);
-        Requests = new InFlightRequests(settings, View, scope.System.Scheduler, environment.Wake);
+        Requests = new InFlightRequests(settings, View, scope.System.Scheduler, platform.Wake);
         scope.OnStop(() => Requests.Close(Failures.Stopped()));
-        Disk = new(View, () => environment.Disk.SpaceOf(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight };
+        Disk = new(View, () => platform.Disk.SpaceOf(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight };
         Admission = AdmissionOf(replica);
-        _repair = new JournalRepair(settings, replica.PeerCalls, Actors, _fault, scope, environment.UpkeepTime);
+        _repair = new JournalRepair(settings, replica.PeerCalls, Actors, _fault, scope, platform.UpkeepTime);
         replica.PeerCalls.Answer(JournalRepair.Entries, (wanted, _) => _repair.OfferAsync(wanted));
         _parts = PartsOf(replica);
     }
@@ -145,8 +145,8 @@ internal sealed class ReplicatedLog : IReplica
     private MemberParts PartsOf(Replica replica)
     {
         var (settings, scope, peers, snapshots, _) = _setup;
-        var environment = replica.Environment;
-        var disk = environment.Disk;
+        var platform = replica.Platform;
+        var disk = platform.Disk;
         var besideLog = replica.Node.Features.OfType<IDataBesideLog>().ToList();
         var stopping = new CancellationTokenSource();
         scope.OnStop(stopping.Cancel);
@@ -155,18 +155,18 @@ internal sealed class ReplicatedLog : IReplica
             ShowObstacle = text => _bootstrapObstacle = text,
             RestoreSideData = (records, founders) => besideLog.ForEach(feature => feature.Restore(replica, records, founders)),
         };
-        var start = ProcessStart.Draw(environment.Random);
+        var start = ProcessStart.Draw(platform.Random);
         EntryFiles? entries = SegmentLogs.Of(scope.System) is { } logs
             ? new(logs, settings.Replica?.PersistenceId ?? SegmentLogs.DefaultId)
             : null;
         snapshots.Entries = entries;
-        return new(settings, View, _fault, Requests, environment.Random, Journal, StateMachine, snapshots, peers.Resolve, peers.Watcher)
+        return new(settings, View, _fault, Requests, platform.Random, Journal, StateMachine, snapshots, peers.Resolve, peers.Watcher)
         {
             Peers = replica.Peers,
             Lookup = _setup.Lookup is { } lookup ? asked => lookup(asked, stopping.Token) : null,
             RepairJournal = (damaged, journal) => _repair.RunAsync(damaged, journal, stopping.Token).Observe("a repair", scope.Log),
             Mark = new AppliedMark(settings.DataDirectory, disk.OpenNote, View, scope.System.Log),
-            Limits = new(environment.MaxBacklogBytes, members => besideLog.TrueForAll(feature => feature.MayAddVoter(replica, members))),
+            Limits = new(platform.MaxBacklogBytes, members => besideLog.TrueForAll(feature => feature.MayAddVoter(replica, members))),
             PutSnapshotsAside = newest => disk.PutSnapshotsAside(settings, newest),
         };
 

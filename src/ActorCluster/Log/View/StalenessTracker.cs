@@ -85,7 +85,7 @@ internal sealed class StalenessTracker(ITimeProvider clock, TimeSpan tick, TimeO
             var before = clock.HighResMonotonicClock;
 
             // Not the cluster's time: that follows the monotonic clock, and would hide that the machine has slept.
-            var wall = TimeSpan.FromTicks(((clock as SleepingScheduler)?.Clock.MachineNow ?? clock.Now).UtcTicks);
+            var wall = TimeSpan.FromTicks(ClusterClock.MachineNowOf(clock).UtcTicks);
             var after = clock.HighResMonotonicClock;
             if (after - before < tick / 8 || looks == MaxLooks)
             {

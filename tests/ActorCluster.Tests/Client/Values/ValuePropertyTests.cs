@@ -88,7 +88,7 @@ public sealed class ValuePropertyTests(SagaHost host)
         Same("node's receiver", value, (await node.Topics.ReceiveAsync(name, "d").FirstAsync()).DataAs<Held<T>>());
 
         var projection = new Last<Held<T>>();
-        var model = new ProjectionClass(new(name, name), work => work(projection)) { Values = node.Replica.Node.Values };
+        var model = new ProjectionClass(new(name, name), work => work(projection)) { Values = node.Values };
         projection.Read(new(new(1), 0, "t", "k", stored.Data.Memory), model, retracts: false, isDeleted: false)(null!);
         Same("projection", value, projection.Data);
 
