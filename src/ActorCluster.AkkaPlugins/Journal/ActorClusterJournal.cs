@@ -23,7 +23,7 @@ internal sealed class ActorClusterJournal : WriteJournalBase
 
     public ActorClusterJournal(Config config)
     {
-        _connection = Connections.OfActor(Context.System, config);
+        _connection = SharedConnections.OfActor(Context.System, config);
         _writer = new EventWriter(_connection, each => _bodies.WriteEvent(AdaptToJournal(each)));
         _commands = Persistence.Instance.Apply(Context.System).Settings.Internal.PublishPluginCommands ? Context.System.EventStream : null;
     }

@@ -13,7 +13,7 @@ internal sealed class ActorClusterSnapshotStore(Config config) : SnapshotStore
 {
     private static readonly SnapshotBounds NoSnapshot = new() { MaxTicks = -1 };
 
-    private readonly Connection _connection = Connections.OfActor(Context.System, config);
+    private readonly Connection _connection = SharedConnections.OfActor(Context.System, config);
     private readonly Bodies _bodies = new((ExtendedActorSystem)Context.System);
     private readonly Lanes _lanes = new();
     private readonly ConditionalWeakTable<SnapshotMetadata, SaveSnapshotFailure> _failed = [];

@@ -28,7 +28,7 @@ public sealed class ActorClusterLease : Lease
     public ActorClusterLease(LeaseSettings settings, ExtendedActorSystem system)
         : base(settings)
     {
-        _connection = Connections.Of(system, settings.LeaseConfig);
+        _connection = SharedConnections.Of(system, settings.LeaseConfig);
         _log = Logging.GetLogger(system, typeof(ActorClusterLease));
         if (ResolverRequests.AreNeededFor(settings, system))
         {

@@ -39,7 +39,7 @@ public sealed class ActorClusterReadJournal :
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(pageSize, "max-buffer-size");
         _adapters = Persistence.Instance.Apply(system).AdaptersFor(journal);
         _bodies = new Bodies(system);
-        var connection = Connections.Of(system, config.WithFallback(system.Settings.Config.GetConfig(journal)));
+        var connection = SharedConnections.Of(system, config.WithFallback(system.Settings.Config.GetConfig(journal)));
         _pages = new PageSource(connection, pageSize, Logging.GetLogger(system, this));
     }
 

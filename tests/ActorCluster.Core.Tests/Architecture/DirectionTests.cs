@@ -12,7 +12,7 @@ public sealed class DirectionTests
 {
     private static readonly string[][] Core =
     [
-        [SourceFolders.Top, "Formats"], ["Encoding"], ["Raft"], ["Storage"], ["Features", "Leaderless"],
+        [SourceFolders.Top, "Formats"], ["Records"], ["Raft"], ["Storage"], ["Features", "Leaderless"],
         ["Linearizability", "StateMachine"],
     ];
 
@@ -57,7 +57,7 @@ public sealed class DirectionTests
         ["Schedules", "Subscriptions", "Commits"],
     ];
 
-    private static readonly string[][] Cluster = [["Offline", "Backups", "Members+Rejoin"], ["Upkeep"], ["Spaces", "Status"]];
+    private static readonly string[][] Cluster = [["Offline", "Backups", "Members+Rejoin"], ["Upkeep"], ["Spaces", "Health"]];
 
     [Fact]
     public void Projects_reference_in_one_direction()

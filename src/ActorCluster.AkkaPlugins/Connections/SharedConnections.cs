@@ -8,14 +8,14 @@ using Akka.Event;
 namespace ActorCluster.AkkaPlugins;
 
 /// <summary>The connections of one actor system. They end with it.</summary>
-internal sealed class Connections(ActorSystem system) : IExtension
+internal sealed class SharedConnections(ActorSystem system) : IExtension
 {
     private readonly Dictionary<ConnectionSettings, Connection> _open = [];
 
     /// <exception cref="SettingsException">The settings are wrong.</exception>
     /// <exception cref="FormatException">An endpoint or a PEM file is wrong.</exception>
     public static Connection Of(ActorSystem system, Config plugin) =>
-        system.WithExtension<Connections, Provider>().Open(ConnectionSettings.Read(system.Settings.Config, plugin));
+        system.WithExtension<SharedConnections, Provider>().Open(ConnectionSettings.Read(system.Settings.Config, plugin));
 
     /// <summary>
     /// With wrong settings, this connection refuses every call. If a plugin's constructor threw instead, Akka would log its section with
@@ -60,8 +60,8 @@ internal sealed class Connections(ActorSystem system) : IExtension
             null,
             "name the nodes' client addresses, or run a node in this process with AddActorCluster or an ActorClusterSetup")]);
 
-    private sealed class Provider : ExtensionIdProvider<Connections>
+    private sealed class Provider : ExtensionIdProvider<SharedConnections>
     {
-        public override Connections CreateExtension(ExtendedActorSystem system) => new(system);
+        public override SharedConnections CreateExtension(ExtendedActorSystem system) => new(system);
     }
 }
