@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client.Tls;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;

@@ -1,6 +1,10 @@
 using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;

@@ -1,4 +1,6 @@
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values.Serialization;
+
 namespace ActorCluster.Client;
 
 /// <summary>

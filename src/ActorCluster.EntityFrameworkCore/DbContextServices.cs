@@ -1,12 +1,13 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Deduplication;
 using ActorCluster.EntityFrameworkCore.Projecting;
 using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
-using ActorCluster.Hosting;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

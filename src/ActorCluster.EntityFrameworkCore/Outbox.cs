@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;

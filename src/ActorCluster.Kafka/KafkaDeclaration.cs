@@ -4,6 +4,8 @@ using ActorCluster.Core.Spaces;
 using ActorCluster.Events;
 using ActorCluster.Kafka.Apis;
 using ActorCluster.Kafka.Serving;
+using ActorCluster.Members;
+using ActorCluster.Serving;
 using ActorCluster.Settings;
 using ActorCluster.Spaces;
 

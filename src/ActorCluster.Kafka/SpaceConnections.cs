@@ -2,10 +2,12 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Security.Authentication;
 using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using ActorCluster.Hosting;
-using ActorCluster.Http.Routing;
 using ActorCluster.Kafka.Serving;
+using ActorCluster.Routing;
 using ActorCluster.Spaces;
+using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Kafka;
 

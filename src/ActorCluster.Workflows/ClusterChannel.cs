@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
 using Grpc.Net.Client;

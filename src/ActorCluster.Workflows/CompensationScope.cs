@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;

@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using System.Reflection;
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
 

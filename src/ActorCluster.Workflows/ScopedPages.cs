@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;

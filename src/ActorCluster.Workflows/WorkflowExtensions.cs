@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;

@@ -1,5 +1,7 @@
 using ActorCluster.Client;
-using ActorCluster.Hosting;
+using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Worker;
 using Grpc.Core;
 using Grpc.Core.Interceptors;

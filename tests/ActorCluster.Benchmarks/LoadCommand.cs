@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Server.Cli;
+using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Linearizability;
 
 namespace ActorCluster.Benchmarks;

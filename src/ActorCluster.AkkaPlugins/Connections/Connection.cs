@@ -6,7 +6,7 @@ using Akka.Actor;
 using Akka.Persistence;
 using Google.Protobuf;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Connections;
 
 /// <summary>The calls to one store, each a <see cref="DeadlineCall"/>. Safe for use by many threads at once.</summary>
 /// <exception cref="ActorClusterException">From every task.</exception>

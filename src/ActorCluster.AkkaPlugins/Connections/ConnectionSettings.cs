@@ -3,7 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Settings;
 using Akka.Configuration;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Connections;
 
 /// <summary>The keys of <c>akka.actorcluster</c> as one plugin has them. Plugins with equal settings share a connection.</summary>
 internal sealed record ConnectionSettings(

@@ -1,4 +1,4 @@
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Connections;
 
 /// <summary>Runs work on the thread pool: in the order of its arrival if it shares a key, side by side otherwise.</summary>
 internal sealed class Lanes

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Connections;
 
 /// <summary>
 /// The time of its creation on two clocks. The monotonic one stands still in a suspended machine, and the wall clock can be set back,

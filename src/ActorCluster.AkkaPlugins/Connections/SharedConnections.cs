@@ -5,7 +5,7 @@ using Akka.Configuration;
 using Akka.DependencyInjection;
 using Akka.Event;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Connections;
 
 /// <summary>The connections of one actor system. They end with it.</summary>
 internal sealed class SharedConnections(ActorSystem system) : IExtension

@@ -1,8 +1,8 @@
 using System.Text;
 using ActorCluster.Client;
-using ActorCluster.Client.Wire;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Connections;
 
 /// <summary>Names are stored as UTF-8, which turns every lone surrogate into U+FFFD: two names would become one.</summary>
 internal static class SurrogateCheck

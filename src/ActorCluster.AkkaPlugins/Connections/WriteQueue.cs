@@ -2,7 +2,7 @@ using System.Diagnostics;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.Client;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Connections;
 
 /// <summary>
 /// Sends the changes that wait as one request, and so as one entry of the log. An actor adds its next change when the last one is

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.AkkaPlugins.Connections;
 using ActorCluster.Client;
 using Akka.Configuration;
 using Akka.Hosting;

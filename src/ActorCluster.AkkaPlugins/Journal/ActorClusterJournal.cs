@@ -1,4 +1,6 @@
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.AkkaPlugins.Connections;
+using ActorCluster.AkkaPlugins.Journal;
 using ActorCluster.Client;
 using Akka.Actor;
 using Akka.Configuration;

@@ -1,5 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.AkkaPlugins.Connections;
+using ActorCluster.AkkaPlugins.Journal;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Persistence;

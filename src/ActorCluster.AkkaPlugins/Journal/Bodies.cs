@@ -1,11 +1,12 @@
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.AkkaPlugins.Connections;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Serialization;
 using Google.Protobuf;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Journal;
 
 /// <summary>Turns events and snapshots into bytes and back, with the actor system's serializers.</summary>
 internal sealed class Bodies(ExtendedActorSystem system)

@@ -1,10 +1,11 @@
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.AkkaPlugins.Connections;
 using ActorCluster.Client;
 using ActorCluster.Core;
 using Akka.Persistence;
 using Google.Protobuf;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Journal;
 
 /// <summary>Stores an actor's batch in as many appends as its size needs. An atomic write is never divided.</summary>
 /// <param name="serialize">Runs the application's adapters and serializers.</param>

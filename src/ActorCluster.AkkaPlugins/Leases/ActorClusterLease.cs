@@ -1,5 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.AkkaPlugins.Connections;
+using ActorCluster.AkkaPlugins.Leases;
 using ActorCluster.Client;
 using Akka.Actor;
 using Akka.Coordination;

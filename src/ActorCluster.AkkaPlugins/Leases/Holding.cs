@@ -1,4 +1,6 @@
-namespace ActorCluster.AkkaPlugins;
+using ActorCluster.AkkaPlugins.Connections;
+
+namespace ActorCluster.AkkaPlugins.Leases;
 
 /// <summary>
 /// One unbroken time of holding a lease. It counts from before the request, and the nodes count from after it, so it ends here first.

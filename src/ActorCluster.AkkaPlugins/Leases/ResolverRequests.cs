@@ -1,12 +1,13 @@
 using System.Diagnostics;
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.AkkaPlugins.Connections;
 using ActorCluster.Client;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Coordination;
 using Akka.Event;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Leases;
 
 /// <summary>
 /// Asks for the lease of the split-brain resolver. The resolver takes an error for a refusal and downs its own side, so this asks until

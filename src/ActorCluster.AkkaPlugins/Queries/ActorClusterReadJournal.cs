@@ -1,4 +1,7 @@
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.AkkaPlugins.Connections;
+using ActorCluster.AkkaPlugins.Journal;
+using ActorCluster.AkkaPlugins.Queries;
 using Akka;
 using Akka.Actor;
 using Akka.Configuration;

@@ -1,4 +1,5 @@
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.AkkaPlugins.Connections;
 using ActorCluster.Client;
 using Akka;
 using Akka.Event;
@@ -6,7 +7,7 @@ using Akka.Streams;
 using Akka.Streams.Dsl;
 using Akka.Util;
 
-namespace ActorCluster.AkkaPlugins;
+namespace ActorCluster.AkkaPlugins.Queries;
 
 /// <summary>Makes a stream of a query's pages. Its only state is the next request, which any node can answer.</summary>
 internal sealed class PageSource(Connection connection, int pageSize, ILoggingAdapter log)

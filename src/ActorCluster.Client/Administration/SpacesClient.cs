@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Administration;

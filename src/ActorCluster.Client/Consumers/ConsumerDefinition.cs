@@ -1,4 +1,6 @@
-namespace ActorCluster.Client;
+using ActorCluster.Client.Values;
+
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>One call of <c>AddConsumer</c>.</summary>
 internal sealed record ConsumerDefinition(string Topic, string Group, TopicConsumerOptions Options, HandlerMethods Methods)

@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>
 /// Declares to its group which events a consumer's code wants, so that no other version's filter keeps one from it. Nodes of earlier

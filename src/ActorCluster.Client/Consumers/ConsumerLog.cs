@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>The log messages of one consumer.</summary>
 internal sealed class ConsumerLog(ILogger log, string topic, string group)

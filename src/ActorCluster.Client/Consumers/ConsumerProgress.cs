@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>Tells from a group's status and this process's handlers whether waiting events make progress. Thread-safe.</summary>
 internal sealed class ConsumerProgress(TimeProvider time, TimeSpan stallTimeout)

@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>Takes one event of a consumer through its handler, and settles it. Failures end in the log.</summary>
 internal sealed class EventDispatcher(ConsumerDefinition definition, IServiceProvider services, ConsumerLog log, TimeProvider time)

@@ -1,6 +1,7 @@
 using System.Text.Json;
+using ActorCluster.Client.Topics.Streams;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>One <see cref="ITopicHandler{T}"/> method, and how it reads the events that it is given.</summary>
 internal abstract record HandlerMethod

@@ -1,7 +1,10 @@
 using System.Reflection;
 using System.Text.Json;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>
 /// Chooses the <see cref="ITopicHandler{T}"/> method of one class for an event. In this order, the event's type is looked up among:

@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>Runs a handler for one delivery, and applies its commit. It runs the handler again if another writer came first.</summary>
 internal sealed class HandlerRuns(ConsumerLog log)

@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>The running handlers of one consumer. One loop starts them; any thread may count them.</summary>
 internal sealed class HandlerSlots(int limit)

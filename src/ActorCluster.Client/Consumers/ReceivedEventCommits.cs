@@ -1,4 +1,6 @@
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;

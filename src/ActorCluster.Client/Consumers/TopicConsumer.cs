@@ -1,6 +1,8 @@
 using System.Diagnostics;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Consumers;
 
 /// <summary>
 /// One member of a group, which rejoins after any failure. It asks only for as many events as it can start at once, so no event waits here

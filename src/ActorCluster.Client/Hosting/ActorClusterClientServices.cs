@@ -1,5 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Topics.Streams;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;

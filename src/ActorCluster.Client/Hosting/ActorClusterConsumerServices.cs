@@ -1,4 +1,8 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Values;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;

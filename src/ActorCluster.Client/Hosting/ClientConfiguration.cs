@@ -1,10 +1,9 @@
 using System.Data.Common;
 using System.Globalization;
 using System.Text.Json;
-using ActorCluster.Client;
 using Microsoft.Extensions.Configuration;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster.Client.Hosting;
 
 /// <summary>Collects a client's settings from connection strings and configuration sections. Later values replace earlier ones.</summary>
 internal sealed class ClientConfiguration

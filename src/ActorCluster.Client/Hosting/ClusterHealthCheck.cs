@@ -1,8 +1,7 @@
-using ActorCluster.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster.Client.Hosting;
 
 /// <summary>Healthy while a linearizable read works through the client.</summary>
 internal sealed class ClusterHealthCheck(IActorCluster cluster) : IHealthCheck

@@ -1,10 +1,10 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Consumers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster.Client.Hosting;
 
 /// <summary>
 /// Runs a host's consumers. They start after all hosted services and stop before any of them, in whatever order these were registered, so

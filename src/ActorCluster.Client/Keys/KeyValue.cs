@@ -1,3 +1,6 @@
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
+
 namespace ActorCluster.Client;
 
 /// <summary>A key with its value.</summary>

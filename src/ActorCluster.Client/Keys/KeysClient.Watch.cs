@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
 

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;

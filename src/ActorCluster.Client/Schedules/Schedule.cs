@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 
 namespace ActorCluster.Client;
 

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client;
 

@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Schedules;
 
 /// <inheritdoc />
 internal sealed class SchedulesClient(ClusterCalls calls) : ISchedulesClient

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values;
+
 namespace ActorCluster.Client;
 
 /// <summary>How many nodes take part in a read or a write of shared data.</summary>

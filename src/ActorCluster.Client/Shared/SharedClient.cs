@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;

@@ -1,7 +1,8 @@
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Subscriptions;
 
 /// <inheritdoc />
 internal sealed class WorkflowSubscriptionsClient(ClusterCalls calls) : IWorkflowSubscriptionsClient

@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>Sends the acknowledgements of one member. Those that arrive while a request is in flight share the next one.</summary>
 /// <param name="send">Acknowledges offsets of a generation, and returns those that the member does not hold.</param>

@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>Decides which events of one answer a group's member hands to the application.</summary>
 /// <param name="holdMs">How long the group leaves the events with this member.</param>

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Topics;
+
 namespace ActorCluster.Client;
 
 /// <summary>An event that a consumer group was handed.</summary>

@@ -2,8 +2,9 @@ using System.Globalization;
 using System.Reflection;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>
 /// Completes the conditions that name a member of an enum. Enums are stored as numbers by default, and a node does not know their names.

@@ -1,10 +1,11 @@
 using System.Text.Json;
 using System.Text.Unicode;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using Google.Protobuf;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>Makes the messages of topics.proto from an application's events, and from the JSON of the HTTP routes.</summary>
 internal static class EventWire

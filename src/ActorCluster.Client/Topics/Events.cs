@@ -2,6 +2,10 @@ using System.Collections.ObjectModel;
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client;

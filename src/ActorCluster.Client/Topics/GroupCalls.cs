@@ -1,8 +1,10 @@
 using System.Text.Json;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>A member's calls over gRPC, or over HTTP where a node or the protocol lacks the method.</summary>
 internal sealed class GroupCalls(ClusterCalls calls, string topic, string group, string member) : IGroupCalls

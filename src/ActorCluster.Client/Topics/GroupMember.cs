@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Values.Serialization;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>The loop of an exclusive member of a consumer group.</summary>
 /// <param name="calls">The way to the group.</param>

@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>Runs the handler of an event, keeps the event meanwhile, and settles it by the way the handler ends.</summary>
 internal sealed class HandlerLoop(Func<CancellationToken, Task> handle, Action<Exception>? failed)

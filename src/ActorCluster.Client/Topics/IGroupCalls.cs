@@ -1,6 +1,7 @@
+using ActorCluster.Client.Values.Serialization;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>
 /// The calls of one member to its consumer group: over a connection, or inside a node. <see cref="GroupReceiver"/> and

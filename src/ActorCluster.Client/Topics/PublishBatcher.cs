@@ -1,7 +1,7 @@
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>Sends one request that publishes to a topic, and gives its answer.</summary>
 internal delegate Task<P.PublishResponse> SendEvents(P.PublishRequest request, Repetition repetition, CancellationToken token);

@@ -1,9 +1,10 @@
 using System.Text.Json;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>The JSON bodies of requests that publish.</summary>
 internal static class PublishBodies

@@ -1,3 +1,6 @@
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values;
+
 namespace ActorCluster.Client;
 
 /// <summary>

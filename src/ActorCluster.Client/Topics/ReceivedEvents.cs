@@ -1,3 +1,5 @@
+using ActorCluster.Client.Topics;
+
 namespace ActorCluster.Client;
 
 /// <summary>Runs a member of a consumer group with a handler.</summary>

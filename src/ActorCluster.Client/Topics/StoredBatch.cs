@@ -1,6 +1,6 @@
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>Decodes the batches that a node sends as it has stored them.</summary>
 internal static class StoredBatch

@@ -4,7 +4,7 @@ using System.Text.Json;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics;
 
 /// <summary>The events that one node sends over one connection, as gRPC messages or as server-sent events.</summary>
 internal abstract class TopicStream<T>(HttpResponseMessage response) : IAsyncDisposable

@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 

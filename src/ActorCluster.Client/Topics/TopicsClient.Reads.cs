@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Client.Values;
 
 /// <summary>Pauses that grow with each failure in a row, up to a limit. The client, the node and the packages all use this one.</summary>
 /// <param name="First">The pause after the first failure.</param>

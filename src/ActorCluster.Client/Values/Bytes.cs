@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Serialization;
-using ActorCluster.Client.Wire;
+using ActorCluster.Client.Values;
 
 namespace ActorCluster.Client;
 

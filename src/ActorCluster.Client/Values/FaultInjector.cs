@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>A test host's time, by which its faults reach all the code that its clock reaches.</summary>
 internal interface IFaultSource

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>Tells apart the spaces that have had one name.</summary>
 /// <param name="Cluster">The cluster's ID.</param>

@@ -3,8 +3,9 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>Writes requests and reads responses. An application's values pass through <see cref="ValueSerializer"/> first.</summary>
 internal static class Json

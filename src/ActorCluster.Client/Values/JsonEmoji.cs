@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace ActorCluster.Client.Wire;
+namespace ActorCluster.Client.Values;
 
 /// <summary>Even .NET's relaxed JSON encoder escapes every character above U+FFFF, so an emoji takes twelve bytes, not four.</summary>
 internal static partial class JsonEmoji

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>Half of a surrogate pair, such as <c>"\ud83d"</c>, is valid JSON, but .NET cannot read it as a string.</summary>
 internal static class JsonSurrogates

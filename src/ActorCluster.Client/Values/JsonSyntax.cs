@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Unicode;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>Checks JSON that is passed on unchanged, in the same way in a client and in a node.</summary>
 internal static class JsonSyntax

@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>
 /// Keeps a sequence in the <see cref="SpaceScope"/> in which it was asked for. A plain iterator makes each request in the scope of the loop

@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>The time of a test host. It runs like real time, and a test can skip ahead. A skip stops at each timer on its way.</summary>
 internal abstract class SkippingTime : TimeProvider

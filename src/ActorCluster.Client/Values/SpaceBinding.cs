@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>Keeps related requests in one incarnation of a space, such as a load and the commit that follows it. Thread-safe.</summary>
 /// <param name="space">Null for the user's default space, whose name the client does not know.</param>

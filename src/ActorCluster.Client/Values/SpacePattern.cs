@@ -1,6 +1,6 @@
 using System.IO.Enumeration;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values;
 
 /// <summary>Names of spaces, separated by commas. A <c>*</c> stands for any characters.</summary>
 internal sealed class SpacePattern

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values;
+
 namespace ActorCluster.Client;
 
 /// <summary>

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace ActorCluster.Client.Wire;
+namespace ActorCluster.Client.Values;
 
 /// <summary>UTF-8 that throws instead of using the replacement character, which would make different names the same.</summary>
 internal static class StrictUtf8

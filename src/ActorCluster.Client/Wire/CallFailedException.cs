@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using ActorCluster.Client.Values;
 
 namespace ActorCluster.Client.Wire;
 

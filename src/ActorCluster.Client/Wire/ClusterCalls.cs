@@ -1,5 +1,7 @@
 using System.Net.Sockets;
 using System.Text.Json;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Client.Values;
 
 namespace ActorCluster.Client.Wire;
 

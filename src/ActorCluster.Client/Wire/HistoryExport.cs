@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using ActorCluster.Client.Values;
 
 namespace ActorCluster.Client.Wire;
 

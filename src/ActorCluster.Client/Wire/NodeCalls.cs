@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using ActorCluster.Client.Values;
 using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values;
+
 namespace ActorCluster.Client.Wire;
 
 /// <summary>Sends all requests to one space. It shares the connections of another invoker, and does not dispose of them.</summary>

@@ -1,3 +1,7 @@
+using ActorCluster.Core.Raft.Log;
+using ActorCluster.Core.Raft.Membership;
+using ActorCluster.Core.Raft.Time;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>

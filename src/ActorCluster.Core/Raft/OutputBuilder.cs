@@ -1,3 +1,5 @@
+using ActorCluster.Core.Raft.Roles;
+
 namespace ActorCluster.Core.Raft;
 
 /// <summary>

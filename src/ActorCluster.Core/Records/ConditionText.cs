@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace ActorCluster.Core;
+namespace ActorCluster.Core.Records;
 
 /// <summary>A condition on an event, such as <c>$.total >= 100</c> or <c>$.country in ('DE', 'AT')</c>.</summary>
 /// <param name="Path">What is compared.</param>

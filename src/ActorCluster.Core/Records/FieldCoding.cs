@@ -1,4 +1,4 @@
-namespace ActorCluster.Core;
+namespace ActorCluster.Core.Records;
 
 internal delegate T FieldReader<T>(ref CompactReader reader);
 

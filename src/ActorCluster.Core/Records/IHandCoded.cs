@@ -1,6 +1,6 @@
 using ActorCluster.Core.Formats;
 
-namespace ActorCluster.Core;
+namespace ActorCluster.Core.Records;
 
 /// <summary>An operation that encodes itself for the log, without a .proto file.</summary>
 internal interface IHandCoded

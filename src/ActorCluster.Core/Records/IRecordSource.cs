@@ -1,4 +1,4 @@
-namespace ActorCluster.Core;
+namespace ActorCluster.Core.Records;
 
 /// <summary>
 /// Writes out a point-in-time view of a part of the state, while the state keeps changing. Always dispose the source, even if writing is

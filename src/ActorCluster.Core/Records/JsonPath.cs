@@ -4,7 +4,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 
-namespace ActorCluster;
+namespace ActorCluster.Core.Records;
 
 /// <summary>
 /// A path into a JSON document, such as <c>a.b</c>, <c>items[0].x</c> or <c>['a.b']</c>. The empty path is the document itself.

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core;
+namespace ActorCluster.Core.Records;
 
 /// <summary>Writes out a sequence of records, and takes each from the sequence only when its turn comes.</summary>
 /// <param name="records">For each record, the action that writes it.</param>

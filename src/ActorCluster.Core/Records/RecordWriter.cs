@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace ActorCluster.Core;
+namespace ActorCluster.Core.Records;
 
 /// <summary>
 /// Writes blocks in the format that <see cref="CompactReader"/> reads. The caller of <see cref="Take"/> owns the returned block.

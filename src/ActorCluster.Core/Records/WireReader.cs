@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ActorCluster;
+namespace ActorCluster.Core.Records;
 
 /// <summary>
 /// Reads protobuf's wire format field by field, without copying bytes fields. Used for the few messages that accompany every command; the

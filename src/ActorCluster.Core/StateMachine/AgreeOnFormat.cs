@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Machine;
 

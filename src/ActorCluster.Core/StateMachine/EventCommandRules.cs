@@ -1,7 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Core.Machine;
+namespace ActorCluster.Core.StateMachine;
 
 /// <summary>Checks how an event operation depends on the earlier operations in its command.</summary>
 internal struct EventCommandRules

@@ -1,9 +1,13 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Machine;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Workflows;
 
-namespace ActorCluster.Core.Machine;
+namespace ActorCluster.Core.StateMachine;
 
 /// <summary>
 /// Decides what a known message ID means in a command that has a condition, writes keys or has starts. Dropping only the event would

@@ -3,6 +3,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine;

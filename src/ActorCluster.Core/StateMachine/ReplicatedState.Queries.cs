@@ -1,7 +1,7 @@
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
 

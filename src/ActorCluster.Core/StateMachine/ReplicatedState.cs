@@ -2,10 +2,14 @@ using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Kafka.Transactions;
+using ActorCluster.Core.Keys.Portable;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Portable;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine;
@@ -229,7 +233,7 @@ public sealed partial class ReplicatedState
         HeapTable[] tables =
         [
             Kafka.GroupTable.Groups, Kafka.GroupTable.Members, Subscriptions.SubscriptionTable.Rows, Spaces.ForwardTable.Rules,
-            Workflows.Dispatch.Dispatcher.WorkerRows, Kafka.TransactionTable.Partitions,
+            Workflows.Dispatch.Dispatcher.WorkerRows, TransactionTable.Partitions,
         ];
         Array.ForEach(tables, table => table.Load(Context));
     }

@@ -1,9 +1,11 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Kafka.Transactions;
+using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rules;
 
-namespace ActorCluster.Core.Machine;
+namespace ActorCluster.Core.StateMachine;
 
 /// <summary>
 /// Sets the log's clock back after wrong clocks have moved it ahead, and moves the features' deadlines with it. A clock that is ahead by
@@ -26,7 +28,7 @@ internal sealed record ResetTime(long ToUnixMs) : RuleOperation
         SagaTimes.Shift(context.Get<SagaStore>(), shift);
         WorkflowTimes.Shift(context, shift);
         context.Open<Schedules.ScheduleTable>().Shift(shift);
-        context.Open<Kafka.TransactionTable>().Shift(shift);
+        context.Open<TransactionTable>().Shift(shift);
         return new TimeWasReset(shift.FromUnixMs - ToUnixMs);
     }
 }

@@ -1,8 +1,10 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Raft;
-using static ActorCluster.Core.Machine.StateFormat;
+using ActorCluster.Core.StateMachine;
+using static ActorCluster.Core.StateMachine.StateFormat;
 
 namespace ActorCluster.Core.Machine;
 

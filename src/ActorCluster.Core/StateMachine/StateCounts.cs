@@ -1,6 +1,8 @@
 using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Sagas;
 
 namespace ActorCluster.Core.Machine;

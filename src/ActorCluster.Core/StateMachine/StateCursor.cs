@@ -1,7 +1,10 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
-using static ActorCluster.Core.Machine.StateFormat;
+using ActorCluster.Core.Records;
+using ActorCluster.Core.StateMachine;
+using static ActorCluster.Core.StateMachine.StateFormat;
 
 namespace ActorCluster.Core.Machine;
 
@@ -43,7 +46,7 @@ public sealed class StateCursor : IDisposable
     /// <summary>The configuration at that entry.</summary>
     public Configuration Configuration => _head.Configuration;
 
-    /// <summary>The records of <see cref="Kv.Portable.ChangeOrder"/>.</summary>
+    /// <summary>The records of <see cref="Keys.Portable.ChangeOrder"/>.</summary>
     internal RecordWriter? ChangeOrder { get; init; }
 
     internal Events.EventCursor? Events { get; init; }

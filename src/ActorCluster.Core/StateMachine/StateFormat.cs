@@ -1,4 +1,8 @@
-namespace ActorCluster.Core.Machine;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Keys.Portable;
+using ActorCluster.Core.Machine;
+
+namespace ActorCluster.Core.StateMachine;
 
 /// <summary>
 /// The replicated state as a stream of bytes, format version 1. Unless stated otherwise, numbers are varints, and byte strings and text
@@ -7,10 +11,10 @@ namespace ActorCluster.Core.Machine;
 /// stream  := "ACSTATE" version-octet block…
 /// block   := kind-octet length(4 octets, little-endian) content
 /// 1 Head    the first block: term index (of the last entry applied) clock configuration revision compacted-revision
-/// 2 Keys    records in the format of <see cref="Kv.Portable.KvCursor"/>
+/// 2 Keys    records in the format of <see cref="KvCursor"/>
 /// 3 Events  records in the format of <see cref="Events.EventCursor"/>
 /// 4 Sagas   records in the format of <see cref="Sagas.SagaCursor"/>
-/// 6 Leases  records in the format of <see cref="Kv.Portable.LeaseCursor"/>
+/// 6 Leases  records in the format of <see cref="LeaseCursor"/>
 /// 8 Auth    records in the format of <see cref="Auth.AuthCursor"/>
 /// 14 Actors records in the format of <see cref="ActorStores.ActorCursor"/>
 /// 15 Format the log format of <see cref="AgreeOnFormat"/>
@@ -18,7 +22,7 @@ namespace ActorCluster.Core.Machine;
 /// 5 End     the last block: number-of-preceding-blocks addition…
 /// addition := kind-octet content
 /// 1 Traces  records in the format of <see cref="TraceRecords"/>
-/// 2 ChangeOrder  records in the format of <see cref="Kv.Portable.ChangeOrder"/>
+/// 2 ChangeOrder  records in the format of <see cref="ChangeOrder"/>
 /// </code>
 /// Blocks of one kind are contiguous, and the kinds appear in numeric order, except that End comes last. A reader refuses an unknown
 /// version or block kind, because skipping it would lose data. A reader skips unknown additions, and the first releases skip all additions.

@@ -1,7 +1,8 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Records;
 
-namespace ActorCluster.Core.Machine;
+namespace ActorCluster.Core.StateMachine;
 
 /// <summary>The first block of a serialized state: the last applied entry, the clock, the configuration and the revisions.</summary>
 internal sealed record StateHead(EntryId Applied, long NowUnixMs, Configuration Configuration, Revision Revision, Revision Compacted)

@@ -4,10 +4,12 @@ using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Kv.Portable;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Keys.Portable;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Storage;
-using static ActorCluster.Core.Machine.StateFormat;
+using static ActorCluster.Core.StateMachine.StateFormat;
 
 namespace ActorCluster.Core.Machine;
 

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Records;
+
 namespace ActorCluster.Core.Storage;
 
 /// <summary>Serializes the tables from <see cref="Table.FirstPortable"/> on. A record is a table's octet, a key and a value.</summary>

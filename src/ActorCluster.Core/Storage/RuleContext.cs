@@ -1,4 +1,4 @@
-using ActorCluster.Core.Legacy;
+using ActorCluster.Core.Legacy.Formats;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Storage;

@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Storage;
 

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
-using ActorCluster.EntityFrameworkCore.Legacy;
+using ActorCluster.EntityFrameworkCore.Legacy.Deduplication;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 

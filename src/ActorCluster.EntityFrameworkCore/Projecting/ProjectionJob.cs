@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Hosting;
+using ActorCluster.Client.Hosting.Spaces;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 

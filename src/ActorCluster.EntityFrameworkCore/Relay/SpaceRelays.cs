@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
 

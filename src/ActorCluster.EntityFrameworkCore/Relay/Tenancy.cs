@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Tables;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 
 namespace ActorCluster.EntityFrameworkCore.Tables;
 

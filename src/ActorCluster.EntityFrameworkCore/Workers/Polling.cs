@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values;
+
 namespace ActorCluster.EntityFrameworkCore.Workers;
 
 /// <summary>Waits for progress that another process may make. Databases have no portable notification.</summary>

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;
 using ActorCluster.Kafka.Serving;

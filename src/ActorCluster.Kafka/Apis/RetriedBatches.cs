@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
 
 namespace ActorCluster.Kafka.Apis;
 

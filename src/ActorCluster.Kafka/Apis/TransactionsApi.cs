@@ -1,4 +1,6 @@
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
 

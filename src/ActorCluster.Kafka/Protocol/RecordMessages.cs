@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
 using Bytes = System.ReadOnlyMemory<byte>;
 
 namespace ActorCluster.Kafka.Protocol;

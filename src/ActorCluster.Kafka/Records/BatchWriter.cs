@@ -1,8 +1,11 @@
 using System.Buffers.Binary;
 using System.Text;
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Kafka.Records;
 

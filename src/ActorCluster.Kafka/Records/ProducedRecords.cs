@@ -1,4 +1,4 @@
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
 

@@ -1,4 +1,4 @@
-using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Kafka.Protocol;
 using Akka.Event;
 

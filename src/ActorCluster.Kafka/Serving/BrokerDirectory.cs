@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Core;
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Health;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Peers;
 using ActorCluster.Settings;

@@ -1,5 +1,5 @@
 using System.Text;
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Kafka.Protocol;
 
 namespace ActorCluster.Kafka.Serving;

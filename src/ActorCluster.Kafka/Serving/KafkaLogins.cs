@@ -1,5 +1,5 @@
 using System.Security.Authentication;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Spaces;

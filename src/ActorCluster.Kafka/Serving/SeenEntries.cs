@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
-using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
 
 namespace ActorCluster.Kafka.Serving;
 

@@ -1,5 +1,6 @@
 using System.Security.Authentication;
 using System.Text;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kv;

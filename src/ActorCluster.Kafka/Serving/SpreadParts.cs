@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
 using ActorCluster.Core.Kafka;
-using ActorCluster.Http.Routing;
 using ActorCluster.Kafka.Protocol;
+using ActorCluster.Routing;
 using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 
 namespace ActorCluster.Kafka.Serving;
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using ActorCluster.Core.Histories;
 using ActorCluster.Server.Linearizability;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

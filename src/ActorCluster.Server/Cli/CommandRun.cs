@@ -2,8 +2,10 @@ using System.CommandLine;
 using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using ActorCluster.Settings;
 using Akka.Configuration;
 

@@ -1,6 +1,13 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
+using ActorCluster.Server.Cli.Administration;
+using ActorCluster.Server.Cli.Arguments;
+using ActorCluster.Server.Cli.Events;
+using ActorCluster.Server.Cli.Keys;
+using ActorCluster.Server.Cli.Sagas;
+using ActorCluster.Server.Cli.Workflows;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

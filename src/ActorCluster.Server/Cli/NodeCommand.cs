@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Hocon;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using ActorCluster.Settings;
 using Akka.Configuration;
 

@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using ActorCluster.Client;
+using ActorCluster.Server.Terminal;
 using Microsoft.Win32.SafeHandles;
 
 namespace ActorCluster.Server.Cli;

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Queries;
 using ActorCluster.Server.Client;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

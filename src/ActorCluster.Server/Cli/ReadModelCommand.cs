@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.Server.Client;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

@@ -2,7 +2,10 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
+using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Client;
+using ActorCluster.Server.Terminal;
 using CounterState = ActorCluster.Core.Shared.CounterState;
 
 namespace ActorCluster.Server.Cli;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Cli.Administration;
 
 namespace ActorCluster.Server.Cli;
 

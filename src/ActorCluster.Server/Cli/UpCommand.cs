@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

@@ -3,6 +3,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using Spectre.Console;
 
 namespace ActorCluster.Server.Demo;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Demo;
 

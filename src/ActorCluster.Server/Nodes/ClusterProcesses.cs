@@ -1,4 +1,6 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Terminal;
 using ActorCluster.Settings;
 
 namespace ActorCluster.Server.Nodes;

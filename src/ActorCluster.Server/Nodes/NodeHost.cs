@@ -1,8 +1,10 @@
 using System.Net.Sockets;
+using ActorCluster.Admission;
 using ActorCluster.Core;
 using ActorCluster.Hosting;
 using ActorCluster.Kafka;
 using ActorCluster.Rejoin;
+using ActorCluster.Server.Terminal;
 using ActorCluster.Settings;
 using Akka.Configuration;
 using Akka.Remote;

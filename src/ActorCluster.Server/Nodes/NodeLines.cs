@@ -1,3 +1,4 @@
+using ActorCluster.Server.Terminal;
 using Spectre.Console;
 
 namespace ActorCluster.Server.Nodes;

@@ -1,4 +1,4 @@
-namespace ActorCluster.Server;
+namespace ActorCluster.Server.Terminal;
 
 /// <summary>What the process tells its caller.</summary>
 internal static class ExitCodes

@@ -1,4 +1,4 @@
-namespace ActorCluster.Server;
+namespace ActorCluster.Server.Terminal;
 
 /// <summary>Prints the fields of one thing, a line each.</summary>
 internal static class Fields

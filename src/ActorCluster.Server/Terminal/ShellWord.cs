@@ -1,4 +1,4 @@
-namespace ActorCluster.Server;
+namespace ActorCluster.Server.Terminal;
 
 /// <summary>Writes a path into a command that people copy into their shell.</summary>
 internal static class ShellWord

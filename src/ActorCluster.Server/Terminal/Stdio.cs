@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace ActorCluster.Server;
+namespace ActorCluster.Server.Terminal;
 
 /// <summary>
 /// The standard streams of the running command. They are the process's own, unless <see cref="Redirect"/> has replaced them for the

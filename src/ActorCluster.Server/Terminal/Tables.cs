@@ -1,7 +1,7 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
 
-namespace ActorCluster.Server;
+namespace ActorCluster.Server.Terminal;
 
 /// <summary>Tables as every command prints them.</summary>
 internal static class Tables

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using Microsoft.DurableTask.Client;
 

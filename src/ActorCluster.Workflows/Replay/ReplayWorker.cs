@@ -1,5 +1,5 @@
 using System.Threading.Channels;
-using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using Grpc.Core;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,5 +1,5 @@
+using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Wire;
-using ActorCluster.Hosting;
 using Microsoft.DurableTask.Worker;
 using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;

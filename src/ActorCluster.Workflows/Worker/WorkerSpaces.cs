@@ -1,4 +1,4 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using Microsoft.DurableTask.Worker;
 using Microsoft.DurableTask.Worker.Hosting;
 using Microsoft.Extensions.DependencyInjection;

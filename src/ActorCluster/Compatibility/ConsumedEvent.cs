@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
+using ActorCluster.Client.Topics;
 using ActorCluster.Core.Events;
 
 namespace ActorCluster.Events;
@@ -10,9 +11,9 @@ namespace ActorCluster.Events;
 public sealed class ConsumedEvent
 {
     private readonly Client.Wire.Topics.Event _event;
-    private readonly Client.GroupMember _member;
+    private readonly GroupMember _member;
 
-    internal ConsumedEvent(Client.Wire.Topics.Event source, Client.GroupMember member) => (_event, _member) = (source, member);
+    internal ConsumedEvent(Client.Wire.Topics.Event source, GroupMember member) => (_event, _member) = (source, member);
 
     /// <summary>Its place in the topic: 1, 2, 3, …</summary>
     public Offset Offset => new(_event.Offset);

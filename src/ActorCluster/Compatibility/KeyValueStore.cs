@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
 using ActorCluster.Kv.Wire;

@@ -1,18 +1,20 @@
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core.Events;
-using BatchRules = ActorCluster.Client.BatchRules;
+using ActorCluster.Events;
+using BatchRules = ActorCluster.Client.Topics.BatchRules;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 using ErrorCodes = ActorCluster.Client.ErrorCodes;
 using P = ActorCluster.Client.Wire.Topics;
-using SettleVerb = ActorCluster.Client.SettleVerb;
+using SettleVerb = ActorCluster.Client.Topics.SettleVerb;
 
-namespace ActorCluster.Events;
+namespace ActorCluster.Compatibility;
 
 /// <summary>
 /// Runs the client's consumer loops inside a node. It bypasses the HTTP routes, which would put JSON data on one line and report other
 /// exceptions than the released interfaces promise.
 /// </summary>
-internal sealed class NodeGroupCalls(TopicService topics, string topic, string group, string member, Client.ValueSerializer values)
-    : Client.IGroupCalls
+internal sealed class NodeGroupCalls(TopicService topics, string topic, string group, string member, ValueSerializer values)
+    : Client.Topics.IGroupCalls
 {
     private readonly GroupCalls _calls = topics.Calls;
 
@@ -20,7 +22,7 @@ internal sealed class NodeGroupCalls(TopicService topics, string topic, string g
 
     public string Group => group;
 
-    public Client.ValueSerializer Values => values;
+    public ValueSerializer Values => values;
 
     public bool KeepsContext => true;
 
@@ -31,7 +33,7 @@ internal sealed class NodeGroupCalls(TopicService topics, string topic, string g
             mayBeDone => _calls.ReceiveAsync(request with { Rejoin = isFirst || mayBeDone }, BatchRules.Wait, cancellation), cancellation));
     }
 
-    public async Task<IReadOnlyList<long>> SettleAsync(Client.SettleRequest settle, CancellationToken cancellation)
+    public async Task<IReadOnlyList<long>> SettleAsync(Client.Topics.SettleRequest settle, CancellationToken cancellation)
     {
         var outcome = settle.Verb switch
         {

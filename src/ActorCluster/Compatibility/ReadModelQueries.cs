@@ -1,5 +1,7 @@
 using System.ComponentModel;
+using ActorCluster.Compatibility;
 using ActorCluster.Core;
+using ActorCluster.ReadModels.Queries;
 
 namespace ActorCluster.ReadModels;
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Client.Topics;
 
 namespace ActorCluster.Events;
 
@@ -15,7 +16,7 @@ public static class ReceivedEvents
     {
         await foreach (var each in events.WithCancellation(cancellationToken).ConfigureAwait(false))
         {
-            await new Client.HandlerLoop(token => handle(each, token), cause => failed?.Invoke(each, cause))
+            await new HandlerLoop(token => handle(each, token), cause => failed?.Invoke(each, cause))
                 .RunAsync(each.Held, cancellationToken).ConfigureAwait(false);
         }
     }

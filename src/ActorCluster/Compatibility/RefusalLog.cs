@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Machine.Wire;
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Compatibility;
 
 /// <summary>Logs the failures that the node's older interfaces return as values, because a bare <c>await</c> drops them.</summary>
 internal sealed class RefusalLog(ILoggingAdapter log)

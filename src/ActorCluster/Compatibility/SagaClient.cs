@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Compatibility;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
 

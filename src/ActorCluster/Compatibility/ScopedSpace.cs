@@ -1,8 +1,9 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Spaces;
 
-namespace ActorCluster;
+namespace ActorCluster.Compatibility;
 
 /// <summary>Lets the node's own interfaces follow the <see cref="SpaceScope"/>. They can reach only the replicas that run here.</summary>
 internal static class ScopedSpace

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Events;
 using Operation = ActorCluster.Machine.Wire.Operation;
 
@@ -35,7 +37,7 @@ public sealed partial class Topics
     /// <summary>The events of a topic from a start on, until cancelled. The start is fixed when the enumeration begins.</summary>
     /// <exception cref="EventsRemovedException">Retention has removed the next event.</exception>
     public IAsyncEnumerable<Event> SubscribeFromAsync(string topic, StartAt from, CancellationToken cancellationToken = default) =>
-        new Client.ScopedSequence<Event>(FollowFromStartAsync(topic, from, cancellationToken));
+        new ScopedSequence<Event>(FollowFromStartAsync(topic, from, cancellationToken));
 
     private async IAsyncEnumerable<Event> FollowFromStartAsync(
         string topic, StartAt from, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -64,7 +66,7 @@ public sealed partial class Topics
     /// <exception cref="CommandFailedException">A name is wrong, or the group was deleted.</exception>
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, string? member = null, CancellationToken cancellationToken = default) =>
-        ReceiveAsync(topic, group, Client.BatchRules.DefaultMaxEvents, member, cancellationToken);
+        ReceiveAsync(topic, group, BatchRules.DefaultMaxEvents, member, cancellationToken);
 
     /// <summary>
     /// Joins a consumer group as a member that holds at most <paramref name="maxEvents"/> events, not 100. Give 1 for long jobs: then no
@@ -73,8 +75,8 @@ public sealed partial class Topics
     [OverloadResolutionPriority(-1)]
     public IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
         string topic, string group, int maxEvents, string? member = null, CancellationToken cancellationToken = default) =>
-        new Client.EachLoop<ReceivedEvent>(
-            () => ReceiveAsync(new Client.GroupReceiver(CallsOf(topic, group, member), Calls.Time, () => maxEvents), cancellationToken));
+        new EachLoop<ReceivedEvent>(
+            () => ReceiveAsync(new GroupReceiver(CallsOf(topic, group, member), Calls.Time, () => maxEvents), cancellationToken));
 
     /// <summary>Creates a topic, or replaces its options. What they do not keep is removed at once.</summary>
     public Task ConfigureAsync(string topic, TopicOptions options, CancellationToken cancellationToken = default) =>
@@ -113,7 +115,7 @@ public sealed partial class Topics
         Calls.ChangeAsync(new DeleteGroup(topic, group), cancellationToken);
 
     private static async IAsyncEnumerable<ReceivedEvent> ReceiveAsync(
-        Client.GroupReceiver receiver, [EnumeratorCancellation] CancellationToken cancellation)
+        GroupReceiver receiver, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await foreach (var held in receiver.ReceiveAsync(cancellation))
         {

@@ -1,5 +1,8 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Compatibility;
 using ActorCluster.Core.Events;
 using ActorCluster.Machine.Wire;
 
@@ -24,7 +27,7 @@ public sealed partial class Topics : ITopics
 
     private TopicService Service => _inScope?.Invoke() ?? _service;
 
-    internal Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+    internal ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
     internal GroupCalls Calls => Service.Calls;
 
@@ -44,7 +47,7 @@ public sealed partial class Topics : ITopics
     /// <exception cref="EventsRemovedException">Retention has removed the next event.</exception>
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
     public IAsyncEnumerable<Event> SubscribeAsync(string topic, Offset from, CancellationToken cancellationToken = default) =>
-        new Client.ScopedSequence<Event>(FollowFromOffsetAsync(topic, from, cancellationToken));
+        new ScopedSequence<Event>(FollowFromOffsetAsync(topic, from, cancellationToken));
 
     private async IAsyncEnumerable<Event> FollowFromOffsetAsync(
         string topic, Offset from, [EnumeratorCancellation] CancellationToken cancellationToken)
@@ -69,8 +72,8 @@ public sealed partial class Topics : ITopics
     /// <exception cref="CommandFailedException">A name is wrong.</exception>
     /// <exception cref="ReadUnavailableException">The node has stopped.</exception>
     public IAsyncEnumerable<ConsumedEvent> ConsumeAsync(string topic, string group, CancellationToken cancellationToken = default) =>
-        new Client.EachLoop<ConsumedEvent>(() =>
-            new Client.GroupMember(CallsOf(topic, group, member: null), Service.Settings.RedeliverAfter, Calls.Time)
+        new Client.Topics.EachLoop<ConsumedEvent>(() =>
+            new Client.Topics.GroupMember(CallsOf(topic, group, member: null), Service.Settings.RedeliverAfter, Calls.Time)
                 .ConsumeAsync(Service.Settings.MaxFetchEvents, (wire, member) => new ConsumedEvent(wire, member), cancellationToken));
 
     /// <inheritdoc cref="TopicService.FetchAsync"/>

@@ -1,8 +1,11 @@
 using System.Reflection;
 using System.Text.Json;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Typed;
 using Akka.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -99,7 +102,7 @@ public sealed class ActorClusterOptions
             return new ProjectionClass(
                 declaration, work => RunOnDefaultScheduler(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))))
             {
-                Values = Client.ValueSerializer.For(Json),
+                Values = ValueSerializer.For(Json),
             }.CheckedAs(typeof(T));
         });
         return this;

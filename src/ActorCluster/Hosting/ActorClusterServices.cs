@@ -1,4 +1,5 @@
 using ActorCluster.Breakers;
+using ActorCluster.Client.Hosting;
 using ActorCluster.Events;
 using ActorCluster.Kv;
 using ActorCluster.ReadModels;

@@ -1,6 +1,6 @@
+using ActorCluster.Events.Routes;
 using ActorCluster.Grpc;
-using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;

@@ -2,10 +2,11 @@ using System.Diagnostics;
 using System.Diagnostics.Metrics;
 using ActorCluster.Access;
 using ActorCluster.Client.Wire;
+using ActorCluster.Gateway;
 using ActorCluster.Grpc;
 using ActorCluster.Hosting.Spaces;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Builder;
@@ -14,7 +15,7 @@ using Microsoft.AspNetCore.OutputCaching;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Route = ActorCluster.Http.Routing.Route;
+using Route = ActorCluster.Routing.Route;
 
 namespace ActorCluster.Hosting;
 

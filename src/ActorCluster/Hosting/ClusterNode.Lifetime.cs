@@ -1,12 +1,16 @@
+using ActorCluster.Admission;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Hosting;
 using ActorCluster.Journal;
-using ActorCluster.ReadModels;
-using ActorCluster.Replication;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Moving;
+using ActorCluster.Journal.Segments;
+using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -65,13 +69,13 @@ public sealed partial class ClusterNode
         IEnumerable<SagaDefinition> sagas,
         IEnumerable<ProjectionClass> projections,
         IReadOnlyList<Setup> setups,
-        Client.ValueSerializer? values = null,
+        ValueSerializer? values = null,
         NodePlatform? platform = null)
     {
         platform ??= NodePlatform.OfProcess;
         var settings = NodeSettings.Read(config, name);
         RequiredLibraries.Load(settings);
-        var features = FeatureList.Of(settings, sagas, projections, values ?? Client.ValueSerializer.Default);
+        var features = FeatureList.Of(settings, sagas, projections, values ?? ValueSerializer.Default);
         var claim = platform.Disk.Claim(settings);
 
         // The tasks started here run as long as the node, and must not wait for the caller's UI thread.
@@ -79,7 +83,7 @@ public sealed partial class ClusterNode
         SynchronizationContext.SetSynchronizationContext(null);
         try
         {
-            settings = Upkeep.DiskReserve.Fit(settings);
+            settings = DiskReserve.Fit(settings);
             var move = new JournalMove(settings, line => HostLoggerSetup.WriteEarly(setups, line));
             settings = settings with { Journal = move.Run() };
             setups = [.. setups, settings.Journal.IsSegments ? SegmentLogs.OnDisk(settings) : new SqlMarks(settings)];

@@ -1,23 +1,32 @@
 using System.ComponentModel;
 using ActorCluster.Breakers;
+using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Compatibility;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Events;
 using ActorCluster.Hosting;
 using ActorCluster.Hosting.InProcess;
 using ActorCluster.Hosting.Spaces;
-using ActorCluster.Http.Routing;
+using ActorCluster.Hosting.Testing;
+using ActorCluster.Keys;
 using ActorCluster.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Members;
 using ActorCluster.ReadModels;
 using ActorCluster.Registers;
 using ActorCluster.Rejoin;
+using ActorCluster.Routing;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Calls;
+using ActorCluster.Sagas.Running;
+using ActorCluster.Serving;
 using ActorCluster.Settings;
 using ActorCluster.Shared;
 using ActorCluster.Spaces;
-using ActorCluster.Testing;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
 using Akka.Actor;
 
 namespace ActorCluster;
@@ -62,7 +71,7 @@ public sealed partial class ClusterNode : IReplica
 
     internal NodeCheckup Checkup => Replica.Node.Checkup;
 
-    internal Client.ValueSerializer Values => Replica.Node.Values;
+    internal ValueSerializer Values => Replica.Node.Values;
 
     internal CodeCalls SagaCalls => Replica.SagaService.Calls;
 

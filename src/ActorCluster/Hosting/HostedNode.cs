@@ -1,6 +1,8 @@
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Calls;
 using ActorCluster.Settings;
 using Akka.Actor.Setup;
 using Akka.Configuration;
@@ -41,7 +43,7 @@ internal sealed class HostedNode : IAsyncDisposable
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];
         var platform = services.GetService<NodePlatform>();
-        Node = ClusterNode.Start(settings, node, null, sagas, projections, setups, Client.ValueSerializer.For(options.Json), platform);
+        Node = ClusterNode.Start(settings, node, null, sagas, projections, setups, ValueSerializer.For(options.Json), platform);
     }
 
     public ClusterNode Node { get; }

@@ -1,4 +1,4 @@
-using ActorCluster.Http;
+using ActorCluster.Health;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 
 namespace ActorCluster.Hosting;

@@ -1,5 +1,5 @@
 using ActorCluster.Settings;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 
 namespace ActorCluster.Hosting;
 

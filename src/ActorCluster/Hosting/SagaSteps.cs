@@ -1,4 +1,5 @@
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Typed;
 
 namespace ActorCluster.Hosting;
 

@@ -1,10 +1,9 @@
 using System.Text.Json;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Grpc;
-using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 
-namespace ActorCluster;
+namespace ActorCluster.Serving;
 
 /// <summary>What the routes of all features need: each replica's handlers and access checks, and the OpenAPI document.</summary>
 internal sealed class ServingFeature : ServedFeature

@@ -36,7 +36,8 @@ public sealed class DirectionTests
         ["Foundation"], ["Log"], ["Serving"], ["Features", "Leaderless"], ["Cluster"], ["Compatibility"], ["Hosting"], [SourceFolders.Top],
     ];
 
-    private static readonly string[][] Foundation = [["Text", "IO", "Runtime", "Tls"], ["Hocon", "Remoting", "Telemetry"], ["Settings"]];
+    private static readonly string[][] Foundation =
+        [["Formatting", "IO", "Runtime", "Tls"], ["Hocon", "Remoting", "Telemetry"], ["Settings"]];
 
     private static readonly string[][] Log =
     [

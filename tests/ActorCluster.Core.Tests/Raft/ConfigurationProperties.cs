@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Membership;
 using FsCheck;
 using FsCheck.Fluent;
 using Xunit;

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
 using Xunit;
 using static ActorCluster.Core.Tests.Raft.RaftFacts;
 

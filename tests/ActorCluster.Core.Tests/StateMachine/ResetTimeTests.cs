@@ -1,6 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.StateMachine;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.StateMachine;

@@ -1,10 +1,11 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Keys.Portable;
+using ActorCluster.Core.Keys.Rows;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Portable;
-using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
 using FsCheck;

@@ -1,7 +1,7 @@
 using ActorCluster.ActorStores;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.AkkaPlugins;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 using Akka.Coordination;
 using Akka.TestKit;
 using Xunit;

@@ -16,7 +16,7 @@ public sealed class PluginSetupTests(PluginNode node) : IClassFixture<PluginNode
     [Fact]
     public void Printed_settings_have_no_password()
     {
-        var type = typeof(ActorClusterPlugins).Assembly.GetType("ActorCluster.AkkaPlugins.ConnectionSettings")!;
+        var type = typeof(ActorClusterPlugins).Assembly.GetType("ActorCluster.AkkaPlugins.Connections.ConnectionSettings")!;
         var config = Akka.Configuration.ConfigurationFactory.ParseString("password = sesame");
         Assert.DoesNotContain("sesame", type.GetMethod("Read")!.Invoke(null, [config, config])!.ToString());
     }

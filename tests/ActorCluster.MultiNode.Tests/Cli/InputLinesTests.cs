@@ -1,6 +1,7 @@
 using System.Text;
 using System.Threading.Channels;
 using ActorCluster.Server.Cli;
+using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Nodes;
 using Serilog;
 using Serilog.Core;

@@ -1,4 +1,4 @@
-using ActorCluster.Server.Cli;
+using ActorCluster.Server.Cli.Keys;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Cli;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ActorCluster.Server.Cli;
+using ActorCluster.Server.Cli.Sagas;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Cli;

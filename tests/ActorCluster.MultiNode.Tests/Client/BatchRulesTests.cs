@@ -1,4 +1,4 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Topics;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Client;

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
 using ActorCluster.Tests.Client;
 using Xunit;
 

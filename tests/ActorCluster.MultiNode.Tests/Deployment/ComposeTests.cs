@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.Server;
+using ActorCluster.Server.Terminal;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Deployment;

@@ -1,8 +1,8 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using ActorCluster.Server;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using ActorCluster.Telemetry;
 using Xunit;
 

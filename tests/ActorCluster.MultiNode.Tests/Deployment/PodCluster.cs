@@ -5,7 +5,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.Server;
+using ActorCluster.Server.Terminal;
 using Xunit;
 using Xunit.Sdk;
 

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
-using ActorCluster.Server;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.MultiNode.Tests.Deployment;
 

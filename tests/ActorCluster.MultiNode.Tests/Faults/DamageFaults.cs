@@ -1,4 +1,4 @@
-using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Snapshots;
 using ActorCluster.Upkeep;
 

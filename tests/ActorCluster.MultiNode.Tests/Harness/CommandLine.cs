@@ -1,6 +1,6 @@
 using System.Text;
-using ActorCluster.Server;
 using ActorCluster.Server.Cli;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Core.Storage;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Hosting;

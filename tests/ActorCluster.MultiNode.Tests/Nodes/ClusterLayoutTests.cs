@@ -1,6 +1,6 @@
-using ActorCluster.Server;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using ActorCluster.Settings;
 using Spectre.Console;
 using Xunit;

@@ -1,5 +1,6 @@
 using ActorCluster.Server;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using Xunit;
 using static ActorCluster.MultiNode.Tests.Harness.MemberCommands;
 

@@ -1,8 +1,8 @@
 using ActorCluster.Client;
 using ActorCluster.Core.Formats;
 using ActorCluster.Hosting;
-using ActorCluster.Machine;
 using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 using Xunit;
 
 namespace ActorCluster.Tests.Duties;

@@ -1,4 +1,4 @@
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Xunit;
 using static ActorCluster.Tests.Duties.RouteNode;
 

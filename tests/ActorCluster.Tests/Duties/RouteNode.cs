@@ -1,14 +1,16 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using ActorCluster.Admission;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Keys;
 using ActorCluster.Core.Storage;
 using ActorCluster.Hosting;
-using ActorCluster.Http.Routing;
 using ActorCluster.Kafka;
-using ActorCluster.Kv;
-using ActorCluster.Machine;
+using ActorCluster.Keys;
+using ActorCluster.Routing;
 using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 using ActorCluster.Upkeep;
 using Xunit;
 
@@ -116,7 +118,7 @@ internal sealed class RouteNode : IAsyncDisposable
 
         // The leader records the age of leases every few seconds, without a request.
         var bytes = await replica.InspectAsync(
-            state => SpaceQuota.SizeOf(replica.View) - RowSizes.Measure(state.Store, Core.Kv.LeaseClock.Table, [], []));
+            state => SpaceQuota.SizeOf(replica.View) - RowSizes.Measure(state.Store, LeaseClock.Table, [], []));
         return $"{bytes} bytes, {keys}, {string.Join(", ", counts)}";
     }
 

@@ -1,7 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Testing;
-using ActorCluster.TestSupport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;

@@ -1,6 +1,5 @@
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
-using ActorCluster.TestSupport;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Xunit;

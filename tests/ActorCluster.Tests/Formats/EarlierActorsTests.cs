@@ -5,7 +5,7 @@ using System.Text;
 using ActorCluster.ActorStores;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.Hosting;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 using Xunit;
 
 namespace ActorCluster.Tests.Formats;

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;

@@ -1,12 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 using ActorCluster.Grpc;
 using ActorCluster.Hosting;
-using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 using Akka.Actor;

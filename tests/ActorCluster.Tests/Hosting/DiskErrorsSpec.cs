@@ -1,7 +1,8 @@
 using ActorCluster.Backups;
 using ActorCluster.Core.Raft;
 using ActorCluster.Journal;
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Snapshots;
 using ActorCluster.Tests.ReadModels;
 using Microsoft.Data.Sqlite;

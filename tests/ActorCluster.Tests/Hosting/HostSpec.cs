@@ -78,7 +78,7 @@ public sealed class HostSpec : IDisposable
         await Eventually.HoldsAsync("the later warning is logged", () => lines.All.Any(line => line.Contains("a later warning")));
         await node.WhenServing;
         await host.StopAsync();
-        Assert.Contains(lines.All, line => line == "ActorCluster.Replication.MemberActor: The members are host");
+        Assert.Contains(lines.All, line => line == "ActorCluster.Replication.Membership.MemberActor: The members are host");
         Assert.DoesNotContain(lines.All, line => line.Contains("Disassociated"));
     }
 

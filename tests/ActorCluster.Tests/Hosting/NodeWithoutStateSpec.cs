@@ -4,6 +4,8 @@ using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.Machine.Wire;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 using Xunit;
 

@@ -5,7 +5,6 @@ using ActorCluster.Kv;
 using ActorCluster.ReadModels;
 using ActorCluster.Sagas;
 using ActorCluster.Testing;
-using ActorCluster.TestSupport;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.Hosting;
 using ActorCluster.Kv;
 using ActorCluster.Sagas;
 using ActorCluster.Testing;
-using ActorCluster.TestSupport;
 using ActorCluster.Workflows;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Kafka;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Records;

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using Akka.Actor;
 using Xunit;
 

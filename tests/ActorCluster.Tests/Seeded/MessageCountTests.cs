@@ -3,7 +3,7 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Core.Tests.Simulation;
 using ActorCluster.Events;
 using ActorCluster.Machine;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Google.Protobuf;
 using Xunit;
 using Operation = ActorCluster.Machine.Wire.Operation;

@@ -1,4 +1,4 @@
-using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using Akka.Actor;
 
 namespace ActorCluster.Tests.Seeded;

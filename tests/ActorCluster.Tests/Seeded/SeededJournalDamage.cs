@@ -1,5 +1,5 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Raft;
 using ActorCluster.Tests.Journal;
 

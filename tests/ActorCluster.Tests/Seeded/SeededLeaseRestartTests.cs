@@ -1,4 +1,4 @@
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 using Xunit;
 
 namespace ActorCluster.Tests.Seeded;

@@ -1,5 +1,5 @@
 using ActorCluster.Core.Kv;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;

@@ -1,6 +1,10 @@
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Health;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Snapshots;
@@ -150,7 +154,7 @@ internal sealed class SeededNode
         _loop.Trace.Say(Name.Name, "starts");
         Process = process;
         Snapshots.ReadSegment = path => Disk.FolderOf(Path.GetFileName(Path.GetDirectoryName(path))!).BytesOf(Path.GetFileName(path));
-        var logs = new ActorCluster.Journal.SegmentLogs(Disk.LogOf);
+        var logs = new SegmentLogs(Disk.LogOf);
         Running = process.Start(() =>
         {
             var system = (ExtendedActorSystem)ActorSystem.Create(_settings.ClusterName, s_setup.And(logs));
@@ -158,7 +162,7 @@ internal sealed class SeededNode
             var witness = system.SystemActorOf(Props.Create(() => new ErrorWitness(this, process)), "witness");
             system.EventStream.Subscribe(witness, typeof(Error));
             var peers = new PeerAccess(Endpoint.ActorAt, Watcher: null);
-            var features = ActorCluster.Hosting.FeatureList.Of(_settings, Sagas, [], ActorCluster.Client.ValueSerializer.Default);
+            var features = ActorCluster.Hosting.FeatureList.Of(_settings, Sagas, [], ValueSerializer.Default);
             var platform = new NodePlatform(new InstantDisk(), _ => peers, new SchedulerTime(system.Scheduler), process.Random)
             {
                 Queue = work => process.Context.Post(_ => work(), null),

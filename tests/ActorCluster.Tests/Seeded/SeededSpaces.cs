@@ -6,6 +6,7 @@ using ActorCluster.Hocon;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 using Akka.Configuration;
 using Google.Protobuf;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;

@@ -1,7 +1,7 @@
 using ActorCluster.Core.Tests.Simulation;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Akka.Persistence;
 using Google.Protobuf;
 using Xunit;

@@ -1,5 +1,5 @@
 using ActorCluster.Hosting;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Xunit;
 
 namespace ActorCluster.Tests.Serving;

@@ -3,6 +3,7 @@ using System.Net.ServerSentEvents;
 using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Admission;
 using ActorCluster.Core.Events;
 using ActorCluster.Tests.Events;
 using Xunit;

@@ -1,6 +1,6 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Consumers;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster.Client.Hosting.Spaces;
 
 /// <summary>A consumer in one of the spaces that it serves.</summary>
 internal sealed class ConsumerJob(TopicConsumer first) : ISpaceJob

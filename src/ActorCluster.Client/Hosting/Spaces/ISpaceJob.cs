@@ -1,6 +1,6 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster.Client.Hosting.Spaces;
 
 /// <summary>
 /// A consumer, worker or projection of one space. It runs only while the space has work for it, because its streams keep the space awake.

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using ActorCluster.Client;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster.Client.Hosting.Spaces;
 
 /// <summary>Follows the cluster's spaces, and keeps a <see cref="SpaceJobRunner"/> for each job of each matching one.</summary>
 internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDisposable

@@ -1,8 +1,8 @@
 using System.Threading.Channels;
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using Microsoft.Extensions.Logging;
 
-namespace ActorCluster.Hosting;
+namespace ActorCluster.Client.Hosting.Spaces;
 
 /// <summary>
 /// Runs one job of one space on demand. After each change of the space's log it asks the job for work. It then runs the job until that

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Keys.Coordination;
 
 /// <summary>Each candidate has the key NAME/LEASE, and the oldest key leads.</summary>
 internal sealed class ElectionsClient(KeysClient keys, ILocksClient locks) : IElectionsClient

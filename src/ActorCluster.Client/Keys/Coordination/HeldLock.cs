@@ -1,3 +1,6 @@
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
+
 namespace ActorCluster.Client;
 
 /// <inheritdoc cref="IHeldLock" />

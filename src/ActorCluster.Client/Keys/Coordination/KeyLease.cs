@@ -1,4 +1,7 @@
 using System.Diagnostics;
+using ActorCluster.Client.Keys.Coordination;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Keys.Coordination;
 
 /// <summary>
 /// Tells leases that their time is over, on a thread of its own: a starved thread pool stops their renewals, and would stop a timer too.

@@ -1,6 +1,6 @@
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>Folds one stream into an aggregate, from its snapshot if it has a usable one.</summary>
 internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, string key)

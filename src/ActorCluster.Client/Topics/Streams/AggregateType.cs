@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>Chooses the class that reads each stored type of event, and the <c>Apply</c> method of an aggregate that takes it.</summary>
 internal sealed class AggregateType<T>

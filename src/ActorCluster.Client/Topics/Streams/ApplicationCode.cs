@@ -3,7 +3,7 @@ using System.Runtime.Loader;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>The assemblies whose code may run on behalf of some classes: the application and its libraries, without .NET itself.</summary>
 internal sealed class ApplicationCode

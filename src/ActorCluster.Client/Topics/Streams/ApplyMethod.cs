@@ -1,7 +1,8 @@
 using System.Linq.Expressions;
 using System.Reflection;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>One <c>Apply</c> method of an aggregate.</summary>
 internal sealed class ApplyMethod<T>

@@ -1,7 +1,8 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>
 /// For each <c>dynamic</c> call, a class declares a <see cref="CallSite{T}"/> field in a nested class. The field's type has the call's

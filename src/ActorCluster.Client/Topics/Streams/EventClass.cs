@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>A class of events, and how it reads each stored type: its own, and those of its <see cref="UpcastAttribute"/>s.</summary>
 internal sealed class EventClass

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>Finds the application's classes of events under a base class, an interface or <c>object</c>.</summary>
 internal static class EventClasses

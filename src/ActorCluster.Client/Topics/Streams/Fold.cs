@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>An aggregate while its stream is folded into it.</summary>
 /// <param name="state">A new object, or one from a snapshot.</param>

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>
 /// The IDs of the last requests that appended to a stream. They are folded from the events' headers, so the stream's version protects them

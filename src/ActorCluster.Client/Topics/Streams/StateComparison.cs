@@ -2,8 +2,9 @@ using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>
 /// Proves that code cannot tell a state from its copy: every field, class and alias is the same. Unlike <see cref="RoundTrip"/> it makes no

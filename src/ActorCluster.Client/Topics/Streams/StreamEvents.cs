@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>Turns an application's objects into the events of a stream.</summary>
 internal static class StreamEvents

@@ -1,3 +1,6 @@
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
+
 namespace ActorCluster.Client;
 
 /// <summary>An aggregate, and the version of its stream from which it was folded.</summary>

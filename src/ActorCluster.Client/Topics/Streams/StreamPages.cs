@@ -1,8 +1,9 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <param name="Version">The stream's version.</param>
 /// <param name="Events">The events of the page.</param>

@@ -1,9 +1,11 @@
 using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>
 /// Stores and restores the snapshots of one aggregate class. A snapshot only saves time: whatever is wrong with it gives a warning, and the

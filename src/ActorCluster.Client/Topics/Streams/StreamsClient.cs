@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Topics.Streams;
 
 /// <inheritdoc cref="IStreamsClient" />
 internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : IStreamsClient

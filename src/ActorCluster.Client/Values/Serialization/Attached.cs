@@ -1,4 +1,4 @@
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>A member of a record that takes no part in the record's equality.</summary>
 internal readonly record struct Attached<T>(T? Value)

@@ -1,6 +1,6 @@
 using System.Collections;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>JSON has the items of a set or a dictionary, but not the comparer by which it finds them.</summary>
 internal static class CollectionComparers

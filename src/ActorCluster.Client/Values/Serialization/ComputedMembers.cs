@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>
 /// A getter such as <c>Total => _cents / 100m</c> shows data that the reader cannot restore. So in a class with a private field that no

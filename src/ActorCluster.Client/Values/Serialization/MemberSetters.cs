@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>Lets the reader fill members that have no public setter, and makes it fail for a value that it cannot put anywhere.</summary>
 internal static class MemberSetters

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Reflection;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>Tells whether a getter shows private numbers, flags or enums, by its results for copies with other values.</summary>
 internal static class NumberFields

@@ -3,7 +3,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>
 /// A record with <c>Price { get; init; } = Price * 1.2m</c> is declared like any other, but each read would change it. Constructing each

@@ -6,7 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>A part of a value that does not come back.</summary>
 /// <param name="Path">From the value to the part, such as <c>.Lines[2].Price</c>.</param>

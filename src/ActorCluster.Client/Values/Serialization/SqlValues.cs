@@ -4,7 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>Adapts a <see cref="ValueSerializer"/> to SQL, which has columns for members and its own forms of flags and times.</summary>
 internal sealed class SqlValues(ValueSerializer values)

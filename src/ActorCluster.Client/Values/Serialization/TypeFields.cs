@@ -5,7 +5,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <param name="HoldsData">False for a member that is computed or ignored.</param>
 /// <param name="Behind">The field behind a hand-written getter that has no setter.</param>

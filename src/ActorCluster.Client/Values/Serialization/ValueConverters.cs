@@ -7,7 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>Converters for the framework's types that System.Text.Json does not read back. The application's take precedence.</summary>
 internal sealed class ValueConverters : JsonConverterFactory

@@ -2,7 +2,7 @@ using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Client;
+namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>Finds the member whose getter, enumerator or converter has thrown. System.Text.Json gives such exceptions no path.</summary>
 internal static class WriteFailures

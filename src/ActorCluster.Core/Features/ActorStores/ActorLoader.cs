@@ -1,5 +1,5 @@
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Legacy;
+using ActorCluster.Core.Legacy.ActorStores;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.ActorStores;

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Records;
+
 namespace ActorCluster.Core.ActorStores;
 
 /// <summary>What is kept of one persistence ID. It stays when all its events are deleted: sequence numbers never start again.</summary>

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Auth;
 

@@ -1,4 +1,9 @@
 using System.Collections.Immutable;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Events;
 

@@ -1,5 +1,7 @@
 using System.Collections.ObjectModel;
 using System.ComponentModel;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Events.Topics;
 
 namespace ActorCluster.Core.Events;
 

@@ -1,6 +1,8 @@
 using System.Collections.ObjectModel;
 using System.ComponentModel;
 using System.Diagnostics;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Partitions;
 
 namespace ActorCluster.Core.Events;
 

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Events.Batches;
 
 namespace ActorCluster.Core.Events;
 

@@ -1,3 +1,6 @@
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
-using ActorCluster.Core.Legacy;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Legacy.Formats;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;

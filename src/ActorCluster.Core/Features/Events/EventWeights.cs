@@ -1,3 +1,5 @@
+using ActorCluster.Core.Events.Groups;
+
 namespace ActorCluster.Core.Events;
 
 /// <summary>The heap bytes of topics and groups, with the copies that a snapshot makes of them.</summary>

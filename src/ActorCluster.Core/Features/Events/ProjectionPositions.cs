@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Events;
 

@@ -1,6 +1,8 @@
 using System.Collections.ObjectModel;
 using System.Text;
 using System.Text.Unicode;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Events;
 

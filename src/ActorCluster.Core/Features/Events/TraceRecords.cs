@@ -1,6 +1,6 @@
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
 
-namespace ActorCluster.Core;
+namespace ActorCluster.Core.Events;
 
 /// <summary>
 /// Collects the traces of events and sagas while a state is written out. Traces are stored apart from the records of events and sagas,

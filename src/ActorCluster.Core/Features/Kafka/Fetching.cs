@@ -1,4 +1,8 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kafka;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kafka;

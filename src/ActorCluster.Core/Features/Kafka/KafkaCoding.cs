@@ -1,4 +1,7 @@
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Kafka;
 

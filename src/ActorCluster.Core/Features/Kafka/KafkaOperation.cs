@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kafka;

@@ -1,4 +1,6 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kafka;

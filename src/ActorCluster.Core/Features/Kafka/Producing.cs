@@ -1,4 +1,6 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Kafka.Transactions;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kafka;

@@ -1,6 +1,7 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Core.Kv;
+namespace ActorCluster.Core.Keys;
 
 /// <summary>
 /// The memory that is left for the keys in the results of one command. It differs between nodes, so it must never decide a change.

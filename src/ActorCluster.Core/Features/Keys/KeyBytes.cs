@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Kv;
+namespace ActorCluster.Core.Keys;
 
 /// <summary>Compares keys by their bytes.</summary>
 internal static class KeyBytes

@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Kv;
+using ActorCluster.Core.Kv;
+
+namespace ActorCluster.Core.Keys;
 
 /// <summary>The union of ranges of keys. Adding a range and looking up a key take logarithmic time.</summary>
 internal sealed class KeyRangeSet

@@ -1,7 +1,8 @@
-using ActorCluster.Core.Kv.Reading;
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Reading;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Core.Kv;
+namespace ActorCluster.Core.Keys;
 
 /// <summary>Checks well-formed operations against the keys, and chooses the branches of transactions.</summary>
 internal static class KvDecisions

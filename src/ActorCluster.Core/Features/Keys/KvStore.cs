@@ -1,8 +1,9 @@
 using System.ComponentModel;
-using ActorCluster.Core.Kv.Portable;
-using ActorCluster.Core.Kv.Reading;
-using ActorCluster.Core.Kv.Rows;
-using ActorCluster.Core.Legacy;
+using ActorCluster.Core.Keys;
+using ActorCluster.Core.Keys.Portable;
+using ActorCluster.Core.Keys.Reading;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Legacy.Keys;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Kv;

@@ -1,7 +1,8 @@
-using ActorCluster.Core.Kv.Reading;
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Reading;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Core.Kv;
+namespace ActorCluster.Core.Keys;
 
 /// <summary>Does prepared operations: all writes since the last seal belong to the revision after the store's newest.</summary>
 internal sealed class KvWriter(KvStore store)

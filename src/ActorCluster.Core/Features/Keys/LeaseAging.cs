@@ -1,7 +1,8 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv;
+namespace ActorCluster.Core.Keys;
 
 /// <summary>Connects one node's <see cref="LeaseDeadlines"/> with the replicated <see cref="LeaseClock"/>. Times are monotonic.</summary>
 internal sealed class LeaseAging(LeaseDeadlines deadlines)

@@ -1,7 +1,8 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv;
+namespace ActorCluster.Core.Keys;
 
 /// <summary>
 /// The time that leaders have counted for leases, and the leases' deadlines on it, so that a restart does not renew them. Leaders measure

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Keys;
 
 namespace ActorCluster.Core.Kv;
 

@@ -1,5 +1,5 @@
 using System.ComponentModel;
-using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Keys.Reading;
 
 namespace ActorCluster.Core.Kv;
 

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Keys;
+
 namespace ActorCluster.Core.Kv;
 
 /// <summary>

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Sagas.Rows;
 using ActorCluster.Core.Storage;
 

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Records;
+
 namespace ActorCluster.Core.Schedules;
 
 /// <summary>The bytes of schedules in the store and in the log. Each reader throws a <see cref="FormatException"/> for others.</summary>

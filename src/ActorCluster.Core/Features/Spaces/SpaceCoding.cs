@@ -1,3 +1,5 @@
+using ActorCluster.Core.Records;
+
 namespace ActorCluster.Core.Spaces;
 
 /// <summary>The bytes of the plan in the store and the log. Each reader throws a <see cref="FormatException"/> for others.</summary>

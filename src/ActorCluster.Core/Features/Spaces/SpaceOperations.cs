@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Spaces;

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Spaces;

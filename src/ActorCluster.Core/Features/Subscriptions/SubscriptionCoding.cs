@@ -1,3 +1,4 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows;
 
 namespace ActorCluster.Core.Subscriptions;

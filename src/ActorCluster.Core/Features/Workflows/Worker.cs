@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Workflows;
 

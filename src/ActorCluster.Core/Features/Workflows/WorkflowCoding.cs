@@ -1,3 +1,4 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kv;
 
 namespace ActorCluster.Core.Workflows;

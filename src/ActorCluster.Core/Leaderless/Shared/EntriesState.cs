@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Shared;
 

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Legacy.Workflows;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Formats;
 
 /// <summary>
 /// Decides which rules of earlier releases apply to an entry. No other rule compares formats. An old entry must leave the same rows as it

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>
 /// Limits the rate at which the leader sends committed entries to members that are far behind. While clients write, the limit leaves CPU,

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>
 /// Tracks a snapshot that this member is receiving chunk by chunk. It survives changes of role and term, so a new leader with the same file

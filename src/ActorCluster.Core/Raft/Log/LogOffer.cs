@@ -1,6 +1,6 @@
 using static ActorCluster.Core.Raft.JournalEvent;
 
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>A member's response to a peer that has lost an entry. See <see cref="LogRepair"/>.</summary>
 /// <param name="Piece">Entries that end with the lost one; none if this member lacks it.</param>

@@ -1,6 +1,6 @@
 using static ActorCluster.Core.Raft.JournalEvent;
 
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>
 /// Rebuilds a log that has lost entries. Until it is done, the member neither votes nor acknowledges.

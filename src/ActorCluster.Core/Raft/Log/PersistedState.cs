@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Raft.Roles;
 
 namespace ActorCluster.Core.Raft;
 

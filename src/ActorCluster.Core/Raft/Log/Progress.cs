@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Time;
+
+namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>
 /// A leader's view of one member's log. The leader is in one of three modes. Probing: it sends empty requests, one at a time, to find where

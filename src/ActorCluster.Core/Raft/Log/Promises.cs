@@ -1,6 +1,6 @@
 using static ActorCluster.Core.Raft.JournalEvent;
 
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>
 /// All of a member's persistent state but its entries: its identity, term and vote, and where its log begins and ends. Peers can replace a

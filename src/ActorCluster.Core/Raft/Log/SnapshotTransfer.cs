@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>
 /// A leader's progress in sending one snapshot to one member. One chunk is in flight at a time, and the member's reply gives the offset of

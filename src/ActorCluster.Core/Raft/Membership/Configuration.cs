@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Raft.Membership;
 
 namespace ActorCluster.Core.Raft;
 

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Membership;
 
 /// <summary>
 /// Encodes a configuration for the log. Integers are big-endian, and each string is preceded by its length in two bytes.

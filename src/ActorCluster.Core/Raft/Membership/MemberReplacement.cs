@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Membership;
 
 /// <summary>
 /// Admits a node without usable data as a new member. A former member with its name is removed first: the node may have forgotten that

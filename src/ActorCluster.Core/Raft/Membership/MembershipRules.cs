@@ -1,6 +1,6 @@
 using static ActorCluster.Core.Raft.ConfigurationChange;
 
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Membership;
 
 /// <summary>
 /// Computes the next configuration for a membership change (§6, thesis §4.3). A change of voters first produces a joint configuration, with

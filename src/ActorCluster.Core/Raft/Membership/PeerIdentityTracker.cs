@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Membership;
 
 /// <summary>
 /// Tracks the peer starts that this member has seen, and which of them are on disk. A peer's votes and acknowledgements count only once its

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Roles;
 
 /// <summary>Invariant checks that several types share. The rule numbers are those of <see cref="InvariantViolation"/>.</summary>
 internal static class Guard

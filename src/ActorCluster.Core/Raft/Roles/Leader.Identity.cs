@@ -1,3 +1,5 @@
+using ActorCluster.Core.Raft.Log;
+
 namespace ActorCluster.Core.Raft;
 
 /// <content>The leader's checks of its members' data.</content>

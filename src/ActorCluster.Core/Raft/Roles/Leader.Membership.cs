@@ -1,3 +1,5 @@
+using ActorCluster.Core.Raft.Log;
+using ActorCluster.Core.Raft.Membership;
 using static ActorCluster.Core.Raft.ConfigurationChange;
 
 namespace ActorCluster.Core.Raft;

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Raft.Log;
+
 namespace ActorCluster.Core.Raft;
 
 /// <content>Sends entries and heartbeats to the peers, and snapshots to peers whose next entries have been compacted (§5.3, §7).</content>

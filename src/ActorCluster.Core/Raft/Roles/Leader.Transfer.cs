@@ -1,3 +1,5 @@
+using ActorCluster.Core.Raft.Log;
+
 namespace ActorCluster.Core.Raft;
 
 /// <content>Leadership transfer (thesis §3.10), to a named voter or else to the most up-to-date one.</content>

@@ -1,4 +1,6 @@
 using System.ComponentModel;
+using ActorCluster.Core.Raft.Log;
+using ActorCluster.Core.Raft.Time;
 
 namespace ActorCluster.Core.Raft;
 

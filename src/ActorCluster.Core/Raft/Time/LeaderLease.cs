@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Time;
 
 /// <summary>
 /// Tracks when a quorum last confirmed the leader, and the lease that follows from that. Every request carries the leader's timestamp, and

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Time;
 
 /// <summary>
 /// A member's promise to its leader: for a number of ticks on its own clock, the member votes for no other candidate and starts no

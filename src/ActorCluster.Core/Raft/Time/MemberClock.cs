@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Time;
 
 /// <summary>A member's clock as the Raft rules see it. Inputs advance it; the rules never read a real clock.</summary>
 internal sealed class MemberClock(ulong seed)

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Raft;
+namespace ActorCluster.Core.Raft.Time;
 
 /// <summary>
 /// The time-related state that survives a member's role changes: its clock, its lease promise, and its proof of how fresh its state is.

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Raft.Time;
 
 namespace ActorCluster.Core.Raft;
 

@@ -1,8 +1,9 @@
 using System.Buffers.Binary;
 using System.ComponentModel;
+using ActorCluster.Core.Keys.Portable;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Portable;
-using static ActorCluster.Core.Machine.StateFormat;
+using ActorCluster.Core.Records;
+using static ActorCluster.Core.StateMachine.StateFormat;
 
 namespace ActorCluster.Core.Machine.Restoring;
 

@@ -1,10 +1,11 @@
 using System.ComponentModel;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Keys.Rows;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine.Restoring;

@@ -3,7 +3,7 @@ using ActorCluster.EntityFrameworkCore.Deduplication;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 
-namespace ActorCluster.EntityFrameworkCore.Legacy;
+namespace ActorCluster.EntityFrameworkCore.Legacy.Deduplication;
 
 /// <summary>Release 0.6.0 records an event under the name that its handler has given, instead of its group's.</summary>
 internal static class AliasRecords

@@ -2,9 +2,10 @@ using System.CommandLine;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Server.Terminal;
 using static ActorCluster.Kv.Wire.AlarmRequest.Types;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster alarm list|disarm</c>.</summary>
 internal static class AlarmCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Client.Administration;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster auth enable|disable|status</c>, and what the commands for users and roles share.</summary>
 internal static class AuthCommand

@@ -1,7 +1,8 @@
 using System.CommandLine;
 using ActorCluster.Client.Administration;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster member drain</c>.</summary>
 internal static class DrainCommand

@@ -3,8 +3,9 @@ using ActorCluster.Client.Administration;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary>The outcome of a call that each space answers for itself, but that an operator means for the whole cluster.</summary>
 /// <param name="Results">By space, beginning with the default space or the named one.</param>

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Client.Administration;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster leader move NODE</c>.</summary>
 internal static class LeaderCommand

@@ -1,5 +1,8 @@
 using System.CommandLine;
 using ActorCluster.Client.Administration;
+using ActorCluster.Server.Cli.Administration;
+using ActorCluster.Server.Cli.Events;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
+using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using ActorCluster.Settings;
 using Akka.Configuration;
 

@@ -3,8 +3,9 @@ using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Kv;
+using ActorCluster.Server.Cli.Events;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster role add|delete|get|list|grant-permission|revoke-permission</c>.</summary>
 internal static class RoleCommand

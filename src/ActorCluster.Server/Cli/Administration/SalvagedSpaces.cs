@@ -3,11 +3,12 @@ using ActorCluster.Backups;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Hosting;
+using ActorCluster.Offline;
 using ActorCluster.Settings;
-using ActorCluster.Spaces;
-using ActorCluster.Storage;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Store;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary>Reads the content of a salvaged backup from the folders of stopped nodes and of single replicas.</summary>
 /// <param name="folders">A space is taken from a replica's folder among these, or else from the first node that holds it.</param>

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
-using ActorCluster.Replication;
-using ActorCluster.Storage;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Server.Terminal;
+using ActorCluster.Store;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster snapshot save|salvage|status|restore</c>.</summary>
 internal static class SnapshotCommand

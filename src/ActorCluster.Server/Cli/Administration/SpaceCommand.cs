@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Text.Json;
-using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Cli.Arguments;
+using ActorCluster.Server.Cli.Events;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster space create|list|update|delete|restore|rebuild</c>.</summary>
 internal static class SpaceCommand

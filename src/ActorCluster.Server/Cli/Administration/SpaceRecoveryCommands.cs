@@ -3,9 +3,12 @@ using System.IO.Pipelines;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Storage;
+using ActorCluster.Server.Cli.Arguments;
+using ActorCluster.Server.Cli.Events;
+using ActorCluster.Server.Terminal;
+using ActorCluster.Store;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster space restore|rebuild</c>.</summary>
 internal static class SpaceRecoveryCommands

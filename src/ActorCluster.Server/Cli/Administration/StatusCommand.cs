@@ -2,6 +2,9 @@ using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client.Administration;
+using ActorCluster.Runtime;
+using ActorCluster.Server.Cli.Administration;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

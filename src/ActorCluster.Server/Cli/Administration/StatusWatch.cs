@@ -1,9 +1,10 @@
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Terminal;
 using Spectre.Console;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster status --watch</c>: the page's overview, every second until Ctrl-C or the end of its pipe.</summary>
 internal sealed class StatusWatch(ClusterCalls client, bool asJson)

@@ -2,8 +2,9 @@ using System.CommandLine;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Server.Cli.Arguments;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster user add|delete|get|list|passwd|grant-role|revoke-role|default-space|space-admin</c>.</summary>
 internal static class UserCommand

@@ -1,6 +1,7 @@
 using System.CommandLine;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Arguments;
 
 /// <summary>Asks a person at a terminal before data is lost. A script is never asked.</summary>
 internal static class Confirmation

@@ -2,7 +2,7 @@ using System.CommandLine;
 using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Arguments;
 
 /// <summary>The options by which a command secures its connections and says who runs it.</summary>
 internal sealed class CredentialOptions

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Arguments;
 
 /// <summary>Command lines that the parser refuses, but that git or etcdctl would take.</summary>
 internal static class MisplacedWords

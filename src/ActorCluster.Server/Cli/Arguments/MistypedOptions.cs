@@ -1,8 +1,9 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
+using ActorCluster.Server.Cli.Keys;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Arguments;
 
 /// <summary>
 /// The parser takes an unknown option for an argument where one is still free: <c>publish orders --kye=a</c> publishes that text.

@@ -1,6 +1,7 @@
 using System.Text;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Arguments;
 
 /// <summary>Reads a password from a file, the environment or a prompt. Other users of a machine can read command lines.</summary>
 /// <param name="option">The option that names the file.</param>

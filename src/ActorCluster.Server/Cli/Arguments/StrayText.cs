@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Arguments;
 
 /// <summary>Notices published text that was probably meant as JSON: it begins like an object, or is among some.</summary>
 internal sealed partial class StrayText

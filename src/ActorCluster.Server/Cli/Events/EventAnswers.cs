@@ -1,6 +1,7 @@
 using System.Text.Json;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary>How the commands for topics and groups print their responses.</summary>
 internal static class EventAnswers

@@ -4,7 +4,7 @@ using ActorCluster.Client;
 using CloudEventJson = ActorCluster.Events.CloudEventJson;
 using EventRules = ActorCluster.Core.Events.EventRules;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary>The input of <c>publish --envelope</c>: events with their own keys and types, as <c>subscribe</c> prints them.</summary>
 internal static class EventEnvelopes

@@ -4,7 +4,7 @@ using System.Text.RegularExpressions;
 using ActorCluster.Client;
 using ActorCluster.Core.Events;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary>The options that the commands for topics and groups share. A wrong value is a <see cref="FormatException"/>.</summary>
 internal static partial class EventOptions

@@ -1,4 +1,4 @@
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary>Prints the events of <c>subscribe</c>, until there are enough or the output's reader has gone.</summary>
 /// <param name="output">Standard output.</param>

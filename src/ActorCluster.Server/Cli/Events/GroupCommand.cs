@@ -4,10 +4,11 @@ using System.Text.Json.Nodes;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
-using static ActorCluster.Server.Cli.EventAnswers;
-using static ActorCluster.Server.Cli.EventOptions;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Events.EventAnswers;
+using static ActorCluster.Server.Cli.Events.EventOptions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary><c>actorcluster group create|update|list|show|seek|pause|resume|redrive|delete</c>.</summary>
 internal static class GroupCommand

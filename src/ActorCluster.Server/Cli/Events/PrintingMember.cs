@@ -1,8 +1,10 @@
 using System.Runtime.ExceptionServices;
 using System.Runtime.InteropServices;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary><c>subscribe --group</c>: a member that acknowledges what was read from its output.</summary>
 /// <param name="group">The way to the group, which gives each event as JSON.</param>

@@ -3,10 +3,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Wire;
-using static ActorCluster.Server.Cli.EventOptions;
+using ActorCluster.Server.Cli.Arguments;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Events.EventOptions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary><c>actorcluster publish TOPIC [DATA]</c>.</summary>
 internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, CancellationToken cancellation)

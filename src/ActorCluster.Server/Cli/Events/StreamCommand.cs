@@ -1,9 +1,10 @@
 using System.CommandLine;
-using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Wire;
-using static ActorCluster.Server.Cli.EventOptions;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Events.EventOptions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary><c>actorcluster stream read|version|erase</c>. <c>publish --expected-version</c> appends.</summary>
 internal static class StreamCommand

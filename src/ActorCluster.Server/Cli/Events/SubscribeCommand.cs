@@ -2,11 +2,13 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
 using ActorCluster.Server.Client;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary><c>actorcluster subscribe TOPIC [--group G]</c>: events, a line of JSON each.</summary>
 internal static class SubscribeCommand

@@ -2,10 +2,11 @@ using System.CommandLine;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
-using static ActorCluster.Server.Cli.EventAnswers;
-using static ActorCluster.Server.Cli.EventOptions;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Events.EventAnswers;
+using static ActorCluster.Server.Cli.Events.EventOptions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary><c>actorcluster topic create|update|list|show|delete|batch</c>.</summary>
 internal static class TopicCommand

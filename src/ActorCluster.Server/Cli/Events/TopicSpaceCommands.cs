@@ -1,9 +1,9 @@
 using System.CommandLine;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
-using static ActorCluster.Server.Cli.EventOptions;
+using static ActorCluster.Server.Cli.Events.EventOptions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Events;
 
 /// <summary><c>actorcluster topic spread</c> and <c>actorcluster forward add|list|delete</c>: topics across spaces.</summary>
 internal static class TopicSpaceCommands

@@ -5,6 +5,8 @@ using System.Text.Json.Serialization;
 using System.Text.Unicode;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Server.Cli.Keys;
+using ActorCluster.Server.Terminal;
 using Google.Protobuf;
 using KeyChange = ActorCluster.Client.KeyChange;
 using KeysClient = ActorCluster.Client.KeysClient;

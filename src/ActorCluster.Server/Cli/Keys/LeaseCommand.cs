@@ -3,8 +3,9 @@ using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Grpc.Wire;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Keys;
 
 /// <summary><c>actorcluster lease grant|list|show|keep-alive|revoke</c>.</summary>
 internal static class LeaseCommand

@@ -5,10 +5,12 @@ using System.Runtime.InteropServices;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Grpc.Wire;
+using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 using Google.Protobuf;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Keys;
 
 /// <summary><c>actorcluster lock</c> and <c>elect</c>: a leader holds a lock whose key has a value.</summary>
 internal static class LockCommand

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Keys;
 
 /// <summary>
 /// Ends the only program that this process has started, with the processes below it. A shell that is stopped leaves its children running;

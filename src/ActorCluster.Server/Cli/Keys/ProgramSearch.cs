@@ -1,4 +1,4 @@
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Keys;
 
 /// <summary>
 /// Finds a program as a shell does. .NET would first look beside this program and in the working directory, and on Windows it tries only

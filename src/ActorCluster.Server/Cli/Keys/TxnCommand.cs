@@ -2,8 +2,9 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Keys;
 
 /// <summary><c>actorcluster kv txn</c>.</summary>
 internal static class TxnCommand

@@ -6,7 +6,7 @@ using Google.Protobuf;
 using Relation = ActorCluster.Kv.Wire.Compare.Types.CompareResult;
 using Target = ActorCluster.Kv.Wire.Compare.Types.CompareTarget;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Keys;
 
 /// <summary>
 /// Reads the conditions and operations of a transaction, in etcdctl's notation. Text in double quotes has JSON's escapes.

@@ -2,6 +2,8 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Cli.Sagas;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
 

@@ -1,11 +1,14 @@
 using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Client;
-using static ActorCluster.Server.Cli.EventOptions;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Events.EventOptions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Sagas;
 
 /// <summary><c>actorcluster saga</c>: starts sagas and shows them; <see cref="SagaMoves"/> has what moves them by hand.</summary>
 internal static class SagaCommand

@@ -1,9 +1,10 @@
 using System.CommandLine;
 using ActorCluster.Client;
-using static ActorCluster.Server.Cli.EventOptions;
-using static ActorCluster.Server.Cli.SagaCommand;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Events.EventOptions;
+using static ActorCluster.Server.Cli.Sagas.SagaCommand;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Sagas;
 
 /// <summary><c>actorcluster saga retry|skip|cancel|signal|mend|delete</c>: what a person does to a saga.</summary>
 internal static class SagaMoves

@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
+using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Sagas;
 
 /// <summary>Prints a saga with its history.</summary>
 internal static class SagaPrinter

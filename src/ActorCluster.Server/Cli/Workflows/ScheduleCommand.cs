@@ -3,12 +3,16 @@ using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Schedules;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
+using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Client;
-using static ActorCluster.Server.Cli.EventOptions;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Events.EventOptions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Workflows;
 
 /// <summary><c>actorcluster schedule</c>.</summary>
 internal static class ScheduleCommand

@@ -2,10 +2,13 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.Http.Workflows;
+using ActorCluster.Server.Cli.Arguments;
+using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Client;
+using ActorCluster.Server.Terminal;
+using ActorCluster.Workflows.Routes;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Workflows;
 
 /// <summary>The subcommands of <c>actorcluster workflow</c> that change one instance, or all that a filter matches.</summary>
 internal static class WorkflowChangeCommands

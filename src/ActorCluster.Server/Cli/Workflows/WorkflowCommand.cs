@@ -1,12 +1,15 @@
 using System.CommandLine;
 using System.Text.Json;
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.Http.Workflows;
+using ActorCluster.Server.Cli.Arguments;
+using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Client;
+using ActorCluster.Server.Terminal;
+using ActorCluster.Workflows.Routes;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Workflows;
 
 /// <summary><c>actorcluster workflow</c>: starts, signals and exports instances. <see cref="WorkflowViews"/> shows them.</summary>
 internal static class WorkflowCommand

@@ -1,6 +1,7 @@
 using System.CommandLine;
+using ActorCluster.Server.Cli.Events;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Workflows;
 
 /// <summary>The options that choose instances, for lists, exports and changes of many.</summary>
 internal static class WorkflowFilter

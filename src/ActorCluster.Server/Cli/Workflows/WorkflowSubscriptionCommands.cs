@@ -1,8 +1,11 @@
 using System.CommandLine;
 using ActorCluster.Client;
-using static ActorCluster.Server.Cli.EventOptions;
+using ActorCluster.Client.Subscriptions;
+using ActorCluster.Client.Values;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Events.EventOptions;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Workflows;
 
 /// <summary>The subcommands of <c>actorcluster workflow</c> that connect topics to workflows.</summary>
 internal static class WorkflowSubscriptionCommands

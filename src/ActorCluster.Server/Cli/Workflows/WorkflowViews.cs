@@ -2,9 +2,11 @@ using System.CommandLine;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.Http.Workflows;
+using ActorCluster.Sagas;
+using ActorCluster.Server.Terminal;
+using ActorCluster.Workflows.Routes;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Workflows;
 
 /// <summary>The subcommands of <c>actorcluster workflow</c> that only read.</summary>
 internal static class WorkflowViews
@@ -143,13 +145,13 @@ internal static class WorkflowViews
     private static IEnumerable<(string, string?)> FieldsOf(IEnumerable<WaitReply> waits) => waits.Select((wait, place) =>
         (place == 0 ? "waits for" : "", (string?)$"{(wait.TaskId is { } task ? $"task {task}: " : "")}{Line(wait, int.MaxValue)}"));
 
-    private static string Line(WaitReply wait, int maxLength) => Sagas.SagaText.Short(wait.Text, maxLength)
+    private static string Line(WaitReply wait, int maxLength) => SagaText.Short(wait.Text, maxLength)
         + (wait.Until is { } until ? $" (until {until:u})" : wait.Since is { } since ? $" (since {since:u})" : "");
 
     private static string? More(WorkflowReply workflow, int shown) =>
         workflow.WaitCount > shown ? $"and {workflow.WaitCount - shown} more" : null;
 
-    private static string Short(string text) => Sagas.SagaText.Short(text, MaxPayloadShown);
+    private static string Short(string text) => SagaText.Short(text, MaxPayloadShown);
 
     private static void PrintTable<T>(IEnumerable<JsonElement> items, string[] columns, Func<T, string[]> cellsOf) =>
         Tables.Print(columns, items, item => cellsOf(item.Deserialize<T>(HttpReplies.Json)!).Select(PlainText.OneLine), wrapsLast: true);

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Server.Terminal;
 using Spectre.Console;
 
 namespace ActorCluster.Server.Demo.Cap;

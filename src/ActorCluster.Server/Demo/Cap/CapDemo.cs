@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Demo.Cap;
 

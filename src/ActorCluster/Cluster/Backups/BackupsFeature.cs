@@ -1,6 +1,6 @@
 using ActorCluster.Telemetry;
 
-namespace ActorCluster;
+namespace ActorCluster.Backups;
 
 /// <summary>Backups of the whole cluster, on request and on a schedule.</summary>
 internal sealed class BackupsFeature : Feature

@@ -1,9 +1,8 @@
 using ActorCluster.Background;
-using ActorCluster.Backups;
 using ActorCluster.Backups.Incremental;
 using ActorCluster.Settings;
 
-namespace ActorCluster;
+namespace ActorCluster.Backups;
 
 /// <summary>Writes a node's backups at an interval. Each node has its own subfolder, so nodes need no coordination.</summary>
 internal sealed class ScheduledBackups(IReplica log, SideDataReader sideData, BackupSettings settings)

@@ -1,6 +1,4 @@
-using ActorCluster.Backups;
-
-namespace ActorCluster;
+namespace ActorCluster.Backups;
 
 /// <summary>A backup's data beside the log's state: that of each <see cref="IDataBesideLog"/>.</summary>
 /// <param name="Records">The data.</param>

@@ -1,7 +1,6 @@
-using ActorCluster.Backups;
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Backups;
 
 /// <summary>Collects the <see cref="SideData"/> of one replica from its features.</summary>
 internal sealed class SideDataReader(

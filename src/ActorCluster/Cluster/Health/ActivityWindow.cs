@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Health;
 
 /// <summary>Turns counters into rates. It takes a sample only when it is asked, so a node that is not watched does nothing.</summary>
 internal sealed class ActivityWindow

@@ -1,15 +1,16 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
-using ActorCluster.Grpc;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Routing;
+using ActorCluster.Upkeep;
 using Google.Protobuf;
 using Grpc.Health.V1;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Health;
 
 /// <summary>Whether the node lives and serves.</summary>
 internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms alarms)

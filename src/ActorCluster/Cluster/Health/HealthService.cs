@@ -1,13 +1,14 @@
 using ActorCluster.Client.Wire;
-using ActorCluster.Http.Routing;
+using ActorCluster.Grpc;
+using ActorCluster.Routing;
 using Grpc.Core;
 using Grpc.Health.V1;
 using static Grpc.Health.V1.HealthCheckResponse.Types;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Health;
 
 /// <summary>gRPC's health checks, for the server as a whole: it serves while it knows a leader.</summary>
-internal sealed class HealthService(ReplicaGroup group, Task whenServing) : Health.HealthBase
+internal sealed class HealthService(ReplicaGroup group, Task whenServing) : global::Grpc.Health.V1.Health.HealthBase
 {
     public static void Declare(GrpcRoutes<HealthService> grpc)
     {

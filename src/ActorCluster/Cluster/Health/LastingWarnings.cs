@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Health;
 
 /// <summary>Picks the warnings for the node's log: each once, after it has lasted for some checks. For one thread at a time.</summary>
 internal sealed class LastingWarnings

@@ -1,8 +1,9 @@
 using System.Text.Json.Serialization;
+using ActorCluster.Admission;
 using ActorCluster.Breakers;
 using ActorCluster.Peers;
 
-namespace ActorCluster;
+namespace ActorCluster.Health;
 
 /// <summary>What a member says of itself. It travels between nodes as JSON.</summary>
 internal sealed record MemberReport(string Name, string Role, long Term, long Last, long Commit, long Applied)

@@ -1,9 +1,11 @@
+using ActorCluster.Access;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Formats;
+using ActorCluster.Members;
 using ActorCluster.Sagas;
 using ActorCluster.Telemetry;
 
-namespace ActorCluster;
+namespace ActorCluster.Health;
 
 /// <summary>Composes what this member tells the others about itself.</summary>
 internal sealed class MemberReports(CircuitBreakers breakers, NodeMetrics metrics, NodeUsers users, KafkaAddress kafka, TimeProvider time)

@@ -1,7 +1,7 @@
 using ActorCluster.Background;
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Health;
 
 /// <summary>Watches the process and its machine, publishes the metrics to meter listeners, and logs lasting warnings.</summary>
 internal sealed class MonitoringFeature : Feature

@@ -1,13 +1,15 @@
+using ActorCluster.Access;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
 using ActorCluster.ReadModels;
+using ActorCluster.Routing;
 using ActorCluster.Telemetry;
 using Grpc.Health.V1;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Health;
 
 /// <summary>This node's status and metrics.</summary>
 internal sealed class StatusApi(

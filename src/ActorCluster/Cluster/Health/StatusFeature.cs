@@ -1,14 +1,16 @@
+using ActorCluster.Admission;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Formats;
-using ActorCluster.Grpc;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Members;
 using ActorCluster.ReadModels;
+using ActorCluster.Routing;
 using ActorCluster.Sagas;
+using ActorCluster.Serving;
 using ActorCluster.Upkeep;
 using Grpc.Health.V1;
 
-namespace ActorCluster;
+namespace ActorCluster.Health;
 
 /// <summary>Health checks, metrics, and the reports that members give each other.</summary>
 internal sealed class StatusFeature : ServedFeature
@@ -32,7 +34,7 @@ internal sealed class StatusFeature : ServedFeature
             new StatusApi(replica.Status, replica.Group, replica.Metrics, replica.QueryService, replica.Breakers, replica.Gate)));
         HealthService.Declare(routes.Grpc(
             RouteScope.Cluster, "grpc.health.v1.Health", replica => new HealthService(replica.Group, replica.WhenServing),
-            () => Health.Descriptor));
+            () => global::Grpc.Health.V1.Health.Descriptor));
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];

@@ -3,8 +3,9 @@ using System.Security.Cryptography;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Http.Routing;
+using ActorCluster.Grpc;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
 using ActorCluster.Tls;
 using Google.Protobuf;
@@ -12,7 +13,7 @@ using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Raft.ConfigurationChange;
 using Member = ActorCluster.Kv.Wire.Member;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Members;
 
 /// <summary>
 /// etcd's Cluster service. Whoever is added to vote is a learner first and gets its vote once it has caught up. etcd's MemberAdd has no name: such a member bears one made of

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Members;
 
 /// <summary>Where Kafka clients reach this node. The listener writes it, and the other members are told. Thread-safe.</summary>
 internal sealed class KafkaAddress

@@ -1,7 +1,7 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 
-namespace ActorCluster;
+namespace ActorCluster.Members;
 
 /// <summary>Checks and makes the changes of a log's members.</summary>
 internal sealed class MemberChanges(ReplicaGroup group, MemberControl control, MemberRemoval removals)

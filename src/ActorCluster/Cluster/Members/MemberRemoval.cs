@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster;
+namespace ActorCluster.Members;
 
 /// <summary>Removes a member without losing the data that it holds beside the log.</summary>
 internal sealed class MemberRemoval(

@@ -1,10 +1,11 @@
+using ActorCluster.Admission;
 using ActorCluster.Core;
 using ActorCluster.Grpc;
-using ActorCluster.Http.Routing;
-using ActorCluster.Machine;
 using ActorCluster.Rejoin;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
 
-namespace ActorCluster;
+namespace ActorCluster.Members;
 
 /// <summary>Adds, removes and replaces members.</summary>
 internal sealed class MembersFeature : ServedFeature

@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Peers;
 
-namespace ActorCluster;
+namespace ActorCluster.Members;
 
 /// <summary>Transfers leadership from any member. Its application has no login at the leader, which may have no client address.</summary>
 internal sealed class RemoteTransfer(IPeerCalls peers, TimeSpan timeout)

@@ -2,14 +2,18 @@ using System.Runtime.Serialization;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Journal;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Moving;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
+using ActorCluster.Store;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster;
+namespace ActorCluster.Offline;
 
 /// <summary>
 /// Recovers the state from a stopped node's folder after the cluster's majority is permanently lost. The state includes the whole log,
@@ -26,7 +30,7 @@ internal static class SalvagedState
     /// <param name="replica">If the folder is that of a space's replica: where its log is.</param>
     /// <exception cref="FormatException">The folder is in use, or does not hold a complete state.</exception>
     public static ReplicatedState Read(
-        OperationCatalog operations, string nodeFolder, Storage.StoreFolder? stores, Action<string> onLoss, ReplicaSettings? replica = null)
+        OperationCatalog operations, string nodeFolder, StoreFolder? stores, Action<string> onLoss, ReplicaSettings? replica = null)
     {
         if (OfflineDataDirectory.IsInUse(nodeFolder) is true)
         {

@@ -1,8 +1,11 @@
 using System.Runtime.Serialization;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
 using ActorCluster.Journal;
+using ActorCluster.Journal.Moving;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
 

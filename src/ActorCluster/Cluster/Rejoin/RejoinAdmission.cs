@@ -1,7 +1,9 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Membership;
+using ActorCluster.Members;
 using ActorCluster.Peers;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;

@@ -1,6 +1,7 @@
 using ActorCluster.Background;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Settings;
+using ActorCluster.Spaces.Transport;
 using Akka.Event;
 
 namespace ActorCluster.Spaces;

@@ -1,5 +1,4 @@
 using ActorCluster.Background;
-using ActorCluster.Contracts;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
 

@@ -1,5 +1,7 @@
+using ActorCluster.Auth;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces;
 

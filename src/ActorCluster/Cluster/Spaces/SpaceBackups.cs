@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Backups;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces;
 

@@ -2,6 +2,7 @@ using ActorCluster.Auth;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
+using ActorCluster.Spaces.Recovery;
 using Akka.Event;
 using ChangeAuth = ActorCluster.Auth.Wire.ChangeAuth;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;

@@ -1,5 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces;
 

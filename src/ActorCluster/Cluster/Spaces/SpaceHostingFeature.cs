@@ -2,8 +2,13 @@ using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Storage;
+using ActorCluster.Members;
+using ActorCluster.Serving;
 using ActorCluster.Settings;
-using ActorCluster.Storage;
+using ActorCluster.Spaces.Recovery;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
+using ActorCluster.Store;
 using ActorCluster.Upkeep;
 using Akka.Event;
 

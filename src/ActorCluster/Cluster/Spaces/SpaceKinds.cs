@@ -3,7 +3,7 @@ using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Storage;
 using ActorCluster.Events;
 using ActorCluster.Machine;
-using static ActorCluster.OperationCost;
+using static ActorCluster.Operations.OperationCost;
 
 namespace ActorCluster.Spaces;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Spaces.Replicas;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Spaces;

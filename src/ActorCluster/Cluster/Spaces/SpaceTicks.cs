@@ -1,5 +1,7 @@
 using ActorCluster.Background;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
 using Akka.Event;
 
 namespace ActorCluster.Spaces;

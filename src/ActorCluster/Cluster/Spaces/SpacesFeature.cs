@@ -1,8 +1,12 @@
+using ActorCluster.Auth;
 using ActorCluster.Backups;
+using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Http.Routing;
-using ActorCluster.Http.Spaces;
+using ActorCluster.Routing;
+using ActorCluster.Spaces.Recovery;
+using ActorCluster.Spaces.Routes;
+using ActorCluster.Spaces.Transport;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Spaces;
@@ -71,7 +75,7 @@ internal static class SpaceServices
 {
     extension(Core.Spaces.Space space)
     {
-        public Client.Incarnation Incarnation => new(space.Layout.Cluster, space.TenantSinceUnixMs, space.Layout.Group);
+        public Incarnation Incarnation => new(space.Layout.Cluster, space.TenantSinceUnixMs, space.Layout.Group);
     }
 
     extension(LocalNode node)

@@ -1,8 +1,10 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
+using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces;
 

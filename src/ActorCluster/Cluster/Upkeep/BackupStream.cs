@@ -1,12 +1,14 @@
+using ActorCluster.Access;
 using ActorCluster.Backups;
 using ActorCluster.Client.Wire;
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
 using ActorCluster.Settings;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Upkeep;
 
 /// <summary>Sends a backup to a client.</summary>
 internal sealed class BackupStream(

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Records;
 using ActorCluster.Peers;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;

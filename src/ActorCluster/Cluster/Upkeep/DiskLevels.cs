@@ -1,3 +1,4 @@
+using ActorCluster.Admission;
 using ActorCluster.Peers;
 using ActorCluster.Snapshots;
 

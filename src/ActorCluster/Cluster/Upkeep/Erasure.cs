@@ -1,9 +1,11 @@
 using System.Globalization;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Snapshots;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 using Akka.Event;
 
 namespace ActorCluster.Upkeep;

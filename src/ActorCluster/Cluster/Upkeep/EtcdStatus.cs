@@ -1,8 +1,10 @@
+using ActorCluster.Admission;
 using ActorCluster.Client.Wire;
+using ActorCluster.Grpc;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Upkeep;
 
 /// <summary>This member's status, as etcd reports it.</summary>
 internal sealed class EtcdStatus(

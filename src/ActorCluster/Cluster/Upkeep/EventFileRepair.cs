@@ -1,5 +1,5 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
 using ActorCluster.Peers;
 using ActorCluster.Snapshots;
 using Akka.Event;

@@ -1,5 +1,5 @@
 using System.IO.Hashing;
-using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using Akka.Event;
 
 namespace ActorCluster.Upkeep;

@@ -1,10 +1,12 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
+using ActorCluster.Grpc;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Members;
 using Grpc.Core;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Upkeep;
 
 /// <summary>Answers etcd's request to transfer leadership.</summary>
 internal sealed class LeaderMove(Func<NodeStatus> readStatus, ReplicaGroup group, RemoteTransfer transfer, ResponseHeaders headers)

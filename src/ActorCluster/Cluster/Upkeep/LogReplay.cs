@@ -1,6 +1,6 @@
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Roles;
 using ActorCluster.StateMachine;
 using Akka.Actor;
 

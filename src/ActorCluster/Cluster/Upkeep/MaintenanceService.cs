@@ -1,17 +1,17 @@
-using ActorCluster.Contracts;
-using ActorCluster.Core;
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
-using ActorCluster.Http.Routing;
+using ActorCluster.Keys;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
+using ActorCluster.Routing;
 using Grpc.Core;
-using static ActorCluster.Http.Routing.AccessRule;
 using static ActorCluster.Kv.Wire.AlarmRequest.Types;
+using static ActorCluster.Routing.AccessRule;
 using Operation = ActorCluster.Machine.Wire.Operation;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Upkeep;
 
 /// <summary>etcd's Maintenance service.</summary>
 internal sealed class MaintenanceService(
@@ -96,7 +96,7 @@ internal sealed class MaintenanceService(
             throw GrpcErrors.Of(Failures.Of(rejection));
         }
 
-        var hash = Kv.KeyHash.Of(keys, through, cancellation);
+        var hash = KeyHash.Of(keys, through, cancellation);
         return new HashKVResponse
         {
             Header = headers.Of(keys.Revision.Value),

@@ -1,7 +1,8 @@
+using ActorCluster.Admission;
 using ActorCluster.Core.Kv;
 using ActorCluster.Kv.Wire;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Upkeep;
 
 /// <summary>etcd's alarms: those in the log, and that of this member's quota.</summary>
 internal sealed class MemberAlarms(NodeView view, ReplicaGroup group, NodeCapacity capacity)

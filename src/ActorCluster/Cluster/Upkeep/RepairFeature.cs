@@ -1,5 +1,5 @@
 using ActorCluster.Background;
-using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 
 namespace ActorCluster.Upkeep;
 

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values;
+
 namespace ActorCluster.Upkeep;
 
 /// <summary>Decides when a replica's files are scrubbed and repaired, and when its state must be recovered.</summary>

@@ -1,7 +1,8 @@
 using System.Diagnostics;
+using ActorCluster.Admission;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 using Akka.Event;
 
 namespace ActorCluster.Upkeep;

@@ -1,9 +1,8 @@
-using ActorCluster.Contracts;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 
 namespace ActorCluster.Upkeep;
 

@@ -1,9 +1,10 @@
-using ActorCluster.Core.Machine;
-using ActorCluster.Http.Routing;
+using ActorCluster.Core.StateMachine;
+using ActorCluster.Http;
 using ActorCluster.Machine;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http.Time;
+namespace ActorCluster.Upkeep;
 
 /// <summary><c>POST /v1/time/reset</c>: sets the log's time back to the members' clocks.</summary>
 internal sealed class TimeApi(IReplica log, TimeProvider time)

@@ -1,7 +1,9 @@
-using ActorCluster.Grpc;
+using ActorCluster.Admission;
+using ActorCluster.Backups;
 using ActorCluster.Grpc.Wire;
-using ActorCluster.Http.Routing;
-using ActorCluster.Http.Time;
+using ActorCluster.Members;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
 using ActorCluster.Settings;
 
 namespace ActorCluster.Upkeep;

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ActorCluster.Admission;
 using ActorCluster.Peers;
 
 namespace ActorCluster.Upkeep;

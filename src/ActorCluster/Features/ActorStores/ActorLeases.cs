@@ -1,7 +1,8 @@
 using System.Text;
 using ActorCluster.ActorStores.Wire;
+using ActorCluster.Admission;
 using ActorCluster.Core.Kv;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;

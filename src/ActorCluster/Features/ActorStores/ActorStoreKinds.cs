@@ -3,7 +3,7 @@ using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
-using static ActorCluster.OperationCost;
+using static ActorCluster.Operations.OperationCost;
 using Proto = ActorCluster.ActorStores.Wire;
 
 namespace ActorCluster.ActorStores;

@@ -1,6 +1,5 @@
-using ActorCluster.Grpc;
-using ActorCluster.Http.Routing;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
+using ActorCluster.Routing;
 
 namespace ActorCluster.ActorStores;
 

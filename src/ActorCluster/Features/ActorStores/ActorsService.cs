@@ -1,10 +1,11 @@
-using ActorCluster.ActorStores;
+using ActorCluster.Access;
 using ActorCluster.ActorStores.Wire;
 using ActorCluster.Core.Auth;
-using ActorCluster.Http.Routing;
+using ActorCluster.Grpc;
+using ActorCluster.Routing;
 using Grpc.Core;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.ActorStores;
 
 /// <summary>Serves the plugins for Akka.NET that run in other processes.</summary>
 internal sealed class ActorsService(ActorCalls calls, ActorLeases leases) : Actors.ActorsBase

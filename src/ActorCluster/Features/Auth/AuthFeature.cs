@@ -1,5 +1,5 @@
-using ActorCluster.Grpc;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
 
 namespace ActorCluster.Auth;
 

@@ -4,7 +4,7 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
 using static ActorCluster.Core.Auth.AuthOperation;
-using static ActorCluster.OperationCost;
+using static ActorCluster.Operations.OperationCost;
 using Proto = ActorCluster.Auth.Wire;
 
 namespace ActorCluster.Auth;

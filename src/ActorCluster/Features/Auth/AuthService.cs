@@ -1,21 +1,22 @@
 using System.Security.Cryptography;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Auth.Wire;
 using ActorCluster.Client.Tls;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
-using ActorCluster.Http.Routing;
+using ActorCluster.Grpc;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Routing;
 using ActorCluster.Tls;
 using Google.Protobuf;
 using Grpc.Core;
 using static ActorCluster.Auth.Wire.ChangeAuth.Types;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Auth;
 
 /// <summary>etcd's Auth service. Its callers have been admitted before, like those of every other service.</summary>
 internal sealed class AuthService(

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Auth;
 
 /// <summary>Hides the spaces, which are in a higher layer and follow the users of the default space.</summary>
 internal interface IRevocations

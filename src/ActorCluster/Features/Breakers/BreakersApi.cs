@@ -1,14 +1,14 @@
-using ActorCluster.Auth;
-using ActorCluster.Breakers;
+using ActorCluster.Access;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
 using ActorCluster.Peers;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.RouteShapes;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
+using static ActorCluster.Routing.RouteShapes;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Breakers;
 
 /// <summary><c>/v1/breakers</c>: the circuit breakers of this node. Only its own application can name another member.</summary>
 internal sealed class BreakersApi(CircuitBreakers breakers, IPeerCalls peers, AccessGate gate)

@@ -1,5 +1,5 @@
-using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Breakers;

@@ -1,6 +1,7 @@
+using ActorCluster.Http;
 using Command = ActorCluster.Machine.Wire.Command;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Commits;
 
 /// <summary>Refuses a command whose operations multiply their cost. Every member would pay it, and again at its next start.</summary>
 internal static class CommandCost

@@ -3,13 +3,14 @@ using System.Text.Json;
 using ActorCluster.ActorStores;
 using ActorCluster.Events;
 using ActorCluster.Grpc;
+using ActorCluster.Http;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Commits;
 
 /// <summary><c>POST /v1/commands</c>: several operations, on any features, as one entry of the log: all of them happen, or none.</summary>
 internal sealed class CommandsApi(SagaService sagas, GroupCalls groups, ActorCalls actors, EventSettings events, MemorySettings memory)

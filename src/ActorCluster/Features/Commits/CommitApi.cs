@@ -1,14 +1,15 @@
 using ActorCluster.Core.Formats;
 using ActorCluster.Events;
+using ActorCluster.Events.Routes;
+using ActorCluster.Http;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http.Commits;
+namespace ActorCluster.Commits;
 
 /// <summary><c>POST /v1/commit</c>: conditions, key writes, events and starts as one entry of the log.</summary>
 internal sealed class CommitApi(SagaService sagas, WorkflowService workflowService, RequestSettings limits)

@@ -4,18 +4,20 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
-using ActorCluster.Http.Workflows;
+using ActorCluster.Events.Routes;
+using ActorCluster.Http;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Workflows.Routes;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Publish = ActorCluster.Core.Events.Publish;
-using RequireDelivery = ActorCluster.Core.Events.RequireDelivery;
-using RequireStreamVersion = ActorCluster.Core.Events.RequireStreamVersion;
+using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
+using RequireStreamVersion = ActorCluster.Core.Events.Streams.RequireStreamVersion;
 using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
 using StartWorkflow = ActorCluster.Core.Workflows.StartWorkflow;
 using Target = ActorCluster.Kv.Wire.Compare.Types.CompareTarget;
 
-namespace ActorCluster.Http.Commits;
+namespace ActorCluster.Commits;
 
 /// <summary>A <see cref="CommitBody"/> that was read. Unknown and repeated fields are refused: they could drop a condition.</summary>
 internal sealed record CommitRequest(

@@ -1,13 +1,15 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client.Messages;
-using ActorCluster.Http.Routing;
-using ActorCluster.Kv;
+using ActorCluster.Events.Routes;
+using ActorCluster.Http;
+using ActorCluster.Keys;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
+using static ActorCluster.Access.NamedPermissions;
 using static ActorCluster.Core.Auth.KeyAccess;
-using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.NamedPermissions;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Http.Commits;
+namespace ActorCluster.Commits;
 
 /// <summary>The routes of commits and commands. A caller needs the permission for each part.</summary>
 internal static class CommitRoutes

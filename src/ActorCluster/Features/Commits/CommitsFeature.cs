@@ -1,11 +1,12 @@
 using ActorCluster.ActorStores;
 using ActorCluster.Events;
-using ActorCluster.Grpc.DurableTask;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using ActorCluster.Sagas;
 using ActorCluster.Workflows;
+using ActorCluster.Workflows.Protocol;
 
-namespace ActorCluster.Http.Commits;
+namespace ActorCluster.Commits;
 
 /// <summary>Operations of several features in one entry of the log.</summary>
 internal sealed class CommitsFeature : ServedFeature

@@ -1,15 +1,18 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
+using ActorCluster.Http;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Workflows.Protocol;
 
-namespace ActorCluster.Http.Commits;
+namespace ActorCluster.Commits;
 
 /// <summary>A workflow's commit has the JSON of <c>POST /v1/commit</c>.</summary>
 internal static class WorkflowCommits
 {
     private static readonly string[] Fields = ["conditions", "streamConditions", "put", "delete", "publish"];
 
-    /// <inheritdoc cref="Grpc.DurableTask.CommitReader"/>
+    /// <inheritdoc cref="CommitReader"/>
     public static (TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches) Read(string json)
     {
         try

@@ -1,10 +1,11 @@
 using ActorCluster.Breakers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Topics;
-using ActorCluster.Grpc;
-using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Events.Routes;
+using ActorCluster.Events.Webhooks;
 using ActorCluster.Machine;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
 using ActorCluster.Telemetry;
 
 namespace ActorCluster.Events;

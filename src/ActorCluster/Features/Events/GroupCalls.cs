@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Formats;
+using ActorCluster.Events.Webhooks;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Akka.Event;

@@ -1,12 +1,14 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
-using ActorCluster.Legacy;
-using ActorCluster.Machine;
-using static ActorCluster.OperationCost;
+using ActorCluster.Legacy.Events;
+using static ActorCluster.Operations.OperationCost;
 
 namespace ActorCluster.Events;
 

@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using ActorCluster.Background;
-using ActorCluster.Contracts;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
 

@@ -1,6 +1,9 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
-using ActorCluster.Machine;
+using ActorCluster.Core.Records;
 using Kind = ActorCluster.Events.Wire.TopicChange.KindOneofCase;
 
 namespace ActorCluster.Events;
@@ -61,7 +64,7 @@ internal static class TopicChangeTranslation
         ConfigureGroup { Only: { } only } => EventKinds.Qualified(ToWire(change), [(int)only], ChangeCoding.LaterOptionsOf(change)),
         ConfigureTopic or ConfigureGroup when ChangeCoding.LaterOptionsOf(change) is { } later =>
             EventKinds.Qualified(ToWire(change), [], later),
-        Core.IHandCoded coded => WireOperations.Of(coded),
+        IHandCoded coded => WireOperations.Of(coded),
         DeclareInterest declare => WireOperations.Of(LogKind.DeclareInterest, ChangeCoding.Encode(declare).Span),
         ReceiveEvents { IsAscending: true } => EventKinds.Qualified(ToWire(change), []),
         SettleEvents { Deliveries: { } deliveries } => EventKinds.Qualified(ToWire(change), deliveries),

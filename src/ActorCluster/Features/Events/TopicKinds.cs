@@ -1,11 +1,13 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
-using ActorCluster.Legacy;
-using ActorCluster.Machine;
-using static ActorCluster.NamedPermissions;
-using static ActorCluster.OperationCost;
+using ActorCluster.Legacy.Events;
+using static ActorCluster.Access.NamedPermissions;
+using static ActorCluster.Operations.OperationCost;
 using Proto = ActorCluster.Events.Wire;
 
 namespace ActorCluster.Events;

@@ -2,6 +2,8 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;

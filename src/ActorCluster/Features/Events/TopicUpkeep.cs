@@ -1,5 +1,7 @@
 using ActorCluster.Background;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Events;
+using ActorCluster.Events.Webhooks;
 using ActorCluster.Machine;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 

@@ -2,7 +2,7 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Machine;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster.Keys;
 
 /// <summary>
 /// Compacts old versions of keys. Each compaction copies the list of kept changes, so it waits for a quarter more than is to be kept.

@@ -1,8 +1,8 @@
 using System.Runtime.InteropServices;
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster.Keys;
 
 /// <summary>The hash of all kept versions up to a revision, as etcd's HashKV reports it.</summary>
 internal static class KeyHash

@@ -3,11 +3,11 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
-using ActorCluster.Machine;
-using static ActorCluster.OperationCost;
+using ActorCluster.Kv;
+using static ActorCluster.Operations.OperationCost;
 using Proto = ActorCluster.Kv.Wire;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster.Keys;
 
 /// <summary>Keys, their leases and alarms.</summary>
 internal sealed class KeyKinds : IOperationSet

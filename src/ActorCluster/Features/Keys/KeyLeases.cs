@@ -3,7 +3,7 @@ using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster.Keys;
 
 /// <summary>
 /// Grants, renews and revokes leases for this node's clients. Renewals go through the log, so a leader that was deposed confirms none.

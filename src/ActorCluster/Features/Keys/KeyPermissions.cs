@@ -1,10 +1,10 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Kv;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using static ActorCluster.Core.Auth.KeyAccess;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster.Keys;
 
 /// <summary>The permissions that reads and writes of keys need.</summary>
 internal static class KeyPermissions

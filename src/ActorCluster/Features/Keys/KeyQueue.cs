@@ -1,14 +1,13 @@
 using System.Text;
-using ActorCluster.Contracts;
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 using KeyValue = ActorCluster.Core.Kv.KeyValue;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster.Keys;
 
 /// <summary>
 /// The queue behind a lock or an election. Each contender has the key NAME/LEASE, and the key with the lowest create revision is first.
@@ -22,7 +21,7 @@ internal sealed class KeyQueue(IReplica replica, KeyFeed feed, TimeProvider time
     /// <summary>Joins the queue, or keeps the place that the lease has in it.</summary>
     /// <returns>The contender's key.</returns>
     /// <exception cref="CommandFailedException">The lease does not exist, or the cluster cannot write.</exception>
-    public async Task<Wire.KeyValue> JoinAsync(long lease, ByteString value)
+    public async Task<Kv.Wire.KeyValue> JoinAsync(long lease, ByteString value)
     {
         var key = ByteString.CopyFrom([.. Keys.Key.Span, .. Encoding.ASCII.GetBytes(lease < 0 ? $"-{-lease:x}" : $"{lease:x}")]);
         var put = new RequestOp { RequestPut = new PutRequest { Key = key, Value = value, Lease = lease } };
@@ -34,7 +33,7 @@ internal sealed class KeyQueue(IReplica replica, KeyFeed feed, TimeProvider time
     /// <summary>Waits until a contender is first. It watches only the contender before it, so a release wakes one waiter.</summary>
     /// <returns>The read that confirms it; null as soon as the contender's own key is gone.</returns>
     /// <exception cref="ReadUnavailableException">No majority confirms it.</exception>
-    public async Task<ReadAnswer?> WhenFirstAsync(Wire.KeyValue own, CancellationToken cancellationToken)
+    public async Task<ReadAnswer?> WhenFirstAsync(Kv.Wire.KeyValue own, CancellationToken cancellationToken)
     {
         var ownKey = KeyRange.Single(own.Key.Memory);
         var before = ByAge(SortOrder.Descending) with { MaxCreateRevision = new Revision(own.CreateRevision - 1) };
@@ -61,7 +60,7 @@ internal sealed class KeyQueue(IReplica replica, KeyFeed feed, TimeProvider time
     /// Leaves the queue, unless the contender has joined again meanwhile, for example at another node. A key that an earlier call created
     /// stays while it is first: that call may hold the lock.
     /// </summary>
-    public Task<Answer> LeaveAsync(Wire.KeyValue own)
+    public Task<Answer> LeaveAsync(Kv.Wire.KeyValue own)
     {
         var delete = new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = own.Key } };
         var noneIsOlder = new Compare

@@ -1,10 +1,12 @@
 using ActorCluster.Background;
 using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
-using ActorCluster.Http.Routing;
+using ActorCluster.Keys.Protocol;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
 using ActorCluster.Telemetry;
 
-namespace ActorCluster.Kv;
+namespace ActorCluster.Keys;
 
 /// <summary>Keys, leases, watches, locks and elections, as in etcd.</summary>
 internal sealed class KeysFeature : ServedFeature

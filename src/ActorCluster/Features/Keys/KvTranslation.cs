@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 

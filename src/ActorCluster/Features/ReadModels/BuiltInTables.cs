@@ -1,14 +1,15 @@
 using System.Text.RegularExpressions;
-using ActorCluster.Contracts;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Workflows;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
-using static ActorCluster.NamedPermissions;
+using static ActorCluster.Access.NamedPermissions;
 
 namespace ActorCluster.ReadModels;
 

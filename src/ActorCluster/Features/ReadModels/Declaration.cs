@@ -1,6 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorCluster.Core;
+using ActorCluster.Core.Records;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Sources;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;

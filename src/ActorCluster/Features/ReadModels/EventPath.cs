@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.ReadModels;
 

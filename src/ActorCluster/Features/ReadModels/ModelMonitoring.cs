@@ -1,3 +1,5 @@
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using static ActorCluster.Telemetry.Metric;

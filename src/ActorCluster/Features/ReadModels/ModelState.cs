@@ -1,3 +1,5 @@
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;

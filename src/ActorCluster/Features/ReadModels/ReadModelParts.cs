@@ -1,9 +1,12 @@
 using System.Text.Json.Nodes;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Peers;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores;
 
 namespace ActorCluster.ReadModels;
 
@@ -15,7 +18,7 @@ internal sealed record ReadModelParts(IReplica Replica, IModelStore Store, Proje
 
     public required Func<SagaState, JsonObject> JsonOfSaga { get; init; }
 
-    public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+    public ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
     /// <summary>0 before the node has read its journal.</summary>
     public required Func<ulong> ClusterId { get; init; }

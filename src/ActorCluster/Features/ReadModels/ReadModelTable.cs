@@ -1,3 +1,7 @@
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;

@@ -1,4 +1,7 @@
 using ActorCluster.Machine;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;

@@ -2,10 +2,13 @@ using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Http;
-using ActorCluster.Http.Routing;
-using ActorCluster.Machine;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Routes;
+using ActorCluster.ReadModels.Stores;
+using ActorCluster.Routing;
 using ActorCluster.Sagas;
+using ActorCluster.Serving;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 

@@ -1,10 +1,11 @@
+using ActorCluster.Admission;
 using ActorCluster.Background;
 using ActorCluster.Core;
 using ActorCluster.Peers;
-using ActorCluster.Sagas;
+using ActorCluster.Sagas.Running;
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Sagas;
 
 /// <summary>
 /// Moves leadership to a member that can run the sagas whose definitions this leader lacks, as in a rolling deployment. Those sagas would

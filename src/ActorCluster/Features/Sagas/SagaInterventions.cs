@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Sagas.Starting;
 using ActorCluster.Sagas.Typed;
 using Google.Protobuf;

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Unicode;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Running;
 
 namespace ActorCluster.Sagas;
 

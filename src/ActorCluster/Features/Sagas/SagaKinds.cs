@@ -1,10 +1,9 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Machine;
-using static ActorCluster.NamedPermissions;
-using static ActorCluster.OperationCost;
+using static ActorCluster.Access.NamedPermissions;
+using static ActorCluster.Operations.OperationCost;
 using Proto = ActorCluster.Sagas.Wire;
 
 namespace ActorCluster.Sagas;

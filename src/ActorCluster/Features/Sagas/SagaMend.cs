@@ -2,6 +2,8 @@ using System.ComponentModel;
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Definitions;
+using ActorCluster.Sagas.Running;
 
 namespace ActorCluster.Sagas;
 

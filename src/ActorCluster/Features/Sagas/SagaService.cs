@@ -2,6 +2,9 @@ using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.Calls;
+using ActorCluster.Sagas.Running;
+using ActorCluster.Sagas.Starting;
 
 namespace ActorCluster.Sagas;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using static ActorCluster.Client.JsonSurrogates;
+using static ActorCluster.Client.Values.JsonSurrogates;
 
 namespace ActorCluster.Sagas;
 

@@ -1,10 +1,14 @@
 using ActorCluster.Background;
 using ActorCluster.Breakers;
-using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
+using ActorCluster.Routing;
 using ActorCluster.Sagas.Calls;
+using ActorCluster.Sagas.HttpCalls;
+using ActorCluster.Sagas.Routes;
+using ActorCluster.Sagas.Running;
+using ActorCluster.Serving;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using Akka.Event;

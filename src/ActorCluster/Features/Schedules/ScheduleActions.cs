@@ -1,12 +1,13 @@
 using System.Globalization;
 using System.Text;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Starting;
 using ActorCluster.Workflows;
 using Google.Protobuf;
 

@@ -1,7 +1,7 @@
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
-using static ActorCluster.OperationCost;
+using static ActorCluster.Operations.OperationCost;
 
 namespace ActorCluster.Schedules;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Admission;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Telemetry;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Access;
 using ActorCluster.Background;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Schedules;

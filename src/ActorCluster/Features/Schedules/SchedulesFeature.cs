@@ -1,8 +1,9 @@
 using ActorCluster.Background;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Schedules;
-using ActorCluster.Http.Routing;
-using ActorCluster.Http.Schedules;
+using ActorCluster.Routing;
 using ActorCluster.Sagas;
+using ActorCluster.Schedules.Routes;
 using ActorCluster.Telemetry;
 using ActorCluster.Workflows;
 using Akka.Event;

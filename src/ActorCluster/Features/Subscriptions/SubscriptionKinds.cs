@@ -2,7 +2,7 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Machine;
-using static ActorCluster.OperationCost;
+using static ActorCluster.Operations.OperationCost;
 
 namespace ActorCluster.Subscriptions;
 

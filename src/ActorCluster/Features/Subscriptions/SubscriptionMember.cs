@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using ActorCluster.Access;
 using ActorCluster.Background;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;

@@ -1,14 +1,15 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Subscriptions;
-using ActorCluster.Http.Routing;
+using ActorCluster.Events.Routes;
+using ActorCluster.Http;
 using ActorCluster.Machine;
-using ActorCluster.Subscriptions;
+using ActorCluster.Routing;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http.Workflows;
+namespace ActorCluster.Subscriptions;
 
 /// <summary>The routes that subscribe workflows to topics.</summary>
 internal sealed class SubscriptionsApi(IReplica replica, TimeProvider time)

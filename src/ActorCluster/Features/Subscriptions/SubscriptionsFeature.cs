@@ -1,6 +1,5 @@
 using ActorCluster.Events;
-using ActorCluster.Http.Routing;
-using ActorCluster.Http.Workflows;
+using ActorCluster.Routing;
 using ActorCluster.Workflows;
 
 namespace ActorCluster.Subscriptions;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Core.Workflows.Rows;

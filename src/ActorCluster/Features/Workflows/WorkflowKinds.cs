@@ -2,8 +2,8 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
-using ActorCluster.Legacy;
-using static ActorCluster.OperationCost;
+using ActorCluster.Legacy.Workflows;
+using static ActorCluster.Operations.OperationCost;
 
 namespace ActorCluster.Workflows;
 

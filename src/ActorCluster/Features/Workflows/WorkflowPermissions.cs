@@ -1,4 +1,4 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;

@@ -1,5 +1,5 @@
 using ActorCluster.Background;
-using ActorCluster.Contracts;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 

@@ -2,10 +2,11 @@ using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
-using ActorCluster.Grpc.DurableTask;
-using ActorCluster.Http.Routing;
-using ActorCluster.Http.Workflows;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
 using ActorCluster.Telemetry;
+using ActorCluster.Workflows.Protocol;
+using ActorCluster.Workflows.Routes;
 
 namespace ActorCluster.Workflows;
 

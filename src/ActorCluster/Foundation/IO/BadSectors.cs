@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>Reads files of which the disk has lost some sectors.</summary>
 internal static class BadSectors

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>
 /// The file descriptors that clients' connections may use, for all listeners of a process together. Everything else comes first: if stores

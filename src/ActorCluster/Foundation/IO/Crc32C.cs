@@ -1,7 +1,7 @@
 using System.Numerics;
 using System.Runtime.InteropServices;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>CRC-32C (Castagnoli) as defined in RFC 3720. Uses the processor's CRC instruction if there is one.</summary>
 internal static class Crc32C

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>A file of the node's data is corrupt or missing. Unlike after a failed read, a restart does not help.</summary>
 internal sealed class DamagedFileException(string path, string problem)

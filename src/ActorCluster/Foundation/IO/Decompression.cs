@@ -6,7 +6,7 @@ using Snappier;
 using ZstdSharp;
 using ZstdSharp.Unsafe;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>
 /// Unpacks the records of a Kafka batch into a buffer of a fixed size, whatever size they claim. Batches are stored compressed, so a node

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>
 /// Flushes to disk and checks the result. On Unix, <see cref="FileStream.Flush(bool)"/> in .NET 10 ignores a failed fsync.

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>
 /// Renames and deletes files and folders. Windows refuses both while another program has the file open, as a virus scanner has each new

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>
 /// Checks paths for decisions that can lose data. <see cref="File.Exists"/> is unsafe there, because it returns false after any error.

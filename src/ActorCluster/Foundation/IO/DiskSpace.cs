@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>The size and free space of the disk that holds a folder.</summary>
 internal readonly record struct DiskSpace(long TotalBytes, long FreeBytes)

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>Gives an immutable file a second name.</summary>
 internal static class HardLink

@@ -1,6 +1,6 @@
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>Explains why a native library does not load.</summary>
 internal static class NativeLibraries

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>Recognizes SMB and NFS, whose flushes and locks depend on the server, the connection and the mount's options.</summary>
 internal static class NetworkShare

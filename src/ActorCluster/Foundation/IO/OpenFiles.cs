@@ -1,7 +1,7 @@
 using System.IO.Enumeration;
 using System.Runtime.InteropServices;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>
 /// How many files and connections this process may have open. .NET terminates a process that runs out of file descriptors.

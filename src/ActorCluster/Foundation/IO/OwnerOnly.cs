@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>
 /// Creates folders and files that other users cannot read. Existing ones keep their modes. On Windows, permissions are inherited.

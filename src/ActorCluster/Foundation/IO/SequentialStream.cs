@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>A stream that is read from its start to its end. It cannot be written, unless a subclass says otherwise.</summary>
 internal abstract class SequentialStream : Stream

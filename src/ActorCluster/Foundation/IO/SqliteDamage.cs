@@ -1,7 +1,7 @@
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace ActorCluster;
+namespace ActorCluster.IO;
 
 /// <summary>Distinguishes a damaged file from a failed read. SQLite reports both as a malformed image.</summary>
 internal static class SqliteDamage

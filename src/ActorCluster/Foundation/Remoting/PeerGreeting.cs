@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Core.Records;
 using Akka.Actor;
 
 namespace ActorCluster.Remoting;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>Makes props from a function, without the reflection and the compiling of <c>Props.Create</c>.</summary>
 internal static class ActorProps

@@ -2,7 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>
 /// A node's time of day: the machine's time, or the cluster's if the two are far apart. Only an operator sets the log's time back, so

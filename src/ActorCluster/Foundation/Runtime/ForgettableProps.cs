@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>
 /// An actor's reference keeps its props, and remoting caches references long after their actors have ended. These props can let go of the

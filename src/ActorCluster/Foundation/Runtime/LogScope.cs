@@ -1,9 +1,10 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Values;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>
 /// The part of an actor system that serves one log. The default log has the whole system. A space has top-level actors whose names share a
@@ -39,7 +40,7 @@ internal sealed class LogScope
     public string? Space { get; }
 
     /// <summary>Binds the requests of the application's code to this incarnation of the space; null for the default log.</summary>
-    public Client.SpaceBinding? Binding { get; private init; }
+    public SpaceBinding? Binding { get; private init; }
 
     /// <summary>Begins the IDs by which outside services recognize a repeated call, because two spaces can have the same names.</summary>
     public string KeyPrefix => Space is null ? "" : $"{Space}/";
@@ -64,7 +65,7 @@ internal sealed class LogScope
     public static ILoggingAdapter LoggerOf(IActorContext context) => Of(context).Naming(context.GetLogger());
 
     /// <summary>Begins a space's scope. An earlier one of the same group must have stopped.</summary>
-    public static LogScope Begin(ActorSystem system, string space, Client.Incarnation incarnation)
+    public static LogScope Begin(ActorSystem system, string space, Incarnation incarnation)
     {
         var prefix = $"space.{space}.{incarnation.Group:x}{PrefixEnd}";
         return Open.GetOrCreateValue(system)[prefix] = new(system, space, prefix) { Binding = new(space, incarnation) };

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>
 /// Limits the total memory of all large transfers of one kind. When the budget runs out, transfers that have made no progress for

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>Monotonic time in milliseconds.</summary>
 internal static class MonotonicTime

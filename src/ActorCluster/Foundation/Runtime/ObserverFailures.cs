@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>
 /// Reports exceptions from an application's loggers and listeners. They run inside the node's own work, which must continue if they throw.

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>Which build of ActorCluster members run.</summary>
 internal static class Releases

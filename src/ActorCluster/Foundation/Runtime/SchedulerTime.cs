@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>
 /// Provides an actor system's time to .NET's own waits, so that a test or a seeded run that drives the scheduler drives them too. Callbacks

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>
 /// Wakes the callers that wait for a change to a topic or a saga. A signal says only that something happened; the caller then reads the

@@ -1,6 +1,6 @@
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>Begins each line with a space's name, because the replicas on a node all write the same lines to one log.</summary>
 internal sealed class SpaceLogger(ILoggingAdapter inner, string space) : LoggingAdapterBase(inner.Formatter)

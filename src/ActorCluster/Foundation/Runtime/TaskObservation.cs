@@ -1,6 +1,6 @@
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>For a task that belongs to one connection or call, and that no caller awaits. Recurring work belongs to the runner.</summary>
 internal static class TaskObservation

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 
-namespace ActorCluster;
+namespace ActorCluster.Runtime;
 
 /// <summary>
 /// Replaces a node's time of day and the timers of its features. Consensus and request timeouts stay on the machine's monotonic clock.

@@ -1,4 +1,4 @@
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
 
 namespace ActorCluster.Settings;
 

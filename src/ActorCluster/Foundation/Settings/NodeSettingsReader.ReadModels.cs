@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using Npgsql;
 
 namespace ActorCluster.Settings;

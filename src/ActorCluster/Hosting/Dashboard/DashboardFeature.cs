@@ -1,12 +1,13 @@
 using ActorCluster.Breakers;
 using ActorCluster.Core.Auth;
-using ActorCluster.Http;
-using ActorCluster.Http.Routing;
-using ActorCluster.Kv;
+using ActorCluster.Events.Routes;
+using ActorCluster.Keys;
+using ActorCluster.Routing;
+using ActorCluster.Serving;
 using ActorCluster.Spaces;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Page;
+namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary>The dashboard for browsers, and the routes that it needs beside those under <c>/v1</c>.</summary>
 internal sealed class DashboardFeature : ServedFeature

@@ -1,7 +1,8 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Health;
 
-namespace ActorCluster.Page;
+namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary>The cluster as one node finds it: for the page, and for <c>status --watch</c>.</summary>
 internal sealed record Overview(

@@ -1,11 +1,11 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Events;
 using ActorCluster.Http;
 using ActorCluster.Peers;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Page;
+namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary>What the page asks its node. None of it needs a leader: the page matters most when there is none.</summary>
 internal sealed class PageApi(IReplica replica, AuthView auth, AccessGate gate, ReplicaGroup group, IPeerCalls peers)

@@ -3,7 +3,7 @@ using System.Text;
 using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Page;
+namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary>Serves the files of the folder Assets, which are embedded in the assembly.</summary>
 internal static class PageFiles

@@ -3,10 +3,10 @@ using System.Text;
 using System.Text.Unicode;
 using ActorCluster.Core.Kv;
 using ActorCluster.Http;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Page;
+namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary>
 /// <c>GET /ui/api/keys?prefix=&amp;from=</c> lists a page of keys with the beginnings of their values; <c>?key=</c> gives one key whole.

@@ -1,12 +1,13 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Health;
 using ActorCluster.Http;
 using ActorCluster.Peers;
 using ActorCluster.Sagas;
 using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Page;
+namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary><c>GET /ui/api/overview</c>: asks every member, and gives an <see cref="Overview"/>.</summary>
 internal sealed class PageOverview(

@@ -1,6 +1,7 @@
+using ActorCluster.Health;
 using ActorCluster.Telemetry;
 
-namespace ActorCluster.Page;
+namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary>Clients' requests in the last seconds. Without requests there are no latencies.</summary>
 internal sealed record Traffic(double PerSecond, double FailedPerSecond, double? P50Ms, double? P99Ms)

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using System.Net;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Akka.Event;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

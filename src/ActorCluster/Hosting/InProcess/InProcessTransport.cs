@@ -1,7 +1,7 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 
 namespace ActorCluster.Hosting.InProcess;
 

@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Security.Cryptography.X509Certificates;
-using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using ActorCluster.Hosting.InProcess;
-using ActorCluster.Http.Routing;
-using ActorCluster.Spaces;
+using ActorCluster.Routing;
+using ActorCluster.Spaces.Transport;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

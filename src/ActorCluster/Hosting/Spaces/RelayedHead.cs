@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography.X509Certificates;
-using ActorCluster.Auth;
-using ActorCluster.Core;
+using ActorCluster.Access;
+using ActorCluster.Core.Records;
 using ActorCluster.Hosting.InProcess;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

@@ -1,16 +1,19 @@
 using System.Security.Cryptography.X509Certificates;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Gateway;
 using ActorCluster.Grpc;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
-using Incarnation = ActorCluster.Client.Incarnation;
-using Route = ActorCluster.Http.Routing.Route;
+using Incarnation = ActorCluster.Client.Values.Incarnation;
+using Route = ActorCluster.Routing.Route;
 
 namespace ActorCluster.Hosting.Spaces;
 

@@ -1,6 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Hosting.Spaces;

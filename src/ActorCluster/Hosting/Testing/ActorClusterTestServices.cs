@@ -1,4 +1,6 @@
+using ActorCluster.Client.Hosting;
 using ActorCluster.Hosting;
+using ActorCluster.Hosting.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 

@@ -7,7 +7,7 @@ using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Actor;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing;
 
 /// <summary>Finds the unfinished work of the application's code in one space: handlers, projections, steps and activities.</summary>
 internal sealed class ApplicationProbe(IReplica replica, QueryService queries, ICanTell sagas, WorkflowSettings workflows)

@@ -1,6 +1,8 @@
 using System.Diagnostics;
-using ActorCluster.Hosting;
-using ActorCluster.Spaces;
+using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Hosting.Testing;
+using ActorCluster.Spaces.Replicas;
 using Akka.Event;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing;
 
 /// <summary>Gives a cluster of one the address that Akka.Cluster requires, without a socket.</summary>
 internal sealed class NoNetworkTransport : Transport

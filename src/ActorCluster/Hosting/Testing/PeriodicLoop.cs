@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Reflection;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing;
 
 /// <summary>The loop around a <see cref="PeriodicTimer"/>. Only that timer's private state shows when the loop waits again.</summary>
 internal sealed class PeriodicLoop

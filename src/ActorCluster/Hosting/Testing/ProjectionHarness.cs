@@ -2,7 +2,10 @@ using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Testing;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores;
 using Offset = ActorCluster.Core.Events.Offset;
 using StoredEvent = ActorCluster.Core.Events.Event;
 

@@ -1,8 +1,8 @@
 using ActorCluster.Background;
-using ActorCluster.Kv;
-using ActorCluster.Replication;
+using ActorCluster.Keys;
+using ActorCluster.Replication.Requests;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing;
 
 /// <summary>The test clock's access to one space. It runs the background tasks that are due, and finds the unfinished work.</summary>
 internal sealed class SpaceProbe(

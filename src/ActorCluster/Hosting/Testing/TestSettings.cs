@@ -2,7 +2,7 @@ using ActorCluster.Hocon;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing;
 
 /// <summary>Confines a node to a temporary folder, even if the application's settings name its production cluster.</summary>
 internal sealed class TestSettings : IDisposable

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing;
 
 /// <summary>Real time plus all skips so far. It also observes the code that its timers wake, so that the next skip can wait.</summary>
 internal sealed class TestTime : SkippingTime, IFaultSource

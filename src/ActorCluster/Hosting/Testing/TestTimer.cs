@@ -1,4 +1,4 @@
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing;
 
 /// <summary>A timer of a <see cref="TestTime"/>. A real timer fires it, unless a skip gets there first.</summary>
 internal sealed class TestTimer : ITimer

@@ -1,6 +1,6 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Consumers;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing;
 
 /// <summary>One pass over a space: the work that is unfinished, and when more is due. A <see cref="SpaceProbe"/> fills it in.</summary>
 internal sealed class WorkSurvey(string? space, TestTime time, IReadOnlyList<TopicConsumer> consumers, CancellationToken cancellation)

@@ -1,6 +1,9 @@
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Storage;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
@@ -38,7 +41,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
     public AcceptorActor(NodeSettings settings, NodeFault fault, HeapTally heap)
     {
-        JournalPluginId = ActorCluster.Journal.SqlMarks.PluginOf(Context.System);
+        JournalPluginId = SqlMarks.PluginOf(Context.System);
         _heap = heap;
         (_settings, _fault, _began) = (settings, fault, _clock.HighResMonotonicClock);
         _turns = new AcceptorTurns(_rules.Step, PatienceTicks);
@@ -46,7 +49,7 @@ internal sealed class AcceptorActor : UntypedPersistentActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public override string PersistenceId => ActorCluster.Journal.SegmentLogs.RegistersId;
+    public override string PersistenceId => SegmentLogs.RegistersId;
 
     public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
 

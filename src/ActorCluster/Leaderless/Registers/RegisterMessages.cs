@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
+using ActorCluster.Replication.Peers;
 using Akka.Actor;
 
 namespace ActorCluster.Registers;
@@ -23,7 +24,7 @@ internal sealed record RegisterEnvelope(ulong ClusterId, Voter From, Voter To, I
         for (var i = 0; i < messages.Count; i++)
         {
             var size = StateIn(messages[i])?.Data?.Length ?? 0;
-            if (bytes > 0 && bytes + size > Replication.Outbox.MaxEnvelopeBytes)
+            if (bytes > 0 && bytes + size > Outbox.MaxEnvelopeBytes)
             {
                 yield return messages[first..i];
                 (first, bytes) = (i, 0);

@@ -2,7 +2,7 @@ using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using Akka.Actor;
 using Akka.Serialization;
 

@@ -2,7 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Akka.Actor;
 using Akka.Remote;
 

@@ -2,13 +2,13 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 using ActorCluster.Core.Auth;
-using ActorCluster.Http.Routing;
-using ActorCluster.Registers;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.RouteShapes;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
+using static ActorCluster.Routing.RouteShapes;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Registers;
 
 /// <summary><c>/v1/registers/{key}</c>: single keys without a leader. A value travels as the body, as it is.</summary>
 internal sealed class RegistersApi(RegisterService registers)

@@ -3,8 +3,8 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
 using ActorCluster.Machine;
+using ActorCluster.Routing;
 using Akka.Actor;
 
 namespace ActorCluster.Registers;

@@ -1,12 +1,12 @@
 using System.Text.Json;
 using ActorCluster.Core.Auth;
-using ActorCluster.Http.Routing;
-using ActorCluster.Shared;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.RouteShapes;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
+using static ActorCluster.Routing.RouteShapes;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Shared;
 
 /// <summary><c>/v1/shared</c>: what this node reads and writes also when it is cut off from all others.</summary>
 internal sealed class SharedApi(SharedData shared)

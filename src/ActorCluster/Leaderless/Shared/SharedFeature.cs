@@ -3,7 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Microsoft.Data.Sqlite;

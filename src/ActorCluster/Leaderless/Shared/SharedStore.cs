@@ -32,7 +32,7 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
     {
         _path = config.GetString(FileKey);
         Receive<LoadAll>(_ => Load());
-        Receive<Store>(Keep);
+        Receive<Akka.DistributedData.Durable.Store>(Keep);
         Receive<WriteEnded>(End);
         Receive<WriteAgain>(_ => Write());
     }
@@ -79,7 +79,7 @@ internal sealed class SharedStore : ReceiveActor, IWithTimers
         }
     }
 
-    private void Keep(Store store)
+    private void Keep(Akka.DistributedData.Durable.Store store)
     {
         _states[store.Key] = Weigh(store.Key, ((SharedReplica)store.Data.Data).State);
         if (store.Reply is not null)

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using Akka.Actor;
 

@@ -1,6 +1,6 @@
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster.Access;
 
 /// <summary>A caller is unknown or lacks a permission. Code and message are etcd's; the detail says what to do.</summary>
 internal sealed class AccessRefusedException : GrpcException

@@ -1,12 +1,11 @@
 using System.Text;
-using ActorCluster.Contracts;
 using ActorCluster.Core.Auth;
+using ActorCluster.Core.Keys.Reading;
+using ActorCluster.Core.Keys.Rows;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
-using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Spaces;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster.Access;
 
 /// <summary>A proof of who a caller is. It ends with the user, with the password, and when authentication is switched off.</summary>
 internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> TokenKey)

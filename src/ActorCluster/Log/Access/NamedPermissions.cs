@@ -1,9 +1,8 @@
 using System.Text;
-using ActorCluster.Auth;
 using ActorCluster.Core.Kv;
 using static ActorCluster.Core.Auth.KeyAccess;
 
-namespace ActorCluster;
+namespace ActorCluster.Access;
 
 /// <summary>Permissions for topics, groups and sagas, which have names among the keys, such as <c>+topics/orders</c>.</summary>
 internal static class NamedPermissions

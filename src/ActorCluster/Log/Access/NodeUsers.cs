@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Access;
 
 /// <summary>What a node knows of the cluster's users. They are in the default space's log, and hold in all spaces. Thread-safe.</summary>
 internal sealed class NodeUsers(IReplica log, NodeView view, Task whenServing)

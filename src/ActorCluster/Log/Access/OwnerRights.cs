@@ -1,6 +1,6 @@
 using ActorCluster.Core.Auth;
 
-namespace ActorCluster;
+namespace ActorCluster.Access;
 
 /// <summary>Limits what the cluster does on a user's behalf, long after the request, to what that user may do now.</summary>
 internal static class OwnerRights

@@ -1,6 +1,6 @@
 using ActorCluster.Peers;
 
-namespace ActorCluster;
+namespace ActorCluster.Admission;
 
 /// <summary>What a member's release and application can run.</summary>
 /// <param name="LogFormat">The latest format that it can apply; 0 from releases that do not tell.</param>

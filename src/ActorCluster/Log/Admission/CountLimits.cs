@@ -8,7 +8,7 @@ using ActorCluster.StateMachine;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster;
+namespace ActorCluster.Admission;
 
 /// <summary>
 /// Refuses commands that would exceed the maximum number of topics, groups or sagas, or the <see cref="HeapBudget"/>. A node counts its own

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using ActorCluster.Core;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Upkeep;
+namespace ActorCluster.Admission;
 
 internal enum DiskLevel
 {

@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
-using ActorCluster.Legacy;
+using ActorCluster.Legacy.Admission;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Peers;
 using ActorCluster.StateMachine;
 
-namespace ActorCluster.Machine;
+namespace ActorCluster.Admission;
 
 /// <summary>
 /// Keeps entries out of the log that a member would skip or apply differently. Before the first command that needs a
@@ -19,7 +19,7 @@ namespace ActorCluster.Machine;
 /// <param name="catchUp">Completes once this node has caught up with a majority, and so knows the members.</param>
 /// <param name="record">Submits an agreement to the log.</param>
 internal sealed class FormatGate(
-    IPeerCalls peers, Func<int> agreed, Func<Task> catchUp, Func<Wire.Operation[], Task<Answer>> record)
+    IPeerCalls peers, Func<int> agreed, Func<Task> catchUp, Func<Machine.Wire.Operation[], Task<Answer>> record)
 {
     /// <summary>A member that has just started may miss the first questions.</summary>
     private const int MaxRounds = 3;
@@ -170,7 +170,7 @@ internal sealed class FormatGate(
     }
 
     /// <summary>The first agreement names every member's read models, so that retention waits for them from its first event on.</summary>
-    private Wire.Operation[] AgreementOn(int format) =>
+    private Machine.Wire.Operation[] AgreementOn(int format) =>
     [
         WireOperations.Of(LogFormat.AgreementOn(format), new Events.Wire.Nothing()),
         .. from member in peers.Others.Append(peers.Self)

@@ -2,7 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Core.Formats;
 using Akka.Event;
 
-namespace ActorCluster.Machine;
+namespace ActorCluster.Admission;
 
 /// <summary>
 /// Learns the members' releases from the start on, until the log records that all know the latest format. Stops this node if a member's

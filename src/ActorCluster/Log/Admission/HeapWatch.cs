@@ -1,6 +1,6 @@
 using ActorCluster.Settings;
 
-namespace ActorCluster;
+namespace ActorCluster.Admission;
 
 /// <summary>
 /// Detects when the heap is nearly full of live objects. It backs up the budgets, which rest on estimates and leave out running sagas and

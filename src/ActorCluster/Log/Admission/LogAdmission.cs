@@ -1,12 +1,11 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core;
-using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 
-namespace ActorCluster;
+namespace ActorCluster.Admission;
 
 /// <summary>Checks commands before the log: capacity, transaction length, log format.</summary>
 internal sealed class LogAdmission
@@ -71,4 +70,4 @@ internal sealed class LogAdmission
 }
 
 /// <summary>The limits on a replica's growth. Only a named space has a quota.</summary>
-internal sealed record StorageLimits(Upkeep.DiskReserve Disk, Func<string?> HeapProblem, SpaceQuota? Quota, KeyRoom Keys);
+internal sealed record StorageLimits(DiskReserve Disk, Func<string?> HeapProblem, SpaceQuota? Quota, KeyRoom Keys);

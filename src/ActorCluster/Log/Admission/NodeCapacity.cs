@@ -5,7 +5,7 @@ using ActorCluster.StateMachine;
 using Answer = ActorCluster.Machine.Wire.Answer;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster;
+namespace ActorCluster.Admission;
 
 /// <summary>
 /// Refuses a command if one of its <see cref="Limits"/> is reached. Each node decides before a command enters the log, so the limits are
@@ -31,7 +31,7 @@ internal sealed class NodeCapacity(
     /// <summary>Null in the default space.</summary>
     public SpaceQuota? Quota { get; init; }
 
-    public Upkeep.DiskReserve? Disk { get; init; }
+    public DiskReserve? Disk { get; init; }
 
     public KeyRoom KeyRoom { get; init; } = new(settings.Keys.QuotaBytes, HeapLimit.Bytes);
 

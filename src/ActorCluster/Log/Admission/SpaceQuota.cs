@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Admission;
 
 /// <summary>Holds a named space's size against its quota.</summary>
 /// <param name="space">The space's name.</param>

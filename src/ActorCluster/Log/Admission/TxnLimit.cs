@@ -1,9 +1,9 @@
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
-using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.StateMachine;
 
-namespace ActorCluster.StateMachine;
+namespace ActorCluster.Admission;
 
 /// <summary>
 /// Enforces <c>actorcluster.requests.max-operations</c> before a transaction enters the log, because applying an entry must not depend on a

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Values;
+
 namespace ActorCluster.Background;
 
 /// <summary>Where and when a background task runs.</summary>

@@ -2,6 +2,7 @@ using ActorCluster.Backups.Etcd;
 using ActorCluster.Backups.Incremental;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Machine.Restoring;
+using ActorCluster.Store;
 
 namespace ActorCluster.Backups;
 
@@ -24,7 +25,7 @@ internal sealed record RestoreSource(
 
     /// <summary>Reads and checks a whole file.</summary>
     /// <exception cref="FormatException">It is truncated, damaged, or of another kind.</exception>
-    public static RestoreSource Open(string path, bool mayLackChecksum, Storage.StoreFolder? scratch = null)
+    public static RestoreSource Open(string path, bool mayLackChecksum, StoreFolder? scratch = null)
     {
         using var file = BackupFile.Open(path);
         if (BackupManifest.Recognizes(file))

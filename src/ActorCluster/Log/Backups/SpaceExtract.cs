@@ -1,5 +1,5 @@
-using ActorCluster.Core.Machine;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Core.StateMachine;
 
 namespace ActorCluster.Backups;
 

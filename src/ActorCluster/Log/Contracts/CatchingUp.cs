@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Contracts;
 
 internal static class CatchingUp
 {

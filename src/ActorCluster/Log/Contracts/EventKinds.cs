@@ -1,9 +1,11 @@
 using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Records;
+using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 
-namespace ActorCluster.Machine;
+namespace ActorCluster.Contracts;
 
 /// <summary>
 /// Encodes the operations on events that only nodes write. They are protobuf, but no part of the published .proto files.
@@ -19,7 +21,7 @@ namespace ActorCluster.Machine;
 /// </summary>
 internal static class EventKinds
 {
-    public static Wire.Operation Qualified(
+    public static Operation Qualified(
         Events.Wire.TopicChange change, IEnumerable<int> numbers, byte[]? options = null, int kind = LogKind.QualifiedChange) =>
         OperationOf(
             kind,
@@ -52,7 +54,7 @@ internal static class EventKinds
         return (change, numbers, options);
     }
 
-    public static Wire.Operation Projections(string member, IEnumerable<ProjectedOffset> positions)
+    public static Operation Projections(string member, IEnumerable<ProjectedOffset> positions)
     {
         var encoded = positions.Select(each =>
             Field(2, [.. Field(1, each.Model), .. Field(2, each.Topic), .. Field(3, each.Through), .. Field(4, each.IsShared ? 1 : 0)]));
@@ -92,8 +94,8 @@ internal static class EventKinds
         return ref reader;
     }
 
-    private static Wire.Operation OperationOf(int kind, byte[][] fields) =>
-        Wire.Operation.Parser.ParseFrom(Field(kind, fields.SelectMany(field => field).ToArray()));
+    private static Operation OperationOf(int kind, byte[][] fields) =>
+        Operation.Parser.ParseFrom(Field(kind, fields.SelectMany(field => field).ToArray()));
 
     private static byte[] Field(int field, string text) => Field(field, Encoding.UTF8.GetBytes(text));
 

@@ -13,7 +13,7 @@ public interface IReplica
     NodeId Name { get; }
 
     /// <summary>A large command that is encoded here enters the log without another copy.</summary>
-    internal Machine.PayloadSlabs? Slabs => null;
+    internal PayloadSlabs? Slabs => null;
 
     /// <summary>
     /// Replicates and applies a command, whichever node is the leader. Completes when this node has applied the command, or with a

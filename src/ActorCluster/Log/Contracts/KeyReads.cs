@@ -1,5 +1,5 @@
 using ActorCluster.Core;
-using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Keys.Reading;
 
 namespace ActorCluster.Contracts;
 

@@ -2,7 +2,7 @@ using System.Numerics;
 using System.Runtime.InteropServices;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Machine;
+namespace ActorCluster.Contracts;
 
 /// <summary>
 /// Cuts large payloads from arrays that several of them share. A slab lives as long as any of its payloads, so each log has its own slabs.

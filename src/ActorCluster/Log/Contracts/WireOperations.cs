@@ -1,21 +1,22 @@
-using ActorCluster.Core;
+using ActorCluster.Core.Records;
+using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 
-namespace ActorCluster.Machine;
+namespace ActorCluster.Contracts;
 
 /// <summary>Wraps the kinds of operation that have no name in machine.proto. The parser keeps them as unknown fields.</summary>
 internal static class WireOperations
 {
-    public static Wire.Operation Of(int kind, IMessage content) => Of(kind, content.ToByteArray());
+    public static Operation Of(int kind, IMessage content) => Of(kind, content.ToByteArray());
 
-    public static Wire.Operation Of(IHandCoded operation)
+    public static Operation Of(IHandCoded operation)
     {
         var writer = new RecordWriter();
         operation.Write(writer);
         return Of(operation.Kind, writer.Written.Span);
     }
 
-    public static Wire.Operation Of(int kind, ReadOnlySpan<byte> content)
+    public static Operation Of(int kind, ReadOnlySpan<byte> content)
     {
         using var bytes = new MemoryStream();
         using (var writer = new CodedOutputStream(bytes, leaveOpen: true))
@@ -24,6 +25,6 @@ internal static class WireOperations
             writer.WriteBytes(ByteString.CopyFrom(content));
         }
 
-        return Wire.Operation.Parser.ParseFrom(bytes.ToArray());
+        return Operation.Parser.ParseFrom(bytes.ToArray());
     }
 }

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using ActorCluster.Core.Records;
 using Google.Protobuf.Reflection;
 using WireType = Google.Protobuf.WireFormat.WireType;
 
-namespace ActorCluster.Machine;
+namespace ActorCluster.Contracts;
 
 /// <summary>Finds the fields and enum values that a generated parser accepts without knowing them. Thread-safe.</summary>
 internal sealed class WireSchema

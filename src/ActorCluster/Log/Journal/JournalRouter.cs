@@ -1,3 +1,4 @@
+using ActorCluster.Journal.Segments;
 using Akka.Actor;
 using Akka.Persistence;
 

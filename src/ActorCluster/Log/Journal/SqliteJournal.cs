@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ActorCluster.Journal.Segments;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;

@@ -1,10 +1,9 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
-using ActorCluster.Machine;
 using Google.Protobuf;
 
-namespace ActorCluster;
+namespace ActorCluster.Operations;
 
 /// <summary>Declares one kind of operation in the log. The store of the decoded operation's feature applies it.</summary>
 /// <param name="number">Its <see cref="LogKind"/>.</param>

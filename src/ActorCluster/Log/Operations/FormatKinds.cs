@@ -3,7 +3,7 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Machine;
 using Proto = ActorCluster.Events.Wire;
 
-namespace ActorCluster;
+namespace ActorCluster.Operations;
 
 /// <summary>The members' agreement on a log format.</summary>
 internal sealed class FormatKinds : IOperationSet

@@ -1,6 +1,6 @@
 using ActorCluster.Core;
 
-namespace ActorCluster;
+namespace ActorCluster.Operations;
 
 /// <summary>A feature's operations in the log, and their results.</summary>
 internal interface IOperationSet

@@ -1,8 +1,8 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 
-namespace ActorCluster;
+namespace ActorCluster.Operations;
 
 /// <summary>Every kind of operation: the log's own, and those that the features declare.</summary>
 internal sealed class OperationCatalog

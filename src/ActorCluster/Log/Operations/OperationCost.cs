@@ -3,7 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster;
+namespace ActorCluster.Operations;
 
 /// <summary>The limits that can refuse an operation. A command is subject to the limits of all its operations.</summary>
 [Flags]

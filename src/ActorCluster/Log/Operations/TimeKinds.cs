@@ -1,12 +1,11 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Formats;
-using ActorCluster.Core.Kv;
-using ActorCluster.Core.Machine;
-using ActorCluster.Machine;
-using static ActorCluster.OperationCost;
+using ActorCluster.Core.Keys;
+using ActorCluster.Core.Records;
+using ActorCluster.Core.StateMachine;
+using static ActorCluster.Operations.OperationCost;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
 
-namespace ActorCluster;
+namespace ActorCluster.Operations;
 
 /// <summary>The clocks of the log and of the leases. Each operation is a list of varints.</summary>
 internal sealed class TimeKinds : IOperationSet

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Core;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Akka.Actor;
 using Akka.Event;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorCluster.Runtime;
 using Akka.Actor;
 
 namespace ActorCluster.Peers;

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>Something that needs a person, and the address of the view in which to act.</summary>
 internal sealed record Concern(string Text, string? View = null, bool IsSevere = false)

@@ -1,6 +1,6 @@
 using ActorCluster.Telemetry;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>
 /// Declares a feature. A node starts it in every replica that it hosts. The declaration has no state: that is in the services of a

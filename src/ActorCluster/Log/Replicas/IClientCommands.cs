@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Machine.Wire;
 using ActorCluster.StateMachine;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>For a protocol that checks a client's command before it is executed. The command is decoded only once.</summary>
 internal interface IClientCommands : IReplica

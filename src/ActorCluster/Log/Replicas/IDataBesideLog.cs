@@ -2,7 +2,7 @@ using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>The duties of a <see cref="Feature"/> whose data no snapshot of the log holds.</summary>
 internal interface IDataBesideLog

@@ -3,7 +3,7 @@ using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>A node's disk, and the threads that wait for it. The journal and the snapshots have folder interfaces of their own.</summary>
 internal interface INodeDisk

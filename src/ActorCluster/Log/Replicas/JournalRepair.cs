@@ -1,13 +1,16 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
 using ActorCluster.Peers;
 using ActorCluster.Replication;
-using ActorCluster.Runtime;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>Runs a <see cref="LogRepair"/>: asks the other members for this replica's lost entries, and answers their questions.</summary>
 internal sealed class JournalRepair(

@@ -1,10 +1,10 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>The file system of this machine.</summary>
 internal class LocalDisk : INodeDisk

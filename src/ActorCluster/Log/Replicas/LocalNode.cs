@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
-using ActorCluster.Client;
-using ActorCluster.Replication;
+using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Replication.Peers;
 using ActorCluster.Settings;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>A node's features, and the services that hold the application's definitions for them.</summary>
 internal sealed record NodeDefinition(

@@ -1,7 +1,7 @@
-using ActorCluster.Replication;
+using ActorCluster.Replication.Membership;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>The addresses of one log's actors. A message that is sent before <see cref="Start"/> is lost.</summary>
 internal sealed class LogActors(LogScope scope)

@@ -1,12 +1,13 @@
 using ActorCluster.Background;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
-using ActorCluster.Replication;
-using ActorCluster.Runtime;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using ActorCluster.StateMachine;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>Requests snapshots, pauses the state machine and purges the journal, for the upkeep of files. Thread-safe.</summary>
 internal sealed class LogMaintenance(

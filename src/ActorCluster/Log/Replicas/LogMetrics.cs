@@ -1,10 +1,10 @@
-using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using Akka.Actor;
 using static ActorCluster.Telemetry.Metric;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>The metrics that belong to no feature. Each value is read on demand from its owner.</summary>
 internal sealed class LogMetrics(NodeSettings settings, NodeView view, InFlightRequests inFlight, NodeCheckup checkup, ITimeProvider clock)

@@ -1,9 +1,9 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>Changes the leader and the members of one log. Thread-safe.</summary>
 internal sealed class MemberControl(LogActors actors, NodeView view, InFlightRequests requests, Task whenStopped)

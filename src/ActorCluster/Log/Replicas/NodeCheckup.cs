@@ -1,10 +1,11 @@
-using ActorCluster.Replication;
+using ActorCluster.Admission;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.Tls;
 using Akka.Event;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>
 /// Checks a running node for problems that raise no error: in its folder, disk, heap, clock, certificates and projections. Requests read

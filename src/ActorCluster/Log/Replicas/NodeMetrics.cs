@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Telemetry;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>The metrics of a replica's log, and those that its features declare. Each value is read on demand from its owner.</summary>
 /// <param name="node">The label of each sample.</param>

@@ -1,8 +1,9 @@
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>The machine as a node sees it. Timers and the time of day come from the actor system's scheduler.</summary>
 /// <param name="Disk">Holds the replicas' folders.</param>

@@ -1,17 +1,19 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Access;
+using ActorCluster.Admission;
 using ActorCluster.Background;
+using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Peers;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 using ActorCluster.Telemetry;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>
 /// One space's log, store and features on one node. The default space is a replica like any other. Only the declarations of features see
@@ -83,7 +85,7 @@ internal sealed class Replica : IClientCommands
     public TimeProvider Time => Node.Time;
 
     /// <summary>The time for waits that repeat for ever, such as long polls. A test's clock does not stop for them.</summary>
-    public TimeProvider PollingTime => (TimeSetup.Find(System) as Client.SkippingTime)?.ForPolling ?? Time;
+    public TimeProvider PollingTime => (TimeSetup.Find(System) as SkippingTime)?.ForPolling ?? Time;
 
     public bool IsDefault => Scope.Space is null;
 

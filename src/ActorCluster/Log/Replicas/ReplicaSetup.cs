@@ -1,8 +1,8 @@
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>What distinguishes one replica from the others of its node.</summary>
 /// <param name="Settings">Its members, folder and share of the memory.</param>

@@ -1,16 +1,16 @@
-using ActorCluster.Backups;
+using ActorCluster.Admission;
 using ActorCluster.Core;
-using ActorCluster.Core.Raft;
-using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Membership;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
-using ActorCluster.Upkeep;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>A node's replica of one Raft log: admission, pending requests, the member's actors and their state. Thread-safe.</summary>
 internal sealed class ReplicatedLog : IReplica

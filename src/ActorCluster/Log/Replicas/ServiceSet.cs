@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>The services that features have added to a node or a replica, by type.</summary>
 internal sealed class ServiceSet

@@ -1,7 +1,7 @@
 using ActorCluster.Machine.Wire;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster;
+namespace ActorCluster.Replicas;
 
 /// <summary>
 /// Reserves memory for large requests while they arrive. A request that does not fit is refused instead of delayed, because in HTTP/2 an

@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Settings;
 
-namespace ActorCluster;
+namespace ActorCluster.Replication;
 
 /// <summary>Error messages for a member whose data must not be used, with advice for the operator.</summary>
 internal static class DataErrorMessages

@@ -1,6 +1,10 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
+using ActorCluster.Journal.Segments;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using Akka.Actor;
 
 namespace ActorCluster.Replication;
@@ -43,7 +47,7 @@ internal abstract record MemberMessage : INoSerializationVerificationNeeded
     /// <summary>The journal has lost events, and waits for <see cref="JournalRebuilt"/>.</summary>
     /// <param name="Repair">Has the intact entries; the receiver owns it from now on.</param>
     /// <param name="Damage">What is lost.</param>
-    public sealed record JournalDamaged(LogRepair Repair, Journal.JournalDamage Damage) : MemberMessage;
+    public sealed record JournalDamaged(LogRepair Repair, JournalDamage Damage) : MemberMessage;
 
     /// <summary>Read the journal again.</summary>
     public sealed record ReadJournal : MemberMessage

@@ -1,5 +1,5 @@
 using ActorCluster.Core.Storage;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 
 namespace ActorCluster.Snapshots;
 

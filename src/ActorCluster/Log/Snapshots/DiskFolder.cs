@@ -1,3 +1,5 @@
+using ActorCluster.Store;
+
 namespace ActorCluster.Snapshots;
 
 /// <summary>A folder on this machine's disk; made with the first file.</summary>
@@ -6,7 +8,7 @@ internal sealed class DiskFolder(string path) : ISnapshotFolder
 {
     public string Path => path;
 
-    public Storage.StoreFolder? Stores { get; init; }
+    public StoreFolder? Stores { get; init; }
 
     public IEntryFiles? Entries { get; set; }
 

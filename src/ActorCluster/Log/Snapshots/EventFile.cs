@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
 
 namespace ActorCluster.Snapshots;
 

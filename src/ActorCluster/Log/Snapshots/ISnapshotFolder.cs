@@ -1,3 +1,5 @@
+using ActorCluster.Store;
+
 namespace ActorCluster.Snapshots;
 
 /// <summary>A folder of files, as little of it as snapshots need. Every method blocks, and throws <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/> where the disk fails.</summary>
@@ -7,7 +9,7 @@ internal interface ISnapshotFolder
     string Path { get; }
 
     /// <summary>Opens the stores of loaded states; null without RocksDB.</summary>
-    Storage.StoreFolder? Stores => null;
+    StoreFolder? Stores => null;
 
     /// <summary>Whether loaded states keep their rows in the heap.</summary>
     bool LoadsToHeap => Stores is null or { IsReadOnly: true };
@@ -16,7 +18,7 @@ internal interface ISnapshotFolder
     IEntryFiles? Entries { get; set; }
 
     /// <summary>The folder of another replica on the same disk.</summary>
-    ISnapshotFolder Beside(string path, Storage.StoreFolder? stores) => new DiskFolder(path) { Stores = stores };
+    ISnapshotFolder Beside(string path, StoreFolder? stores) => new DiskFolder(path) { Stores = stores };
 
     /// <summary>The files in it; empty where the folder is not there yet.</summary>
     IReadOnlyList<string> Names();

@@ -1,5 +1,5 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Snapshots;
 

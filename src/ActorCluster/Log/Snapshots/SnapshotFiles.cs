@@ -3,6 +3,7 @@ using System.Globalization;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Store;
 
 namespace ActorCluster.Snapshots;
 
@@ -71,10 +72,10 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         var store = folder.OpenStore([.. eventFiles.Where(each => each.StoreName is not null)]);
         try
         {
-            var storedIndex = store is Storage.RocksStore { OpenedBytes: > 0 } opened ? opened.StoredIndex : id.Last.Index.Value;
-            if (store is Storage.RocksStore checkpoint && folder.Stores is { IsReadOnly: true })
+            var storedIndex = store is RocksStore { OpenedBytes: > 0 } opened ? opened.StoredIndex : id.Last.Index.Value;
+            if (store is RocksStore checkpoint && folder.Stores is { IsReadOnly: true })
             {
-                store = Storage.MemoryCopy.Of(checkpoint, Settings.HeapLimit.Bytes / 2);
+                store = MemoryCopy.Of(checkpoint, Settings.HeapLimit.Bytes / 2);
                 checkpoint.Dispose();
             }
 

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Store;
 using Akka.Actor;
 using Envelope = ActorCluster.Core.Raft.Envelope;
 
@@ -40,7 +41,7 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
         public IReadOnlyList<EventFile> EventFiles { get; init; } = [];
 
         /// <summary>The store's files, which the receiver releases; null if the blocks hold the rows.</summary>
-        public Storage.StoreCheckpoint? Checkpoint { get; init; }
+        public StoreCheckpoint? Checkpoint { get; init; }
 
         /// <summary>Why the store has no checkpoint, so that the snapshot fails.</summary>
         public IOException? Failure { get; init; }
@@ -66,7 +67,7 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
 
     /// <summary>It is not wanted any more; answered with <see cref="Ended"/>.</summary>
     /// <param name="Checkpoint">Of a snapshot whose <see cref="Begin"/> was not sent; the receiver releases it.</param>
-    public sealed record GiveUp(Storage.StoreCheckpoint? Checkpoint = null) : SnapshotMessage;
+    public sealed record GiveUp(StoreCheckpoint? Checkpoint = null) : SnapshotMessage;
 
     /// <summary>The snapshot is not written any more: it is on the disk, or it is given up.</summary>
     public sealed record Ended(bool IsWritten) : SnapshotMessage

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Records;
 using Google.Protobuf;
 using Field = ActorCluster.Machine.Wire.Command;
 

@@ -3,7 +3,8 @@ using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
-using ActorCluster.Legacy;
+using ActorCluster.Core.Records;
+using ActorCluster.Legacy.StateMachine;
 using ActorCluster.Machine;
 using Answer = ActorCluster.Machine.Wire.Answer;
 

@@ -1,10 +1,11 @@
+using ActorCluster.Core.Keys;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using Akka.Actor;
 using Operation = ActorCluster.Machine.Wire.Operation;
 

@@ -3,6 +3,7 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Replication.Requests;
 using Google.Protobuf;
 
 namespace ActorCluster.StateMachine;
@@ -11,7 +12,7 @@ namespace ActorCluster.StateMachine;
 /// A command on its way to the log, decoded once for all admission checks. This node knows every field and value in its bytes, so a client
 /// cannot write an entry that stops a node of this release, or to which a later release gives another meaning.
 /// </summary>
-internal sealed class ParsedCommand : Replication.IAdmittedCommand
+internal sealed class ParsedCommand : IAdmittedCommand
 {
     private readonly OperationCatalog _catalog;
     private readonly long _atUnixMs;

@@ -1,8 +1,9 @@
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 using Akka.Actor;
 
 namespace ActorCluster.StateMachine;

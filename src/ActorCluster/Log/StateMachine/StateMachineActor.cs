@@ -1,8 +1,9 @@
-using ActorCluster.Contracts;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;

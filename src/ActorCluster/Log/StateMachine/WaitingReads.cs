@@ -3,6 +3,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 
 namespace ActorCluster.StateMachine;

@@ -1,4 +1,4 @@
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>RocksDB's cache of file blocks, for all stores of a node. An open store keeps it alive.</summary>
 internal sealed class BlockCache : NativeHandle

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>Loads a checkpoint into the memory engine, for a node whose file system RocksDB can read but not write.</summary>
 internal static class MemoryCopy

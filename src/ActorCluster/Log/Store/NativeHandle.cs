@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>A native object that is freed after its last user, so that a reader on another thread never touches freed memory.</summary>
 internal abstract class NativeHandle() : SafeHandle(0, ownsHandle: true)

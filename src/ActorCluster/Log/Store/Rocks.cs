@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>
 /// The parts of RocksDB's C API that the store uses. They are declared here because the package's wrapper generates code for the whole API

@@ -1,8 +1,8 @@
 using System.Globalization;
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>
 /// An open RocksDB. A row's key begins with its table's number. The values of keys, which are appended in revision order, have a column

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>A snapshot of a <see cref="RocksStore"/>. It keeps the database open.</summary>
 internal sealed class RocksSnapshot : NativeHandle, IStoreSnapshot

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>
 /// The store on disk. It has no write-ahead log and is never reopened: after a crash, a node opens its last checkpoint and replays the

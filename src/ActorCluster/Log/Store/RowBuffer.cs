@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>
 /// The latest writes, before they reach RocksDB. Sagas and workflows rewrite and reread the same rows within milliseconds: here that costs

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>The files that hold a store's rows at one entry. The store deletes none of its files until this is disposed.</summary>
 internal sealed unsafe class StoreCheckpoint : IDisposable

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>
 /// Rewrites a store's files without the deleted rows, and waits for that. Any thread may call it. RocksDB's C API discards the status of a

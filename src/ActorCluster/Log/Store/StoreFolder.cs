@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using ActorCluster.Settings;
 using Akka.Event;
 
-namespace ActorCluster.Storage;
+namespace ActorCluster.Store;
 
 /// <summary>
 /// A scratch folder with a subfolder for each open store. A node has two for a moment, when a snapshot replaces its state. Nothing in it is

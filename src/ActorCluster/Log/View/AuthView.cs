@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Spaces;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>The users and roles that this node has applied. Written by the state machine's actor, read by any thread.</summary>
 /// <param name="source">For a named space, which follows the default log instead of its own: that log's view, and the space's name.</param>

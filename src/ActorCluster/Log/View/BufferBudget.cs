@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>
 /// Shares <c>actorcluster.memory.buffer-bytes</c> among a node's replicas, for their logs and caches. One replica may use all of it. When

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>
 /// Limits the things that clients create in the heap, for all replicas of a node together: <c>actorcluster.memory.state-bytes</c>. It only

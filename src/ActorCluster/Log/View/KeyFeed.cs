@@ -1,6 +1,6 @@
 using ActorCluster.Core.Kv;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>
 /// Carries changes of keys from the state machine to the watches of this node. The state machine only wakes watches; each reads on its

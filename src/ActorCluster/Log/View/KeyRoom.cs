@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>How much the keys may take at a node.</summary>
 /// <param name="QuotaBytes">The setting; 0 for none.</param>

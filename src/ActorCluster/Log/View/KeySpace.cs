@@ -1,6 +1,6 @@
 using ActorCluster.Core.Kv;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>
 /// How much room the keys take. Each node refuses its own clients' puts before they reach the log, so the quota is no part of the

@@ -3,7 +3,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <content>The view's writers. An architecture test checks that only one class creates each of them.</content>
 internal sealed partial class NodeView

@@ -7,7 +7,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Telemetry;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>
 /// The state that a node's actors publish. Any thread can read it without sending a message. Only the nested writers

@@ -1,7 +1,7 @@
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Machine;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>Wakes the live queries of a persistence ID, a tag or a whole store.</summary>
 internal sealed class QuerySignals

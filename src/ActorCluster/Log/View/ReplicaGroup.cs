@@ -2,7 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>The members of one space's log, and this node's place among them. Thread-safe.</summary>
 internal sealed class ReplicaGroup(NodeView view, NodeSettings settings)

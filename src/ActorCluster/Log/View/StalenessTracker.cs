@@ -1,7 +1,7 @@
 using ActorCluster.Core.Raft;
 using Akka.Actor;
 
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>
 /// Gives an upper bound for the age of this member's state. Each start of the rules creates a new tracker. The role's actor updates it; any

@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.View;
 
 /// <summary>What is known of damage to the files of this node's state. Any thread may use it.</summary>
 internal sealed class StateDamage

@@ -1,11 +1,10 @@
 using System.Security.Cryptography.X509Certificates;
-using ActorCluster.Auth;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Spaces;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster;
+namespace ActorCluster.Access;
 
 /// <summary>Checks what a caller without the role root asks for.</summary>
 /// <exception cref="AccessRefusedException">The caller may not do it.</exception>

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster.Access;
 
 /// <summary>
 /// Marks a request whose caller may not use the space that it asks for. The default replica's guard refuses it in the form that its route

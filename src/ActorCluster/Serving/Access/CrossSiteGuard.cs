@@ -1,6 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Grpc;
+using ActorCluster.Gateway;
 using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 

@@ -7,7 +7,7 @@ using ActorCluster.Client.Tls;
 using ActorCluster.Core.Auth;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster.Access;
 
 /// <summary>Finds out who sends a request: by a token, else by a password, else by the common name of a client certificate.</summary>
 internal sealed class Logins(Passwords passwords, Tokens tokens)

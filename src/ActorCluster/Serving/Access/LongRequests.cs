@@ -2,7 +2,7 @@ using System.Net.Mime;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Access;

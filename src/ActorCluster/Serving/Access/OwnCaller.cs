@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster.Access;
 
 /// <summary>
 /// Marks a request of the application that hosts the node, which needs no login. It is a feature of the request and not a header, so

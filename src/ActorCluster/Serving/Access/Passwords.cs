@@ -3,7 +3,7 @@ using System.Text;
 using ActorCluster.Client.Wire;
 using Bcrypt = BCrypt.Net.BCrypt;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster.Access;
 
 /// <summary>Hashes passwords with bcrypt, the form in which etcd's clients may send them too.</summary>
 /// <param name="cost">The binary logarithm of bcrypt's rounds.</param>

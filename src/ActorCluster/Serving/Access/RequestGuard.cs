@@ -1,12 +1,11 @@
 using System.Buffers;
 using System.Diagnostics;
 using System.IO.Pipelines;
-using ActorCluster.Auth;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Grpc;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;

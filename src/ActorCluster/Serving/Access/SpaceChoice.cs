@@ -1,7 +1,7 @@
 using ActorCluster.Core.Spaces;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster.Access;
 
 /// <summary>Marks a request that names no space, and so goes to its user's default space.</summary>
 internal sealed class SpaceChoice

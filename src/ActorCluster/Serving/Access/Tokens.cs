@@ -5,7 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using ActorCluster.Core.Auth;
 
-namespace ActorCluster.Auth;
+namespace ActorCluster.Access;
 
 /// <summary>
 /// Issues and checks tokens. A token is signed with the key in the replicated state, so it holds at every node and costs no entry of the

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Gateway;
 
 /// <summary>A body of any number of JSON values, each of a limited size. It is a stream to count what the parser reads.</summary>
 internal sealed class GatewayBody(Stream body, long maxValueBytes) : SequentialStream

@@ -1,10 +1,11 @@
 using System.Text.Json;
 using ActorCluster.Client.Wire;
-using ActorCluster.Http.Routing;
+using ActorCluster.Grpc;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Gateway;
 
 /// <summary>One call of the JSON gateway: passes JSON requests to a gRPC method, and its responses back.</summary>
 internal sealed class GatewayCall

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Gateway;
 
 /// <summary>
 /// Reads a request of the JSON gateway as etcd does. Protobuf's parser alone rounds 64-bit numbers that have no quotes, such as the IDs of

@@ -1,11 +1,11 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Google.Protobuf;
 using Microsoft.AspNetCore.WebUtilities;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Gateway;
 
 /// <summary>Writes the answers of the JSON gateway as etcd does: without spaces, since scripts search the text.</summary>
 internal static class GatewayResponses

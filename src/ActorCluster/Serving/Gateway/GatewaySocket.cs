@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.WebSockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Gateway;
 
 /// <summary>A call of the JSON gateway over a WebSocket, with one message for each response.</summary>
 internal static class GatewaySocket

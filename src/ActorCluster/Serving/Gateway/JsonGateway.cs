@@ -1,9 +1,10 @@
 using System.Text;
 using ActorCluster.Client.Wire;
-using ActorCluster.Http.Routing;
+using ActorCluster.Grpc;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Gateway;
 
 /// <summary>
 /// etcd's JSON gateway: a POST under /v3 is a gRPC call with its messages in protobuf's JSON form. A stream is one line for each message.

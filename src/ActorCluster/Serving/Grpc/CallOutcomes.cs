@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using ActorCluster.Telemetry;
 using Akka.Event;
 using Grpc.Core;

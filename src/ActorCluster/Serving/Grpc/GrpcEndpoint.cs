@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using ActorCluster.Client.Wire;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using Akka.Event;

@@ -1,8 +1,8 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Routing;
 using ActorCluster.Telemetry;
 using Google.Protobuf;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;

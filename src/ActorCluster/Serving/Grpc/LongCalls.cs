@@ -1,6 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Grpc.Core;
 
 namespace ActorCluster.Grpc;

@@ -2,8 +2,8 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Core;
-using ActorCluster.Http.Routing;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;

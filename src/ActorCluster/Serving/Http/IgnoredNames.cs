@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;

@@ -1,9 +1,9 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http.Routing;
+namespace ActorCluster.Routing;
 
 /// <summary>What one gRPC method or HTTP route needs.</summary>
 /// <param name="Check">Checks a caller without the role root. It gets the message that <see cref="Parser"/> has read, if any.</param>

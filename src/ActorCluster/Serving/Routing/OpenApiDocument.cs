@@ -1,12 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing.Patterns;
 using Microsoft.AspNetCore.WebUtilities;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Routing;
 
 /// <summary>
 /// <c>GET /v1/openapi.json</c>: OpenAPI 3.1, made from the routes that are declared. A dependency on Microsoft.AspNetCore.OpenApi would

@@ -2,10 +2,11 @@ using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using ActorCluster.Http;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Routing;
 
 /// <summary>
 /// The JSON schemas of records and protobuf messages. Each gets a name, so that a generated client has one class for it; the exporter of

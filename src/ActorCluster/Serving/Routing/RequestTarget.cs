@@ -2,7 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace ActorCluster.Http.Routing;
+namespace ActorCluster.Routing;
 
 /// <summary>The replica that answers a request, and the server at which the request has arrived.</summary>
 /// <param name="replica">The default replica, until the router has chosen another.</param>

@@ -5,7 +5,7 @@ using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 
-namespace ActorCluster.Http.Routing;
+namespace ActorCluster.Routing;
 
 /// <summary>Which replica answers a route.</summary>
 internal enum RouteScope

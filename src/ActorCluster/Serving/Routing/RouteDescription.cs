@@ -1,4 +1,6 @@
-namespace ActorCluster.Http;
+using ActorCluster.Http;
+
+namespace ActorCluster.Routing;
 
 /// <summary>What the OpenAPI document says of a route.</summary>
 /// <param name="Id">The name of its method in a generated client.</param>

@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Routing;
 
 /// <summary>Reads the names in a request's path.</summary>
 internal static class RouteNames

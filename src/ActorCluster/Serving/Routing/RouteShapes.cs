@@ -3,7 +3,7 @@ using System.Text.Json.Serialization;
 using static ActorCluster.Client.Messages.SagaMessages;
 using RegisterProof = ActorCluster.Client.RegisterProof;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Routing;
 
 /// <summary>
 /// Bodies for the OpenAPI document. A parameter with a default is an optional field. Most routes read or write these field by field, so

@@ -1,11 +1,12 @@
 using System.Collections.Frozen;
 using ActorCluster.Grpc;
+using ActorCluster.Serving;
 using ActorCluster.Settings;
 using Google.Protobuf.Reflection;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http.Routing;
+namespace ActorCluster.Routing;
 
 /// <summary>A feature that clients can call.</summary>
 internal abstract class ServedFeature : Feature

@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
+using ActorCluster.Access;
 using Akka.Event;
 
-namespace ActorCluster.Http.Routing;
+namespace ActorCluster.Routing;
 
 /// <summary>A replica as the pipeline sees it: its handlers, its limits, and the end of its requests when it stops. Thread-safe.</summary>
 internal sealed class ServedReplica

@@ -1,5 +1,6 @@
 using ActorCluster.Core.ActorStores;
-using ActorCluster.Core.Machine;
+using ActorCluster.Core.Records;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Storage;
 using Xunit;
 using static ActorCluster.Core.ActorStores.ActorRefusalReason;

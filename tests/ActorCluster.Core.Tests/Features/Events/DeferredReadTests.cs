@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Spaces;

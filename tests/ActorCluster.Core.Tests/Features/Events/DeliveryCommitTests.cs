@@ -1,4 +1,6 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Machine;
 using Xunit;

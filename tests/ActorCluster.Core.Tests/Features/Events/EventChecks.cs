@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
 
 namespace ActorCluster.Core.Tests.Events;
 

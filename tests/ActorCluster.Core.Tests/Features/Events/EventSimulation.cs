@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Raft;
 
 namespace ActorCluster.Core.Tests.Events;

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Topics;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Events;

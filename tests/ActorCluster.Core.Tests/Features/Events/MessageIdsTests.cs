@@ -1,4 +1,4 @@
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 using Xunit;
 

@@ -1,4 +1,6 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Tests.Events;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Machine;
 using Xunit;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Tests.Events;
 using Xunit;

@@ -1,5 +1,8 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Tests.Events;
 
 namespace ActorCluster.Core.Tests.Kafka;

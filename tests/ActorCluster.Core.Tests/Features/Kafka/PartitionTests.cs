@@ -1,5 +1,7 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Core.Tests.Events;
 using Xunit;
 

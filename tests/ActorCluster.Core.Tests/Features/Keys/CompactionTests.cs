@@ -1,5 +1,5 @@
+using ActorCluster.Core.Keys.Rows;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Storage;
 using Xunit;
 using static ActorCluster.Core.Tests.Kv.KvTranscript;

@@ -1,5 +1,5 @@
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Storage;
 using Xunit;
 using static ActorCluster.Core.Tests.Kv.KvTranscript;
@@ -37,7 +37,7 @@ public sealed class KeyCostTests
             reads += _rows.ReadsOf(() => page = _keys.Store.Read(read).Result!);
             Assert.Equal(left, page.Count);
             var last = Text(page.KeyValues[^1].Key);
-            read = read with { Keys = order == SortOrder.None ? Keys(last + "\0", "9") : Keys("0", last) };
+            read = read with { Keys = order == SortOrder.None ? KvTranscript.Keys(last + "\0", "9") : KvTranscript.Keys("0", last) };
         }
 
         Assert.InRange(reads, 4000, 4 * 4000);
@@ -76,7 +76,7 @@ public sealed class KeyCostTests
     {
         Fill(300, valueBytes: 64 << 10);
         _keys.Do(Delete("0", "9"));
-        var watch = new WatchCursor(Keys("0", "9"), _keys.Store.Revision) { PreviousAfter = Revision.First };
+        var watch = new WatchCursor(KvTranscript.Keys("0", "9"), _keys.Store.Revision) { PreviousAfter = Revision.First };
         Assert.True(_keys.Store.Recent.Changes.IsEmpty);
         Assert.Null(watch.ReadRecent(_keys.Store.Recent));
 

@@ -1,6 +1,6 @@
 using System.Text;
+using ActorCluster.Core.Keys.Rows;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Rows;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Tests.Kv;

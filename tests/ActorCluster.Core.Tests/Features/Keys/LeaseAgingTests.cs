@@ -1,3 +1,4 @@
+using ActorCluster.Core.Keys;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Tests.StateMachine;

@@ -1,5 +1,5 @@
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Tests.StateMachine;
@@ -37,7 +37,7 @@ public sealed class StoredKeysTests
                 unfinished += _disturbed.Keys.IsCompactionWaiting ? 1 : 0;
                 Assert.Equal(StreamOf(_steady), StreamOf(_disturbed));
                 Reload(isCheckpoint: random.Next(3) > 0);
-                CheckWatch(random.Next(2) == 0 ? KeyRange.Prefix(default) : Keys(KeyOf(random)));
+                CheckWatch(random.Next(2) == 0 ? KeyRange.Prefix(default) : KvTranscript.Keys(KeyOf(random)));
                 _disturbed.Keys.ContinueCompaction();
             }
         }

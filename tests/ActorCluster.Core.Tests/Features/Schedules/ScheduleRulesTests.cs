@@ -2,6 +2,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Schedules;
+using ActorCluster.Core.StateMachine;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Schedules;

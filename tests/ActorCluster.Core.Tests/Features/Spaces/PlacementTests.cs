@@ -1,6 +1,5 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
-using ActorCluster.TestSupport;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Spaces;

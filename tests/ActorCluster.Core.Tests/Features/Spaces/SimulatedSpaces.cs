@@ -1,4 +1,5 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Membership;
 using ActorCluster.Core.Spaces;
 using Xunit;
 

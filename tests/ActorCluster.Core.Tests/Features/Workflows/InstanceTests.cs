@@ -1,4 +1,4 @@
-using ActorCluster.Core.Machine;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Workflows;
 using Xunit;
 using static ActorCluster.Core.Tests.Workflows.WorkflowRig;

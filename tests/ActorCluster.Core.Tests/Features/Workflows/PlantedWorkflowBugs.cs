@@ -1,4 +1,4 @@
-using ActorCluster.Core.Legacy;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;

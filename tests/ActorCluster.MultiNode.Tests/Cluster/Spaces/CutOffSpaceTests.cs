@@ -1,7 +1,5 @@
 using ActorCluster.Client;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.TestSupport;
-using ActorCluster.Tests.Harness;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;

@@ -1,5 +1,4 @@
 using ActorCluster.Client.Administration;
-using ActorCluster.TestSupport;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;

@@ -1,7 +1,6 @@
 using ActorCluster.Backups;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
-using ActorCluster.TestSupport;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.TestSupport;
 using Xunit;
 using Xunit.Abstractions;
 

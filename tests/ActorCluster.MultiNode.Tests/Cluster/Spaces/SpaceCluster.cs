@@ -1,9 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Kafka;
-using ActorCluster.MultiNode.Tests.Harness;
 using ActorCluster.Server.Nodes;
-using ActorCluster.Tests.Harness;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;

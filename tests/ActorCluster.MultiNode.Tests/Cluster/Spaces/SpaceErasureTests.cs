@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;

@@ -1,9 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.MultiNode.Tests.Faults;
-using ActorCluster.MultiNode.Tests.Harness;
-using ActorCluster.Tests.Harness;
-using ActorCluster.TestSupport;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;

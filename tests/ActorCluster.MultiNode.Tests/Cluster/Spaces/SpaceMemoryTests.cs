@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;

@@ -1,7 +1,8 @@
 using System.Security.Cryptography;
+using ActorCluster.Backups;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
-using ActorCluster.TestSupport;
+using ActorCluster.Replication.Persistence;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;
@@ -70,7 +71,7 @@ public sealed class SpaceRestoreTests : IAsyncLifetime
         Assert.InRange(await Client.InSpace("a").Keys.PutAsync("k", "new"), 1000, 1010);
         Assert.Equal(1 << 30, (await _cluster.FindAsync("a")).QuotaBytes);
 
-        static bool IsPutAside(string path) => path.EndsWith(ActorCluster.Replication.PutAsideData.Suffix, StringComparison.Ordinal);
+        static bool IsPutAside(string path) => path.EndsWith(PutAsideData.Suffix, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,8 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
 using ActorCluster.Hosting;
-using ActorCluster.MultiNode.Tests.Harness;
-using ActorCluster.TestSupport;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;

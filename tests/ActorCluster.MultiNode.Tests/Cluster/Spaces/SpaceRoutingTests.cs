@@ -4,8 +4,6 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Hosting;
-using ActorCluster.MultiNode.Tests.Harness;
-using ActorCluster.Tests.Harness;
 using Grpc.Core;
 using Grpc.Net.Client;
 using Xunit;

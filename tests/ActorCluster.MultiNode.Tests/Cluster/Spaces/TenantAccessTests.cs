@@ -2,9 +2,10 @@ using System.Net;
 using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
+using ActorCluster.Client.Values;
 using ActorCluster.Hosting;
 using ActorCluster.Server.Nodes;
-using ActorCluster.TestSupport;
+using ActorCluster.Server.Terminal;
 using Confluent.Kafka;
 using Xunit;
 
@@ -122,7 +123,7 @@ public sealed class TenantAccessTests(TenantAccessTests.Fixture fixture) : IClas
         async Task<string> TypeAsync(string line)
         {
             var program = OwnProcess.Command(["space", "delete", "asked", .. AsRoot]);
-            var words = string.Join(' ', program.ArgumentList.Prepend(program.FileName).Select(Server.ShellWord.Of));
+            var words = string.Join(' ', program.ArgumentList.Prepend(program.FileName).Select(ShellWord.Of));
             return (await Tool.RunAsync(ForeignProgram.Command("script", "-qc", words, "/dev/null"), input: line + "\n")).Output;
         }
     }

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Backups;
 using ActorCluster.Client;
 using ActorCluster.Hosting;
 using Xunit;

@@ -1,3 +1,4 @@
+using ActorCluster.Admission;
 using ActorCluster.Client;
 using ActorCluster.Core.Formats;
 using ActorCluster.MultiNode.Tests.Faults;

@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 using ActorCluster.Upkeep;
 using Akka.Actor.Dsl;
 using Akka.Event;

@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
 using ActorCluster.Core.Storage;
 using ActorCluster.Server.Nodes;
 using ActorCluster.Upkeep;

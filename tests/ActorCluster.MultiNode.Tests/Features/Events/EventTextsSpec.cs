@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Events.Routes;
 using ActorCluster.Http;
 using ActorCluster.Server.Cli;
 using ActorCluster.Server.Nodes;

@@ -2,7 +2,8 @@ using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
-using ActorCluster.Page;
+using ActorCluster.Health;
+using ActorCluster.Hosting.Dashboard;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Page;

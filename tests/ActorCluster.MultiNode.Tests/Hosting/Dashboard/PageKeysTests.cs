@@ -1,6 +1,6 @@
 using System.Text;
+using ActorCluster.Hosting.Dashboard;
 using ActorCluster.Http;
-using ActorCluster.Page;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 

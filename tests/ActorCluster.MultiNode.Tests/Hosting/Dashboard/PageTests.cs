@@ -1,6 +1,6 @@
 using System.Net;
 using ActorCluster.Auth.Wire;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 using ActorCluster.MultiNode.Tests.Access;
 using Microsoft.Playwright;
 using Xunit;

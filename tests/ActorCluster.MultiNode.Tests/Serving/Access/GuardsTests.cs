@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using ActorCluster.Access;
 using ActorCluster.Auth.Wire;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
@@ -134,13 +135,13 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     [Fact]
     public async Task A_wrong_password_that_is_sent_again_does_not_wait_for_bcrypt()
     {
-        var passwords = new Auth.Passwords(cost: 4);
-        var logins = new Auth.Logins(passwords, new Auth.Tokens(TimeSpan.FromMinutes(1), TimeProvider.System));
+        var passwords = new Passwords(cost: 4);
+        var logins = new Logins(passwords, new Tokens(TimeSpan.FromMinutes(1), TimeProvider.System));
         var state = guarded.Node.Replica.View.Auth.Current.State;
-        await Assert.ThrowsAsync<Auth.AccessRefusedException>(async () => await logins.ByPasswordAsync("root", "old", state, default));
+        await Assert.ThrowsAsync<AccessRefusedException>(async () => await logins.ByPasswordAsync("root", "old", state, default));
 
         // Waiting for a turn would end with the canceled token.
-        await Assert.ThrowsAsync<Auth.AccessRefusedException>(async () => await logins.ByPasswordAsync("root", "old", state, new(true)));
+        await Assert.ThrowsAsync<AccessRefusedException>(async () => await logins.ByPasswordAsync("root", "old", state, new(true)));
         Assert.Equal("root", (await logins.ByPasswordAsync("root", TestUsers.Password, state, default)).User);
     }
 

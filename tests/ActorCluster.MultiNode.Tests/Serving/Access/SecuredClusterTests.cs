@@ -4,6 +4,7 @@ using ActorCluster.Client.Administration;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Serving;
 using Google.Protobuf;
 using Xunit;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Access;
 using ActorCluster.Auth;
 using ActorCluster.Auth.Wire;
 using ActorCluster.Client;
@@ -6,6 +7,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Serving;
 using Google.Protobuf;
 using static ActorCluster.Auth.Wire.ChangeAuth.Types;
 

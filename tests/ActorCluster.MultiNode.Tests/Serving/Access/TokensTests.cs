@@ -1,4 +1,4 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using Xunit;
 using static ActorCluster.Core.Auth.AuthOperation;

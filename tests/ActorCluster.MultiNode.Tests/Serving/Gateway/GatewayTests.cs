@@ -1,9 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ActorCluster.Grpc;
 using ActorCluster.Hosting;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Grpc.Health.V1;
 using Xunit;
 
@@ -104,7 +103,7 @@ public sealed class GatewayTests(SteadyCluster shared) : IDisposable
         Assert.Equal("""{"health":"true","reason":""}""", await _http.GetStringAsync("/health"));
         Assert.Contains("\"etcdserver\":\"3.6.", await _http.GetStringAsync("/version"));
         using var calls = new EtcdCalls(shared.Cluster.Nodes[0].Client);
-        var health = await new Health.HealthClient(calls.Channel).CheckAsync(new HealthCheckRequest());
+        var health = await new global::Grpc.Health.V1.Health.HealthClient(calls.Channel).CheckAsync(new HealthCheckRequest());
         Assert.Equal(HealthCheckResponse.Types.ServingStatus.Serving, health.Status);
     }
 

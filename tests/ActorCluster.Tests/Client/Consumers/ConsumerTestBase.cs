@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using Microsoft.Extensions.DependencyInjection;

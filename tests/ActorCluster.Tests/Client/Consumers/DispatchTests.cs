@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Testing;
+using ActorCluster.Client.Topics;
 using ActorCluster.Hosting;
 using Xunit;
 

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Http.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -127,7 +129,7 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         using var calls = new ClusterCalls(node, TimeSpan.Zero);
         var answer = new ReceiveResponse { Generation = 1, RedeliverAfterMs = 30_000 };
         answer.Events.Add(new WireEvent { Offset = 1, Delivery = 1 });
-        var receiver = new GroupReceiver(new ActorCluster.Client.GroupCalls(calls, "t", "g", "m"), TimeProvider.System, () => 1);
+        var receiver = new GroupReceiver(new GroupCalls(calls, "t", "g", "m"), TimeProvider.System, () => 1);
         var received = new GroupReceiver.Batch(receiver, answer).Events().Single();
         var runs = new HandlerRuns(new(Log, "t", "g"));
 

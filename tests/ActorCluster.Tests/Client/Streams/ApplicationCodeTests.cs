@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.Loader;
-using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams;

@@ -1,6 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values.Serialization;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Streams;

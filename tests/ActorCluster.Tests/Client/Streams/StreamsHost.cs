@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.Testing;
-using ActorCluster.Tests.Harness;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Xunit;

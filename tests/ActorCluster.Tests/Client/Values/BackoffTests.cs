@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Values;

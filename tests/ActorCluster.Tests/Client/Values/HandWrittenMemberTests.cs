@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Values;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using System.Text.Json;
-using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 

@@ -1,4 +1,4 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using Xunit;
 
 namespace ActorCluster.Tests.Client.Values;

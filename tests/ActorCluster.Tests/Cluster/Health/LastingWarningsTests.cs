@@ -1,3 +1,4 @@
+using ActorCluster.Health;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;

@@ -1,4 +1,4 @@
-using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 using Xunit;
 
 namespace ActorCluster.Tests.Spaces;

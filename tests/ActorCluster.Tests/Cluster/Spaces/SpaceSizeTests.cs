@@ -1,3 +1,4 @@
+using ActorCluster.Admission;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Schedules;
@@ -8,6 +9,7 @@ using ActorCluster.Machine;
 using ActorCluster.Sagas;
 using ActorCluster.Schedules;
 using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 using ActorCluster.Subscriptions;
 using ActorCluster.Workflows;
 using Xunit;

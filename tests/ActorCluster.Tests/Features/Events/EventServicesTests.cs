@@ -1,7 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Events;
-using ActorCluster.Grpc;
-using ActorCluster.Http;
+using ActorCluster.Events.Routes;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 

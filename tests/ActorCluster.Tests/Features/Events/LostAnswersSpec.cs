@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
+using ActorCluster.Events.Webhooks;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Client;
 using ActorCluster.Tests.Sagas;

@@ -1,9 +1,8 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
-using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 using Xunit;
 

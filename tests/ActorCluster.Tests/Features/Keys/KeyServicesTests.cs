@@ -1,7 +1,8 @@
 using System.Buffers;
 using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
-using ActorCluster.Kv;
+using ActorCluster.Keys;
+using ActorCluster.Keys.Protocol;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Grpc.Core;

@@ -1,4 +1,8 @@
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Queries;
+using ActorCluster.ReadModels.Stores;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

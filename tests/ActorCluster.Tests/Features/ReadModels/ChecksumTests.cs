@@ -1,4 +1,6 @@
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Stores;
+using ActorCluster.ReadModels.Stores.Checksums;
 using Akka.Event;
 using Microsoft.Data.Sqlite;
 using Xunit;

@@ -1,5 +1,9 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Queries;
+using ActorCluster.ReadModels.Stores;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

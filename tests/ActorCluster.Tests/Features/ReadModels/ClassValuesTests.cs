@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

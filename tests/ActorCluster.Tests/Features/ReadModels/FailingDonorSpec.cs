@@ -2,7 +2,8 @@ using System.Text;
 using ActorCluster.Client;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Settings;
 using Xunit;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Sagas;
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Stores;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

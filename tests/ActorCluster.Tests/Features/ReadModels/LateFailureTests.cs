@@ -1,5 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

@@ -1,6 +1,10 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Queries;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 using Xunit;
 

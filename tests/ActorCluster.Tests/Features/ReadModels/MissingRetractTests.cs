@@ -1,5 +1,6 @@
 using ActorCluster.Hosting;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;

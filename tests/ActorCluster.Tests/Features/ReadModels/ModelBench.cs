@@ -6,7 +6,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Hocon;
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 using Xunit;
 

@@ -1,5 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Stores;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

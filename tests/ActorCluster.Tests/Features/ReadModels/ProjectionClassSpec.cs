@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core.Events;
 using ActorCluster.Events;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Xunit;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Parameters;
+using ActorCluster.ReadModels.Queries;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

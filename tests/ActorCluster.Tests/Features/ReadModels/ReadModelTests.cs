@@ -2,6 +2,8 @@ using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
 using Xunit;

@@ -1,5 +1,8 @@
 using ActorCluster.Core.Events;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores;
 using Microsoft.Data.Sqlite;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Kv;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Settings;
 using Xunit;
 

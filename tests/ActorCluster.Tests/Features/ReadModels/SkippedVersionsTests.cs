@@ -1,6 +1,9 @@
 using System.Text.Json;
 using ActorCluster.Core.Sagas;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Sources;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;

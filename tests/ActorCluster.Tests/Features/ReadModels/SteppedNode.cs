@@ -1,5 +1,9 @@
 using System.Diagnostics;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Queries;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Sagas;
 using ActorCluster.Settings;
 using Akka.Event;

@@ -1,4 +1,5 @@
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Stores;
 using Microsoft.Data.Sqlite;
 using Xunit;
 

@@ -1,4 +1,4 @@
-using ActorCluster.Sagas;
+using ActorCluster.Sagas.Calls;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas;

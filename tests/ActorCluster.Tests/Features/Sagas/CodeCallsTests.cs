@@ -1,4 +1,5 @@
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Calls;
 using Akka.Event;
 using Xunit;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Typed;
 using Xunit;
 using static ActorCluster.Tests.Sagas.SagaHost;
 

@@ -9,6 +9,8 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Xunit;

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas;

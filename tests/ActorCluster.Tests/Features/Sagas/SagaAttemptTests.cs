@@ -1,5 +1,6 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Settings;
 using Akka.Event;
 using Xunit;

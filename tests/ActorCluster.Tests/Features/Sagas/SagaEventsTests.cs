@@ -2,6 +2,7 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
 using Google.Protobuf;
 using Xunit;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
 using ActorCluster.Settings;
 using Xunit;
 

@@ -1,3 +1,4 @@
+using ActorCluster.Admission;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
 using Xunit;

@@ -5,6 +5,8 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.Tests.Sagas.Simulation;

@@ -2,7 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Sagas;
 using Xunit;
 using static ActorCluster.Tests.Sagas.SagaHost;
-using SagaStarter = ActorCluster.Sagas.SagaStarter;
+using SagaStarter = ActorCluster.Sagas.Starting.SagaStarter;
 
 namespace ActorCluster.Tests.Sagas;
 

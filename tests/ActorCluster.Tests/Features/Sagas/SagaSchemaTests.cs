@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
 using Json.Schema;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using ActorCluster.Client;
-using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
 using Xunit;
 using static ActorCluster.Tests.Sagas.SagaHost;
 

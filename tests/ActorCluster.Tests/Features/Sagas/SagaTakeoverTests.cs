@@ -1,5 +1,9 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Calls;
+using ActorCluster.Sagas.Definitions;
+using ActorCluster.Sagas.HttpCalls;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Settings;
 using Xunit;
 

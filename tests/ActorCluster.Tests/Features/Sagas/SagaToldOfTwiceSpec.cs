@@ -4,6 +4,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas;

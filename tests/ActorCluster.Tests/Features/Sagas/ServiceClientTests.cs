@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Collections.ObjectModel;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorCluster.Sagas;
+using ActorCluster.Sagas.Typed;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas;

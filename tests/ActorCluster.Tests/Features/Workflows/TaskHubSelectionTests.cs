@@ -1,6 +1,6 @@
 using ActorCluster.Hosting;
 using ActorCluster.Hosting.Spaces;
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 using Xunit;
 

@@ -1,11 +1,12 @@
+using ActorCluster.Admission;
 using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Commits;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Workflows;
-using ActorCluster.Grpc.DurableTask;
-using ActorCluster.Http.Commits;
-using ActorCluster.Http.Workflows;
 using ActorCluster.Tests.Sagas;
 using ActorCluster.Workflows;
+using ActorCluster.Workflows.Protocol;
+using ActorCluster.Workflows.Routes;
 using Google.Protobuf;
 using Xunit;
 using P = Microsoft.DurableTask.Protobuf;

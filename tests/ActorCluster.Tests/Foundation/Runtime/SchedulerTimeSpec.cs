@@ -5,6 +5,7 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;

@@ -1,4 +1,3 @@
-using ActorCluster.Runtime;
 using Xunit;
 
 namespace ActorCluster.Tests.Runtime;

@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Hosting;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Telemetry;
 using Akka.Actor.Setup;
 using Akka.Event;

@@ -1,4 +1,4 @@
-using ActorCluster.Testing;
+using ActorCluster.Hosting.Testing;
 using Xunit;
 
 namespace ActorCluster.Tests.Testing;

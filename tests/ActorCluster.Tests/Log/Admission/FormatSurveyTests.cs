@@ -1,5 +1,5 @@
+using ActorCluster.Admission;
 using ActorCluster.Core.Formats;
-using ActorCluster.Machine;
 using Xunit;
 
 namespace ActorCluster.Tests.StateMachine;

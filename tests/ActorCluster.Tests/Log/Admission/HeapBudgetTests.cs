@@ -2,6 +2,7 @@ using ActorCluster.Auth.Wire;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Subscriptions;

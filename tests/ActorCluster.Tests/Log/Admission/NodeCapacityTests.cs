@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.ActorStores;
+using ActorCluster.Admission;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;

@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using Xunit;
 
 namespace ActorCluster.Tests.Journal;

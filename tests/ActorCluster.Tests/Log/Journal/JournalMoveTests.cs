@@ -1,5 +1,7 @@
 using ActorCluster.Hocon;
 using ActorCluster.Journal;
+using ActorCluster.Journal.Moving;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Persistence;

@@ -1,4 +1,4 @@
-using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 
 namespace ActorCluster.Tests.Journal;
 

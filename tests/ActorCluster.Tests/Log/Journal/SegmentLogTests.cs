@@ -1,6 +1,7 @@
 using System.IO.Hashing;
 using System.Text;
 using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using Xunit;
 
 namespace ActorCluster.Tests.Journal;

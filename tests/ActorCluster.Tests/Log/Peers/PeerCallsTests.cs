@@ -1,9 +1,10 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using ActorCluster.Admission;
 using ActorCluster.Breakers;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
-using ActorCluster.Machine;
+using ActorCluster.Health;
 using ActorCluster.Peers;
 using ActorCluster.Upkeep;
 using Akka.Actor;

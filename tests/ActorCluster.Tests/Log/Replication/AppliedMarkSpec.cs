@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Offline;
+using ActorCluster.Replication.Persistence;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;

@@ -2,6 +2,7 @@ using ActorCluster.Backups;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Membership;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.TestKit;

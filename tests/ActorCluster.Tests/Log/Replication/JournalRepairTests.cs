@@ -1,4 +1,6 @@
 using ActorCluster.Core;
+using ActorCluster.Offline;
+using ActorCluster.Store;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;
@@ -84,7 +86,7 @@ public sealed class JournalRepairTests
         await cluster.Nodes[0].Keys.PutAsync("k", Values[1]);
         await cluster.KillAsync(cluster.Nodes[0]);
         DamagedSegment.FlipABit(JournalOf(Names[0]), Values[0]);
-        using var stores = new ActorCluster.Storage.StoreFolder(Path.Combine(_folder, "salvaged"), 16 << 20, Assert.Fail);
+        using var stores = new StoreFolder(Path.Combine(_folder, "salvaged"), 16 << 20, Assert.Fail);
 
         var state = SalvagedState.Read(Admitted.Operations, Path.Combine(_folder, "n1"), stores, loss => Assert.Contains("damaged", loss));
 

@@ -1,6 +1,8 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Replication.Roles;
 using Xunit;
 using static ActorCluster.Core.Raft.JournalEvent;
 

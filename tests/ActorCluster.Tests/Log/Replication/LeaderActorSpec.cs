@@ -3,6 +3,8 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Roles;
 using Akka.Actor;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;

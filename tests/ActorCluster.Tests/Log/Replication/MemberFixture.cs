@@ -1,8 +1,11 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Membership;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Snapshots;
 using Akka.Actor;

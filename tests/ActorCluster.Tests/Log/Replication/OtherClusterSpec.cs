@@ -1,5 +1,6 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 

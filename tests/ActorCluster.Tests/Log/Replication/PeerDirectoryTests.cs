@@ -1,5 +1,5 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Akka.Actor;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using Xunit;
 using static ActorCluster.Core.Raft.ConfigurationChange;
 using static ActorCluster.Tests.Replication.Given;

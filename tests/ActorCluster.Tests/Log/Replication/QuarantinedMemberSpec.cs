@@ -1,5 +1,7 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Membership;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;

@@ -2,6 +2,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using ActorCluster.StateMachine;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;

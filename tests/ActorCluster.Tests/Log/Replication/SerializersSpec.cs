@@ -4,6 +4,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Raft;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Akka.Actor;
 using Xunit;
 using static ActorCluster.Core.Raft.JournalEvent;

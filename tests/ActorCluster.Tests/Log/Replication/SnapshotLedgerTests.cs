@@ -1,5 +1,5 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using Xunit;
 using static ActorCluster.Tests.Replication.Given;
 

@@ -1,5 +1,8 @@
 using ActorCluster.Core;
-using ActorCluster.Journal;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Moving;
+using ActorCluster.Journal.Segments;
+using ActorCluster.Offline;
 using Microsoft.Data.Sqlite;
 using Xunit;
 

@@ -1,5 +1,5 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Roles;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;

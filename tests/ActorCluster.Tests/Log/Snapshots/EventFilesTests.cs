@@ -2,7 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
 using Xunit;

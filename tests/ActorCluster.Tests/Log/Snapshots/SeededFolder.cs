@@ -1,4 +1,5 @@
 using ActorCluster.Snapshots;
+using ActorCluster.Store;
 
 namespace ActorCluster.Tests.Snapshots;
 
@@ -24,7 +25,7 @@ internal sealed class SeededFolder(string name) : ISnapshotFolder
 
     public bool IsFull { get; set; }
 
-    public ISnapshotFolder Beside(string path, ActorCluster.Storage.StoreFolder? stores) =>
+    public ISnapshotFolder Beside(string path, StoreFolder? stores) =>
         _beside.TryGetValue(path, out var folder) ? folder : _beside[path] = new($"{name}/{_beside.Count}");
 
     public IReadOnlyList<string> Names() => [.. _files.Keys];

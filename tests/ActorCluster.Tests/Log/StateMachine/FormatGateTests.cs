@@ -1,3 +1,4 @@
+using ActorCluster.Admission;
 using ActorCluster.Core.Formats;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;

@@ -6,6 +6,7 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
 using ActorCluster.Tests.Replication;

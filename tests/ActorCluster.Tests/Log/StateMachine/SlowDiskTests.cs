@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kafka;
-using ActorCluster.Replication;
 using ActorCluster.Snapshots;
 using ActorCluster.Tests.Sagas;
 using ActorCluster.Upkeep;

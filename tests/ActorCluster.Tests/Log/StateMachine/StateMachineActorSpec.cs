@@ -6,6 +6,7 @@ using ActorCluster.Events.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;

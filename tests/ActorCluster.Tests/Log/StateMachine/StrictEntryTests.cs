@@ -14,7 +14,7 @@ public sealed class StrictEntryTests
     private const int Unknown = 99;
 
     public static TheoryData<int> Kinds =>
-        [.. Operations.Kinds.Where(kind => kind.Parser is not null).Select(kind => kind.Number)];
+        [.. Admitted.Operations.Kinds.Where(kind => kind.Parser is not null).Select(kind => kind.Number)];
 
     [Fact]
     public void Every_published_operation_is_declared_with_its_schema() =>
@@ -31,9 +31,10 @@ public sealed class StrictEntryTests
             byte[] whole = [.. content, .. Minimal(schema)];
             var isQualified = kind == LogKind.QualifiedChange;
             var command = CommandBytes.Join(7, [(kind, isQualified ? Nested(1, whole) : whole)]);
-            Assert.Contains($"has no {(isEnum ? "value" : "field")} {Unknown}", Operations.WhyNotSkipped(Entry(command, isStrict: true)));
+            Assert.Contains(
+                $"has no {(isEnum ? "value" : "field")} {Unknown}", Admitted.Operations.WhyNotSkipped(Entry(command, isStrict: true)));
             Assert.Equal(!isQualified, CommandCodec.TryDecode(Entry(command, isStrict: false), out _, out _));
-            if (ParsedCommand.TryParse(Operations, command, out var admitted, out _))
+            if (ParsedCommand.TryParse(Admitted.Operations, command, out var admitted, out _))
             {
                 Assert.True(CommandCodec.TryDecode(Entry(admitted.Bytes, isStrict: true), out var decoded, out var error), error);
                 Assert.Equal(7, decoded.AtUnixMs);
@@ -58,9 +59,9 @@ public sealed class StrictEntryTests
     public void An_unknown_case_is_refused_before_the_log_and_stops_a_node_only_in_a_strict_entry(int kind, string hex)
     {
         var command = CommandBytes.Join(7, [(kind, Convert.FromHexString(hex))]);
-        Assert.False(ParsedCommand.TryParse(Operations, command, out _, out _));
-        Assert.NotNull(Operations.WhyNotSkipped(Entry(command, isStrict: true)));
-        Assert.Null(Operations.WhyNotSkipped(Entry(command, isStrict: false)));
+        Assert.False(ParsedCommand.TryParse(Admitted.Operations, command, out _, out _));
+        Assert.NotNull(Admitted.Operations.WhyNotSkipped(Entry(command, isStrict: true)));
+        Assert.Null(Admitted.Operations.WhyNotSkipped(Entry(command, isStrict: false)));
     }
 
     [Theory]
@@ -81,7 +82,7 @@ public sealed class StrictEntryTests
 
     private static MessageDescriptor SchemaOf(int kind) => kind == LogKind.QualifiedChange
         ? ActorCluster.Events.Wire.TopicChange.Descriptor
-        : Operations.Find(kind)!.Parser!.ParseFrom(ByteString.Empty).Descriptor;
+        : Admitted.Operations.Find(kind)!.Parser!.ParseFrom(ByteString.Empty).Descriptor;
 
     /// <summary>One encoding for each message and enum below a message, with an unknown field or value there.</summary>
     private static IEnumerable<(byte[] Content, bool IsEnum)> Mutations(MessageDescriptor message, FieldDescriptor[] path)

@@ -7,8 +7,9 @@ using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Snapshots;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 using Xunit;
 using static ActorCluster.Core.Tests.Kv.KvTranscript;
 

@@ -1,7 +1,6 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
-using ActorCluster.Storage;
+using ActorCluster.Store;
 using ActorCluster.Upkeep;
 using Akka.Actor;
 using Xunit;

@@ -1,4 +1,5 @@
 using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Tests.Journal;
 
 namespace ActorCluster.Tests.Seeded;

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Akka.Actor;
 
 namespace ActorCluster.Tests.Seeded;

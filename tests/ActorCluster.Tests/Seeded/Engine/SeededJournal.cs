@@ -1,5 +1,6 @@
 using System.Runtime.Serialization;
 using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using Akka.Actor;
 using Akka.Persistence;
 

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Stores;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.Tests.Seeded;

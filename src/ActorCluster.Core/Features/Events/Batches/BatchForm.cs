@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
+
+namespace ActorCluster.Core.Events.Batches;
 
 /// <summary>Decompresses Kafka records. The node supplies it, because the rules reference no library.</summary>
 internal delegate ReadOnlyMemory<byte> Unpacker(int codec, ReadOnlyMemory<byte> packed, int unpackedBytes);

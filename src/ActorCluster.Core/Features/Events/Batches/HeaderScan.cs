@@ -1,6 +1,6 @@
 using System.Text.Unicode;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Batches;
 
 /// <summary>Measures one event's headers without making strings of them.</summary>
 /// <param name="names">Room for the hashes of the names.</param>

@@ -1,8 +1,9 @@
 using System.Collections.ObjectModel;
 using System.Text;
 using System.Text.Unicode;
+using ActorCluster.Core.Events.Partitions;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Batches;
 
 /// <summary>
 /// Reads the records of a batch in Kafka's format 2. They enter the log as they came. Numbers are zigzag varints, and -1 is a null.

@@ -1,6 +1,7 @@
 using System.Text.Unicode;
+using ActorCluster.Core.Records;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Batches;
 
 /// <summary>
 /// Checks and measures the events in a block of <see cref="PublishCoding"/>, with no object for any of them. It gives up at anything

@@ -1,6 +1,6 @@
 using System.Collections;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Batches;
 
 /// <summary>Consecutive events of a batch, which become one chunk. A read of one event costs a piece, and not the whole batch.</summary>
 /// <param name="Content">A slice of the log entry.</param>

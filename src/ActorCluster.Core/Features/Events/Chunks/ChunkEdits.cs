@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <summary>Consecutive offsets, with both ends.</summary>
 internal readonly record struct OffsetRange(long First, long Last);

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <summary>Puts written chunks in the place of those that they were made from. A topic goes on changing while they are written.</summary>
 internal sealed class ChunkMoves(IReadOnlyDictionary<EventChunk, ChunkPlace> places)

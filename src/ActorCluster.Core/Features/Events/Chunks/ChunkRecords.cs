@@ -1,4 +1,7 @@
-namespace ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Records;
+
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <summary>
 /// A chunk in a snapshot.

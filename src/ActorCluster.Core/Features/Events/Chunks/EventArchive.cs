@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Events.Chunks;
 
 namespace ActorCluster.Core.Events;
 

@@ -1,6 +1,10 @@
 using System.Collections.ObjectModel;
 using System.ComponentModel;
 using System.Text;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Events;
 

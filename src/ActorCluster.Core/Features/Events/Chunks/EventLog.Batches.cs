@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <content>Reads batches without decoding them, for a subscriber that does so itself.</content>
 internal sealed partial class EventLog

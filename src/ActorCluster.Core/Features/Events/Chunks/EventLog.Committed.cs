@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <content>The log as the topic's own readers see it: without the open and aborted records of Kafka's transactions.</content>
 internal sealed partial class EventLog

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <content>How events leave the log, and how chunks are replaced.</content>
 internal sealed partial class EventLog

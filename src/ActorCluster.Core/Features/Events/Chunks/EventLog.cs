@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <summary>
 /// The events of one topic: chunks, then a tail that is not yet a chunk. The first chunk, or the tail, may begin with removed events.

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <summary>Counts how much of each file the state still needs, and so which files are worth rewriting.</summary>
 internal sealed class FileUsage

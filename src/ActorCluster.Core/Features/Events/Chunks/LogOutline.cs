@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Chunks;
 
 /// <summary>What retention needs of an event.</summary>
 internal readonly record struct EventOutline(long Offset, long AtUnixMs, long Bytes)

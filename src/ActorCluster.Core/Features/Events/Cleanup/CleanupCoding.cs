@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Cleanup;
 
 /// <summary>What Kafka's settings of a topic say beyond its other options.</summary>
 /// <param name="IsPerPartition">Each partition has an equal share of <see cref="TopicOptions.MaxBytes"/>.</param>

@@ -1,7 +1,12 @@
 using System.Text;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Cleanup;
 
 /// <summary>
 /// Drops the events of a topic that a later event of their key has replaced. It follows the topic at a distance, so that a reader that

@@ -1,6 +1,7 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Cleanup;
 
 /// <summary>Records erased keys and deleted topics, whose bytes each node then removes from its files.</summary>
 internal static class Erasures

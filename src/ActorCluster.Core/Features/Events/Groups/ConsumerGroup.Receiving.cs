@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <content>How members join and leave, and which events they are handed.</content>
 internal sealed partial class ConsumerGroup

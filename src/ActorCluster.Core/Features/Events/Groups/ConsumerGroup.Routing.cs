@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <content>
 /// Which events a group passes over: filtered, expired and erased ones. It passes filtered events within the entry that publishes them, or

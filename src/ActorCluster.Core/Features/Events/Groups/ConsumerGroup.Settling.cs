@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <content>What becomes of events that were handed out: done, tried again, or dead letters.</content>
 internal sealed partial class ConsumerGroup

@@ -1,6 +1,8 @@
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>
 /// A consumer group. Its members share the events by key (receive, settle), or one member takes the whole group for a while (fetch,

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>How an event looks in a dead-letter topic: as it was, with headers that say where it comes from and why.</summary>
 internal static class DeadLetterEvents

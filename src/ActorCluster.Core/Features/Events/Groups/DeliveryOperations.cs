@@ -1,6 +1,7 @@
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>
 /// Rejects its whole command unless a member still holds an event in one delivery. A command that also has the

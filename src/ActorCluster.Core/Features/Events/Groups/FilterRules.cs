@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Core.Records;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>Applies a checked <see cref="GroupFilter"/>. Data that is not JSON has no value at any path.</summary>
 internal sealed class FilterRules(GroupFilter filter)

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>
 /// The open events of a group, indexed so that no call walks through them. Those of one key form a chain. Only a chain's first event is

@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Events;
 

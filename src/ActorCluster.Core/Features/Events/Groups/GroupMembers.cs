@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>
 /// The members of a group, and which key belongs to which. A key belongs to the member that scores highest for it (rendezvous hashing),

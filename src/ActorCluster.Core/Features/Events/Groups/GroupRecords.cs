@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
+
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>
 /// A consumer group in a snapshot. Lists stand after their length; an empty text stands for none.

@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>The events that one member's code wants.</summary>
 /// <param name="filter">Empty: all events. Null: the code leaves the choice to the group.</param>

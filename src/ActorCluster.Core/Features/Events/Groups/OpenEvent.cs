@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>An event that a group has looked at and not done. It is free, held by a member, backing off, or blocking its key.</summary>
 internal sealed class OpenEvent(long offset, ulong key)

@@ -1,5 +1,8 @@
 using System.ComponentModel;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Events;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>The 32-bit MurmurHash2 with Kafka's seed. Stored partitions depend on it, so it must never change.</summary>
 internal static class Murmur2

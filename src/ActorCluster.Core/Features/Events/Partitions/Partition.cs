@@ -1,6 +1,8 @@
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>Records of a partition that also follow each other in the topic's log.</summary>
 internal sealed record Run(long Offset, long LogOffset, long Count)
@@ -18,7 +20,7 @@ internal sealed record Run(long Offset, long LogOffset, long Count)
     public Run From(long offset) => offset <= Offset ? this : new(offset, LogOffset + offset - Offset, End - offset);
 }
 
-/// <summary>An event with its size, its partition, and the offset at which its <see cref="Events.Run"/> begins.</summary>
+/// <summary>An event with its size, its partition, and the offset at which its <see cref="Partitions.Run"/> begins.</summary>
 internal readonly record struct PlacedEvent(long LogOffset, long Bytes, int Partition, long Run);
 
 /// <summary>One of several partitions: a list of runs in the store. Any thread may read its two ends.</summary>

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>The tables behind Kafka's view of a topic. "Log offset" means an event's own offset in its topic.</summary>
 internal static class PartitionTables

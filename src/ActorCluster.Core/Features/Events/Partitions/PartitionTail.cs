@@ -1,6 +1,7 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>
 /// The offsets after a partition's last readable record, which transactions have filled with markers and aborted records.

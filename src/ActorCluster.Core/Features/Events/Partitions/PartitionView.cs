@@ -1,6 +1,7 @@
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>A partition at one moment. With a frozen log and a snapshot of the rows of that moment, any thread may read it.</summary>
 /// <param name="Log">The topic's events.</param>

@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
+
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>What a Kafka record has beyond an event, so that Kafka's consumers get it back exactly.</summary>
 /// <param name="UnixMs">The producer's timestamp.</param>

@@ -1,6 +1,8 @@
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>
 /// The highest timestamp in each block of a topic's log, from its first Kafka record on. Producers choose their timestamps, so those are in

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>A Kafka group's place in a partition.</summary>
 /// <param name="Offset">The next record that it wants.</param>

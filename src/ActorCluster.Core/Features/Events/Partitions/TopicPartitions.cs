@@ -1,7 +1,9 @@
 using System.Text;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>
 /// Kafka's view of a topic. The topic stays one ordered log, and each partition numbers its share of the events from 0. A single

@@ -1,6 +1,8 @@
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Partitions;
 
 /// <summary>
 /// The records of Kafka's transactions in a topic. They get their offsets when they arrive, and readers stop before the first open one.

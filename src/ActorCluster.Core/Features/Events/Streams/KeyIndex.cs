@@ -1,6 +1,10 @@
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Streams;
 
 /// <summary>
 /// Numbers the events of each key of a topic with <see cref="TopicOptions.IndexByKey"/>: the key's stream. A small event is copied into its

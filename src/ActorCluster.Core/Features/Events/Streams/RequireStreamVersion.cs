@@ -1,6 +1,7 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Streams;
 
 /// <summary>Rejects its whole command unless a key's stream has a version before the command. It changes nothing.</summary>
 /// <param name="Topic">The topic, which need not exist.</param>

@@ -1,6 +1,8 @@
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Streams;
 
 /// <summary>An event, and its place in its key's stream, from 1.</summary>
 internal readonly record struct VersionedEvent(long Version, Event Event);

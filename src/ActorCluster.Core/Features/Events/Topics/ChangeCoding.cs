@@ -1,4 +1,9 @@
-namespace ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Records;
+
+namespace ActorCluster.Core.Events.Topics;
 
 /// <summary>
 /// The log's form of the changes that events.proto lacks. Each reader throws a <see cref="FormatException"/> for other bytes.

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Topics;
 
 /// <param name="Count">How many events wait.</param>
 /// <param name="NextNumber">Keeps events with the same time in their order.</param>

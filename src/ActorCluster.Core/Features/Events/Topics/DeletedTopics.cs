@@ -1,6 +1,6 @@
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Topics;
 
 /// <summary>The counters of deleted topics, which a later topic of the same name continues. They need no heap meanwhile.</summary>
 internal static class DeletedTopics

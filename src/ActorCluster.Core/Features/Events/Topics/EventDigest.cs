@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
+
+namespace ActorCluster.Core.Events.Topics;
 
 /// <summary>
 /// Stored with the message ID of a conditional publish, so that a repeat can be recognized after retention has removed the event.

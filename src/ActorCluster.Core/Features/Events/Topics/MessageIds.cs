@@ -1,6 +1,7 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Topics;
 
 /// <summary>
 /// The message IDs that a topic has seen within its window. They outlive their events. A row for each ID finds duplicates, and a queue

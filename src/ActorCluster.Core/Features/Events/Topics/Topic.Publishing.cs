@@ -1,4 +1,7 @@
-namespace ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Groups;
+
+namespace ActorCluster.Core.Events.Topics;
 
 /// <content>How events enter the topic.</content>
 internal sealed partial class Topic

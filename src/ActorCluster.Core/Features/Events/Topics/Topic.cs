@@ -1,7 +1,12 @@
 using System.Collections.Immutable;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Topics;
 
 /// <summary>A topic's events, options and groups. Its counters outlive it, so that no offset or generation is used twice.</summary>
 internal sealed partial class Topic(string name, EventStore store)

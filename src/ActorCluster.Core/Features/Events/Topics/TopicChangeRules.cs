@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.ComponentModel;
+using ActorCluster.Core.Events.Groups;
 
 namespace ActorCluster.Core.Events;
 

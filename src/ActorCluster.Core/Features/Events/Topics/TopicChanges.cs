@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Events.Groups;
 
 namespace ActorCluster.Core.Events;
 

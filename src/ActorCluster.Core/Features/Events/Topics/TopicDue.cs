@@ -1,6 +1,7 @@
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Events;
+namespace ActorCluster.Core.Events.Topics;
 
 /// <summary>When a topic needs <see cref="MaintainTopic"/>. That may depend on its oldest event, which may be in a file.</summary>
 /// <param name="Topic">The topic's name.</param>

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Text.Json.Serialization;
+using ActorCluster.Core.Events.Cleanup;
 
 namespace ActorCluster.Core.Events;
 

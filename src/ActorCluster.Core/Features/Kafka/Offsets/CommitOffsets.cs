@@ -1,7 +1,6 @@
-using ActorCluster.Core.Events;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Offsets;
 
 /// <summary>Has each node measure the groups' lag again.</summary>
 internal sealed record KafkaOffsetsChanged;

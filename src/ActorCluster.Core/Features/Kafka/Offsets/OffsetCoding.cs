@@ -1,6 +1,7 @@
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Records;
 
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Offsets;
 
 /// <summary>An operation that <see cref="OffsetCoding"/> writes.</summary>
 internal interface IOffsetOperation : IHandCoded

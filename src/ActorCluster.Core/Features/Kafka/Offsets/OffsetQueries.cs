@@ -1,7 +1,10 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Offsets;
 
 /// <param name="Commits">A group's committed offsets.</param>
 /// <param name="Unstable">The partitions whose offsets an open transaction may yet replace.</param>

@@ -1,7 +1,7 @@
-using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Offsets;
 
 /// <summary>Deletes a group's offsets in topics that none of its members has subscribed to.</summary>
 internal sealed record DeleteOffsets(string Group, IReadOnlyList<PartitionName> Partitions) : GroupOperation(Group), IOffsetOperation

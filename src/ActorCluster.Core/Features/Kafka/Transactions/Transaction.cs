@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Transactions;
 
 /// <summary>Named as in Kafka's responses, and numbered as in the store. One entry ends a transaction, so none is ever prepared.</summary>
 internal enum TransactionState

@@ -1,4 +1,7 @@
-namespace ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Records;
+
+namespace ActorCluster.Core.Kafka.Transactions;
 
 /// <summary>The log's form of the operations on transactions: the ID, a verb, and the other parameters in their order.</summary>
 internal static class TransactionCoding

@@ -1,7 +1,9 @@
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Transactions;
 
 /// <summary>An ID's state after an operation, and the error of the whole or of each part.</summary>
 internal sealed record TransactionOutcome(

@@ -1,7 +1,8 @@
 using System.Text;
+using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Transactions;
 
 /// <summary>The first timers that have fired, and the time of the earliest of all; null if there is none.</summary>
 internal sealed record DueTransactionsQuery(long NowUnixMs) : KafkaQuery<(List<ExpireTransaction> Due, long? NextUnixMs)>

@@ -1,8 +1,10 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Topics;
+using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Transactions;
 
 /// <summary>
 /// How transactions begin and end. Invariants:

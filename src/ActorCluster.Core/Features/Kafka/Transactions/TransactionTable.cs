@@ -1,7 +1,9 @@
 using System.Text;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kafka;
+namespace ActorCluster.Core.Kafka.Transactions;
 
 /// <summary>Wakes the leader's task for timeouts.</summary>
 internal sealed record TransactionTimerSet;

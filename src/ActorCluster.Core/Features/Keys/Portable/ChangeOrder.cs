@@ -1,7 +1,9 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Portable;
+namespace ActorCluster.Core.Keys.Portable;
 
 /// <summary>
 /// The order of the changes within each revision that did not write its keys in ascending order. A snapshot lists versions by key, and

@@ -1,7 +1,9 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Portable;
+namespace ActorCluster.Core.Keys.Portable;
 
 /// <summary>
 /// Writes out the keys of a store snapshot. The blocks are the same at every node, however far its compaction has come.

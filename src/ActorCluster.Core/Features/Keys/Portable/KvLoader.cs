@@ -1,7 +1,8 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Portable;
+namespace ActorCluster.Core.Keys.Portable;
 
 /// <summary>Loads the records of keys and leases into a store. A checkpoint's stream has none of those that its store holds.</summary>
 internal sealed class KvLoader(IStore store, Revision newest, Revision compacted)

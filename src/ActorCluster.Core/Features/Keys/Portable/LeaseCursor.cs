@@ -1,7 +1,9 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Portable;
+namespace ActorCluster.Core.Keys.Portable;
 
 /// <summary>
 /// Writes out the leases and alarms as they were at this cursor's making. The keys of a lease name it themselves.

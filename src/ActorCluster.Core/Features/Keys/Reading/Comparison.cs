@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Kv;
+
+namespace ActorCluster.Core.Keys.Reading;
 
 /// <summary>Whether the comparisons of a transaction hold.</summary>
 internal static class Comparison

@@ -1,8 +1,9 @@
 using System.Runtime.InteropServices;
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Reading;
+namespace ActorCluster.Core.Keys.Reading;
 
 /// <summary>Runs a function on the keys as they are now, off the applying thread.</summary>
 /// <param name="Read">The keys are valid until it returns; if it returns a disposable result, until that disposes them.</param>

@@ -1,6 +1,7 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Core.Kv.Reading;
+namespace ActorCluster.Core.Keys.Reading;
 
 /// <summary>
 /// The newest versions of recently used keys. A deletion says that its key has been absent since its revision. When the young generation

@@ -1,7 +1,8 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Reading;
+namespace ActorCluster.Core.Keys.Reading;
 
 /// <summary>As <see cref="RangeQuery"/>, but a large result is a <see cref="StreamedRange"/>.</summary>
 internal sealed record StreamedRangeQuery(ReadRange Read) : KvQuery;

@@ -1,7 +1,8 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Reading;
+namespace ActorCluster.Core.Keys.Reading;
 
 /// <summary>Reads keys through the caches: from the store on the applying thread, or from a snapshot on any thread.</summary>
 /// <param name="Rows">The store or a snapshot.</param>

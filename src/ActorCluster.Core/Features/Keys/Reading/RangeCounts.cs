@@ -1,6 +1,7 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Core.Kv.Reading;
+namespace ActorCluster.Core.Keys.Reading;
 
 /// <summary>
 /// Every page of a listing says how many keys are left, and counting them anew would make the listing quadratic. So a count is derived

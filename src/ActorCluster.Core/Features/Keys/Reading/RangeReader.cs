@@ -1,6 +1,7 @@
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Core.Kv.Reading;
+namespace ActorCluster.Core.Keys.Reading;
 
 /// <summary>The keys that a read returns, without their values. Enumerating many of them reads the rows again.</summary>
 internal readonly record struct RangePage(IEnumerable<KeyVersion> Versions, bool More, long Count);

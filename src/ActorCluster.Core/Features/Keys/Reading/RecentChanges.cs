@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Kv.Reading;
+using ActorCluster.Core.Kv;
+
+namespace ActorCluster.Core.Keys.Reading;
 
 /// <summary>
 /// The last few megabytes of changes, in whole revisions. Watches read here, each at its own pace, so none needs a queue. A compaction

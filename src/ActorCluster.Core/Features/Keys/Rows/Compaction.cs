@@ -1,6 +1,7 @@
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Rows;
+namespace ActorCluster.Core.Keys.Rows;
 
 /// <summary>
 /// Removes compacted versions, a slice at a time, and counts the size of those that are left. Each change names the version that it

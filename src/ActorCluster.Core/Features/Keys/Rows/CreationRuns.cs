@@ -1,4 +1,4 @@
-namespace ActorCluster.Core.Kv.Rows;
+namespace ActorCluster.Core.Keys.Rows;
 
 /// <summary>
 /// Long runs of changes that only create keys, as in a bulk load. They replace no version, so a compaction can skip them. The runs are

@@ -1,6 +1,7 @@
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Rows;
+namespace ActorCluster.Core.Keys.Rows;
 
 /// <summary>Finds versions by key, without their values.</summary>
 internal static class KeyIndex

@@ -1,6 +1,7 @@
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Rows;
+namespace ActorCluster.Core.Keys.Rows;
 
 /// <summary>
 /// The tables of keys and leases. Each value is stored once, in a table that grows at its end. The indexes hold only numbers.

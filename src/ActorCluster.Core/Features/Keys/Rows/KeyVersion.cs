@@ -1,4 +1,6 @@
-namespace ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Kv;
+
+namespace ActorCluster.Core.Keys.Rows;
 
 /// <summary>Where a change is stored. Places order the changes of a revision; they may differ between nodes.</summary>
 internal readonly record struct ChangePosition(Revision Revision, long Place);

@@ -1,6 +1,7 @@
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Rows;
+namespace ActorCluster.Core.Keys.Rows;
 
 /// <summary>The leases and their keys. It knows no time: each node counts that for itself, in <see cref="LeaseDeadlines"/>.</summary>
 internal sealed class LeaseTable(IStore store)

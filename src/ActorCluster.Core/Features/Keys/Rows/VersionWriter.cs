@@ -1,6 +1,7 @@
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Storage;
 
-namespace ActorCluster.Core.Kv.Rows;
+namespace ActorCluster.Core.Keys.Rows;
 
 /// <summary>Writes versions into the <see cref="KeyTables"/>.</summary>
 internal sealed class VersionWriter(IStore store)

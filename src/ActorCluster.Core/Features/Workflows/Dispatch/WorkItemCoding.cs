@@ -1,3 +1,5 @@
+using ActorCluster.Core.Records;
+
 namespace ActorCluster.Core.Workflows.Dispatch;
 
 /// <summary>The row of a work item. It ends before the optional fields unless one of them is set.</summary>

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Records;
+
 namespace ActorCluster.Core.Workflows.Rows;
 
 /// <summary>The row of an entity. It exists while the entity has a state, a lock or messages.</summary>

@@ -1,5 +1,7 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Workflows.Rows;
 

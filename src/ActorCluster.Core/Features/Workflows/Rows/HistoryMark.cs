@@ -1,3 +1,5 @@
+using ActorCluster.Core.Records;
+
 namespace ActorCluster.Core.Workflows.Rows;
 
 /// <summary>Identifies an instance's history at one moment. Within an execution, only a rewind changes chunks that exist.</summary>

@@ -1,4 +1,5 @@
-using ActorCluster.Core.Legacy;
+using ActorCluster.Core.Legacy.Workflows;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows.Dispatch;
 
 namespace ActorCluster.Core.Workflows.Rows;

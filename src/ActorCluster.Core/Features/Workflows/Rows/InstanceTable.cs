@@ -1,5 +1,5 @@
 using System.Text;
-using ActorCluster.Core.Legacy;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Workflows.Rows;

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Workflows.Rows;

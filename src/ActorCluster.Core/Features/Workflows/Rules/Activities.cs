@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorCluster.Core.Legacy;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 

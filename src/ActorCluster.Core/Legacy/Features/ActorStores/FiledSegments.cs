@@ -1,6 +1,6 @@
 using ActorCluster.Core.Events;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.ActorStores;
 
 /// <summary>Releases before 0.6.0 kept the rows of persistent actors in event files, and their snapshots refer to them.</summary>
 internal static class FiledSegments

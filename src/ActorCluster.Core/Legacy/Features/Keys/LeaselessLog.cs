@@ -1,6 +1,6 @@
 using ActorCluster.Core.Kv;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Keys;
 
 /// <summary>The first release had no leases. A log in which none was granted yet may be from that release.</summary>
 internal static class LeaselessLog

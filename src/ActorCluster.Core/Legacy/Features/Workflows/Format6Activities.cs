@@ -3,7 +3,7 @@ using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Activities have no options, and always run. One whose time is over gets another attempt.</summary>
 internal sealed class Format6Activities(WorkflowStore workflows) : Activities(workflows)

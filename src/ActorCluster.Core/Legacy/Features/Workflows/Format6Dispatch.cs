@@ -3,7 +3,7 @@ using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Does not store when an item was queued or parked.</summary>
 internal sealed class Format6Dispatcher(RuleContext context, Totals totals) : Dispatcher(context, totals, new Format6LateAttempts(context))

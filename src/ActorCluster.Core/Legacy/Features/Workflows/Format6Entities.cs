@@ -3,7 +3,7 @@ using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Entities have no hubs.</summary>
 internal sealed class Format6EntityMail(WorkflowStore workflows) : EntityMail(workflows)

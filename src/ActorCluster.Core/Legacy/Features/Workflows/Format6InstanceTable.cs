@@ -1,7 +1,7 @@
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rows;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Marks its instances, and keeps a feed of their latest changes.</summary>
 internal sealed class Format6InstanceTable(RuleContext context, Totals totals) : InstanceTable(context, totals)

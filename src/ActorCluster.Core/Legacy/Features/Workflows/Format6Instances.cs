@@ -1,7 +1,7 @@
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rows;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>What an instance keeps for good if it was started under the rules of release 0.6.0.</summary>
 internal static class Format6Instances

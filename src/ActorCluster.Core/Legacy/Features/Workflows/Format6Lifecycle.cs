@@ -2,7 +2,7 @@ using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>A new execution gets the events in the order in which the worker has handed them back.</summary>
 internal sealed class Format6Lifecycle(WorkflowStore workflows) : Lifecycle(workflows)

@@ -4,7 +4,7 @@ using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Removes only the failures after the last action, with all their attempts, and does not ask whether that helps.</summary>
 internal sealed class Format6Rewind(WorkflowStore workflows, string? reason) : Rewind(workflows, reason)

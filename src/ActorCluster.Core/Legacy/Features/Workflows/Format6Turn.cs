@@ -3,7 +3,7 @@ using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Records the response of changed code too, and delivers every sent event.</summary>
 internal sealed class Format6Turn(WorkflowStore workflows, Instance instance) : Turn(workflows, instance)

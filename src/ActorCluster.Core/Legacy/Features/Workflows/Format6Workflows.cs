@@ -4,7 +4,7 @@ using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>The workflow rules of release 0.6.0. Each subclass overrides the steps in which they differ from today's.</summary>
 internal sealed class Format6Workflows : WorkflowRuleFactory

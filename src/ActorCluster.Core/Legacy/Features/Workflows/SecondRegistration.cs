@@ -1,7 +1,7 @@
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 
-namespace ActorCluster.Core.Legacy;
+namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Release 0.7.0 registers a worker without its hub and version until the members agree on format 7, and then again.</summary>
 internal static class SecondRegistration

@@ -1,7 +1,8 @@
 using System.Text.Json;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Forwarding;
 
 /// <summary>Asks the <see cref="ForwardSource"/> of the space that a rule copies from.</summary>
 internal sealed class ForwardCalls(PlanView plans, SpaceAccess access)

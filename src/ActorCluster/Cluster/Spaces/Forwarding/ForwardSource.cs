@@ -4,9 +4,10 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Events;
 using ActorCluster.Settings;
+using ActorCluster.Spaces.Transport;
 using Google.Protobuf;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Forwarding;
 
 internal enum ForwardVerb
 {

@@ -1,10 +1,10 @@
 using ActorCluster.Background;
-using ActorCluster.Contracts;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Forwarding;
 
 /// <summary>At a log's leader, runs one rule that forwards events into that log.</summary>
 internal sealed class Forwarder(IReplica target, string targetSpace, ForwardCalls sources, TimeProvider time, (string, string, string) key)

@@ -1,9 +1,9 @@
 using ActorCluster.Core.Spaces;
 using ActorCluster.Events;
-using ActorCluster.Http.Routing;
-using ActorCluster.Http.Spaces;
+using ActorCluster.Routing;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Forwarding;
 
 /// <summary>Copies the events of a topic from one space into another.</summary>
 internal sealed class ForwardingFeature : ServedFeature

@@ -1,13 +1,14 @@
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
 using ActorCluster.Machine;
-using ActorCluster.Spaces;
+using ActorCluster.Routing;
+using ActorCluster.Spaces.Transport;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Http.Spaces;
+namespace ActorCluster.Spaces.Forwarding;
 
 /// <summary>The routes of the rules that forward another space's events into the selected one.</summary>
 internal sealed class ForwardsApi(IReplica log, string ownSpace, PlanView plans, ForwardCalls sources, TimeProvider time)

@@ -1,7 +1,7 @@
 using ActorCluster.Backups;
 using ActorCluster.Core.Spaces;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>Provides the backup from which a restored space is founded: its seed, or its part of the cluster's restored backup.</summary>
 internal sealed class FoundingBackups(string clusterBackupPath, SeedFiles seeds)

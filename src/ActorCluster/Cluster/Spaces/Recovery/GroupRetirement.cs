@@ -1,9 +1,12 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Settings;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>
 /// Ends the group of a space that is deleted, replaced or rebuilt. A group serves without the default log, so a change of the plan does not

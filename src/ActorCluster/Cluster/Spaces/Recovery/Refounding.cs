@@ -1,8 +1,10 @@
 using ActorCluster.Core.Spaces;
 using ActorCluster.Settings;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>
 /// The steps that a restore and a rebuild share. Both make a seed, record it with <see cref="RefoundSpace"/>, and wait for the new group.

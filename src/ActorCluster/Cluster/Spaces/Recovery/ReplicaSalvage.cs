@@ -1,11 +1,13 @@
 using System.Text.Json;
 using ActorCluster.Backups;
-using ActorCluster.Core;
-using ActorCluster.Storage;
+using ActorCluster.Offline;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
+using ActorCluster.Store;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>Makes a seed of this node's replica for a rebuild: the other end of a <see cref="Survivor"/>.</summary>
 internal sealed class ReplicaSalvage(

@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
+using ActorCluster.Admission;
 using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Upkeep;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>
 /// This node's seeds, each in a folder under <c>seeds</c>. A folder stays while a request works on it or the plan names it. Thread-safe.

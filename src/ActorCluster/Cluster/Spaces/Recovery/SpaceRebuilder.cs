@@ -1,10 +1,12 @@
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
 using Akka.Event;
-using static ActorCluster.Spaces.Refounding;
+using static ActorCluster.Spaces.Recovery.Refounding;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>Rebuilds a space from a surviving replica. A refusal is a <see cref="CommandFailedException"/>.</summary>
 internal sealed class SpaceRebuilder(

@@ -1,15 +1,15 @@
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Messages;
-using ActorCluster.Core;
 using ActorCluster.Core.Machine.Restoring;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Http.Routing;
-using ActorCluster.Spaces;
+using ActorCluster.Http;
+using ActorCluster.Routing;
+using ActorCluster.Spaces.Routes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Http.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>The routes that restore and rebuild spaces.</summary>
 internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder rebuilder, SpaceReplies replies)

@@ -1,7 +1,7 @@
-using ActorCluster.Http.Routing;
-using ActorCluster.Http.Spaces;
+using ActorCluster.Routing;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>Restores a space from a backup, or rebuilds one that has lost its majority.</summary>
 internal sealed class SpaceRecoveryFeature : ServedFeature

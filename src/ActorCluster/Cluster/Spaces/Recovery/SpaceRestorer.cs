@@ -2,10 +2,10 @@ using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Spaces;
 using Akka.Event;
-using static ActorCluster.Spaces.Refounding;
+using static ActorCluster.Spaces.Recovery.Refounding;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>Restores a space from a backup. A refusal is a <see cref="CommandFailedException"/>.</summary>
 internal sealed class SpaceRestorer(

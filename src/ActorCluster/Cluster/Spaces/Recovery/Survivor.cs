@@ -1,8 +1,10 @@
 using System.Text.Json;
 using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>What a node has of a space that has lost its majority.</summary>
 /// <param name="SeedId">The seed that it has made of its replica; null if it has no usable data.</param>

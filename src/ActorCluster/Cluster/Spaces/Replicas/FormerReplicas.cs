@@ -2,7 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>
 /// Stops the replicas that the plan no longer gives this node, and then has their folders disposed of. For the thread that ticks.

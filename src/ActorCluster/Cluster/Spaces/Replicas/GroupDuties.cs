@@ -2,7 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Core.Spaces;
 using Akka.Event;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>The regular work of a running replica.</summary>
 internal sealed class GroupDuties(

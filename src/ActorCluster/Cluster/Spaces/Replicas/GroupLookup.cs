@@ -1,8 +1,10 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Reads a group's members at its other nodes.</summary>
 internal sealed class GroupLookup(NodeId self, PlanView plans, NodeBeats beats, Relay relay, TimeProvider time)

@@ -1,10 +1,11 @@
+using ActorCluster.Admission;
 using ActorCluster.Background;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Machine;
+using ActorCluster.Members;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>At a space's leader, makes the group's members follow the plan.</summary>
 internal sealed class GroupMoves(

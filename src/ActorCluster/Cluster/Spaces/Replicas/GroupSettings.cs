@@ -2,7 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Derives the settings of a space's replica from those of its node.</summary>
 internal sealed class GroupSettings(NodeSettings own, ReplicaGroup cluster)

@@ -1,7 +1,9 @@
 using ActorCluster.Background;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>
 /// This node's replica of a space. It runs while any of the space's nodes wants that, and otherwise sleeps: it is stopped, as by a clean

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>This node's replicas of named spaces, awake or asleep. Only the node's ticks change the set; any thread may read.</summary>
 internal sealed class HostedSpaces

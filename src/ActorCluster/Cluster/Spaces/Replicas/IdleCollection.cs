@@ -1,4 +1,4 @@
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>
 /// Returns the memory of stopped replicas to the operating system once all of them sleep. An idle process allocates too little for the

@@ -1,7 +1,8 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Gives a group's leadership to its planned leader.</summary>
 internal sealed class LeaderHandover(NodeId self, NodeBeats beats, MemberControl control, TimeProvider time)

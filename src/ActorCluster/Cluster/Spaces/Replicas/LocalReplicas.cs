@@ -1,6 +1,6 @@
 using ActorCluster.Core.Spaces;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Keeps the <see cref="HostedSpaces"/> in line with the plan. For the thread that ticks.</summary>
 internal sealed class LocalReplicas(

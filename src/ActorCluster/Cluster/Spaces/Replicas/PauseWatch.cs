@@ -1,4 +1,4 @@
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>
 /// Notices that this process was frozen for so long that the others took it for down. A space may have been rebuilt meanwhile, so requests

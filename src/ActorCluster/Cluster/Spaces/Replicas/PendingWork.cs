@@ -2,7 +2,7 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Upkeep;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Finds the work that keeps a running replica from sleeping.</summary>
 internal sealed class PendingWork(

@@ -1,7 +1,8 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Decides whether a replica may start now. Thread-safe.</summary>
 internal sealed class ReplicaAdmission(NodeId self, PlanView plans, NodeBeats beats, HostedSpaces held, HeapBudget heap)

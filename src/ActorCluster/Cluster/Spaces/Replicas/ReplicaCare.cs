@@ -1,6 +1,6 @@
 using ActorCluster.Background;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Gives each replica that needs care a task of its own, and has sleeping ones checked. For the thread that ticks.</summary>
 internal sealed class ReplicaCare(HostedSpaces held, ReplicaReplacement replacement, BackgroundRunner runner, TimeProvider time)

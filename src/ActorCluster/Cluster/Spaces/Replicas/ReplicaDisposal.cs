@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>
 /// Disposes of the replicas that this node no longer holds. A replica is deleted only if its space was deleted, or if it provably has no

@@ -1,9 +1,11 @@
 using System.Globalization;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Replication;
+using ActorCluster.Journal.Segments;
+using ActorCluster.ReadModels.Stores;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>
 /// A replica's files, in <c>spaces/NAME.GROUP.MEMBER</c> of the node's folder. Its log is there too, unless the node's journal is in a
@@ -34,7 +36,7 @@ internal sealed record ReplicaFolder(string Path)
     public ReplicaFolder AsPutAside => new(System.IO.Path.Combine(Parent, PlainName + PutAsideData.Suffix));
 
     /// <summary>Whether the folder has the replica's log: as segments, or as a copy from the node's database.</summary>
-    public bool HasJournal => Journal.DiskJournalFolder.OfLog(Path).Exists || File.Exists(DataDirectory.JournalFile(Path));
+    public bool HasJournal => DiskJournalFolder.OfLog(Path).Exists || File.Exists(DataDirectory.JournalFile(Path));
 
     /// <summary>Why the replica must not run until an operator has decided; null if it may.</summary>
     public string? Refusal => DataDirectory.RefusalIn(Path);
@@ -100,7 +102,7 @@ internal sealed record ReplicaFolder(string Path)
     {
         if (File.Exists(DataDirectory.JournalFile(Path)))
         {
-            ReadModels.SqliteDatabase.DeleteFiles(DataDirectory.JournalFile(Path));
+            SqliteDatabase.DeleteFiles(DataDirectory.JournalFile(Path));
         }
     }
 

@@ -1,12 +1,14 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Journal;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Raft;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>The events of a stopped replica, which are in its node's journal.</summary>
 /// <param name="Events">All of them, or those before the first damaged one.</param>
@@ -79,7 +81,7 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
 
         public override string PersistenceId => persistenceId;
 
-        public override Recovery Recovery => new(SnapshotSelectionCriteria.None);
+        public override Akka.Persistence.Recovery Recovery => new(SnapshotSelectionCriteria.None);
 
         protected override void OnRecover(object message)
         {
@@ -118,7 +120,7 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
     {
         public override string PersistenceId => persistenceId;
 
-        public override Recovery Recovery => Recovery.None;
+        public override Akka.Persistence.Recovery Recovery => Akka.Persistence.Recovery.None;
 
         protected override void OnRecover(object message)
         {

@@ -1,7 +1,8 @@
 using ActorCluster.Settings;
+using ActorCluster.Spaces.Transport;
 using Akka.Event;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Has the plan replace a failed replica of this node with an empty one.</summary>
 internal sealed class ReplicaReplacement(PlanView plans, NodeBeats beats, RepairSettings settings, ILoggingAdapter logger)

@@ -1,7 +1,7 @@
 using ActorCluster.Core.Storage;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>The heap and the file descriptors that a space's replica has reserved while it is awake.</summary>
 /// <param name="StateBytes">The weight of its state when it fell asleep. It is reserved until the state is loaded.</param>

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Spaces;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Knows whether a replica has a reason of its own to be awake. Create it before the replica's first start. Thread-safe.</summary>
 internal sealed class ReplicaSleep(

@@ -1,9 +1,11 @@
 using ActorCluster.Backups;
 using ActorCluster.Settings;
+using ActorCluster.Spaces.Recovery;
+using ActorCluster.Spaces.Transport;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Starts a replica's log and features. It then owns the scope, and the claim on its folder.</summary>
 internal delegate StartedReplica LaunchReplica(HostedSpace hosted, NodeSettings settings, LogScope scope, IDisposable claim);

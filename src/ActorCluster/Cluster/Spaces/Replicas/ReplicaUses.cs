@@ -1,6 +1,6 @@
-using ActorCluster.Http.Routing;
+using ActorCluster.Routing;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>A replica that stays awake until this is disposed of.</summary>
 internal readonly struct ReplicaUse(ServedReplica served, HostedSpace? awake) : IDisposable

@@ -1,8 +1,11 @@
-using ActorCluster.Http.Routing;
-using ActorCluster.Replication;
+using ActorCluster.Admission;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Routing;
+using ActorCluster.Spaces.Transport;
 using Akka.Actor;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>What a node may do with a space's running replica: watch it, deliver its messages, and stop it. Thread-safe.</summary>
 internal sealed class RunningReplica(

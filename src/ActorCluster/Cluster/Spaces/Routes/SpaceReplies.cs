@@ -1,8 +1,9 @@
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Spaces;
+using ActorCluster.Http;
+using ActorCluster.Spaces.Transport;
 
-namespace ActorCluster.Http.Spaces;
+namespace ActorCluster.Spaces.Routes;
 
 /// <summary>Describes spaces to an operator, from the plan and the latest beats.</summary>
 internal sealed class SpaceReplies(PlanView plans, NodeBeats beats, SpaceHealth health, ReplicaGroup cluster)

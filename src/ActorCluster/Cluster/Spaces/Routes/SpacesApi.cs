@@ -1,13 +1,13 @@
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
-using ActorCluster.Spaces;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Http.Spaces;
+namespace ActorCluster.Spaces.Routes;
 
 /// <summary>The routes that create, show and delete spaces, and drain members.</summary>
 internal sealed class SpacesApi(

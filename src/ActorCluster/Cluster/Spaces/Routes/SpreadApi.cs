@@ -1,10 +1,10 @@
 using ActorCluster.Client.Messages;
-using ActorCluster.Http.Routing;
-using ActorCluster.Spaces;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Http.Spaces;
+namespace ActorCluster.Spaces.Routes;
 
 /// <summary>The route that creates a spread topic.</summary>
 internal sealed class SpreadApi(TopicSpreading spreading, bool isDefaultSpace)

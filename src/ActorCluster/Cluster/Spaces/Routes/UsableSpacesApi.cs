@@ -1,14 +1,16 @@
-using ActorCluster.Auth;
-using ActorCluster.Client;
+using ActorCluster.Access;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
-using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Spaces.Transport;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http.Spaces;
+namespace ActorCluster.Spaces.Routes;
 
 /// <summary>Tells an application which spaces it can serve, and which of them have changed. It wakes none of them.</summary>
 internal sealed class UsableSpacesApi(

@@ -1,4 +1,7 @@
-namespace ActorCluster.Spaces;
+using ActorCluster.Members;
+using ActorCluster.Spaces.Replicas;
+
+namespace ActorCluster.Spaces.Transport;
 
 /// <summary>Composes this node's beat, and decides when it is sent.</summary>
 internal sealed class BeatSender(

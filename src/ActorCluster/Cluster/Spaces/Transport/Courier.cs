@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Akka.Actor;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Transport;
 
 /// <summary>
 /// Carries the messages of all spaces between nodes. Items that are sent while the thread pool works off its queue share one

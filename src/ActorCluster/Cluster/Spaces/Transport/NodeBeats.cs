@@ -2,9 +2,9 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Transport;
 
 /// <summary>What a node tells all others each second while the cluster has spaces. A replica that sleeps adds nothing to it.</summary>
 /// <param name="Zone">Its failure domain.</param>

@@ -1,9 +1,10 @@
 using ActorCluster.Background;
 using ActorCluster.Core;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Spaces.Replicas;
 using Akka.Actor;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Transport;
 
 /// <summary>
 /// Hands the items of parcels to the replicas, beats and calls that they are for. Remoting keeps the order of parcels, but loses some when

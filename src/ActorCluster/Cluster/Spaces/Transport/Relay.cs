@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
-using ActorCluster.Replication;
+using ActorCluster.Core.Records;
+using ActorCluster.Replication.Peers;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Transport;
 
 /// <summary>What a relayed call is for.</summary>
 internal enum RelayProtocol : byte

@@ -1,9 +1,9 @@
 using System.Buffers.Binary;
 using System.Text;
 using System.Threading.Channels;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Transport;
 
 /// <summary>A relayed call has ended early.</summary>
 /// <param name="message">Why.</param>

@@ -1,10 +1,11 @@
 using System.Collections.Concurrent;
 using ActorCluster.Core;
-using ActorCluster.Http.Routing;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Routing;
+using ActorCluster.Spaces.Replicas;
 using Akka.Event;
 
-namespace ActorCluster.Spaces;
+namespace ActorCluster.Spaces.Transport;
 
 /// <summary>Serves the calls that nodes relay to this one. A call keeps its replica awake. Thread-safe.</summary>
 internal sealed class RelayServer(

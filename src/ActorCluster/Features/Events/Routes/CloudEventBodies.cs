@@ -4,11 +4,12 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Core.Events;
-using ActorCluster.Events;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>Reads CloudEvents 1.0 in the three modes of their HTTP binding: binary, structured and batched.</summary>
 internal static class CloudEventBodies

@@ -2,9 +2,10 @@ using System.Runtime.InteropServices;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Events;
+using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>
 /// Events as they are published. A body is a <see cref="PublishBody"/>, or one event with the options of one. An event is a

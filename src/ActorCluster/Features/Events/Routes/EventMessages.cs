@@ -1,9 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Core.Events;
-using ActorCluster.Events;
+using ActorCluster.Routing;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 // The bodies of the routes of topics and groups. The OpenAPI document is made from them.
 internal sealed record FetchBody(string Member, int Max = EventRequests.DefaultPage, long WaitMs = 0, long? RedeliverAfterMs = null);

@@ -1,12 +1,13 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
-using ActorCluster.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Grpc;
+using ActorCluster.Http;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>Reads a topic over HTTP, as a page or as server-sent events. <see cref="EventRoutes"/> has the route.</summary>
 internal sealed class EventReadsApi(IReplica replica, TopicService topics, NodeView view, MemoryBudget subscribers, EventSettings limits)

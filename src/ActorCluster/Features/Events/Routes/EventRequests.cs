@@ -1,8 +1,10 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>Reads the parts of requests about topics and groups. What is wrong is a <see cref="BadRequestException"/>.</summary>
 internal static class EventRequests

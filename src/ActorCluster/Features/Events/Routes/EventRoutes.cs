@@ -1,16 +1,16 @@
 using System.Text.Json;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
-using ActorCluster.Grpc;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.NamedPermissions;
+using static ActorCluster.Access.NamedPermissions;
+using static ActorCluster.Routing.AccessRule;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>The routes of topics and consumer groups, each with what the OpenAPI document says of it.</summary>
 internal static class EventRoutes

@@ -1,7 +1,8 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>Which events a page or a stream has, and in which form, by the query of its request.</summary>
 internal sealed class EventSelection(HttpContext context)

@@ -3,11 +3,11 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using ActorCluster.Core.Events;
-using ActorCluster.Events;
+using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>A topic as server-sent events (HTML standard, §9.2): a client that reconnects goes on behind its last id.</summary>
 internal static class EventStream

@@ -1,10 +1,9 @@
 using ActorCluster.Core.Events;
-using ActorCluster.Events;
-using ActorCluster.Machine.Wire;
+using ActorCluster.Http;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>Manages topics and publishes to them over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
 internal sealed class EventsApi(IReplica replica, TopicService topics, RequestSettings limits)

@@ -1,13 +1,14 @@
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using ActorCluster.Access;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Kafka;
-using ActorCluster.Events;
-using ActorCluster.Machine;
+using ActorCluster.Http;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>Consumer groups over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
 internal sealed class GroupsApi(

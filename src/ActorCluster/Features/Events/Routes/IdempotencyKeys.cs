@@ -1,8 +1,9 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Http;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>Makes a repeated HTTP request publish its events once.</summary>
 internal static class IdempotencyKeys

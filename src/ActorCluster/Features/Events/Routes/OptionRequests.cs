@@ -1,9 +1,9 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
-using ActorCluster.Events;
+using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>PUT replaces all options of a topic or group, and PATCH changes those that its body names.</summary>
 internal static class OptionRequests

@@ -1,8 +1,9 @@
 using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>Reads the fields of a body that concern all its events: conditions and the time of delivery.</summary>
 internal static class PublishOptions

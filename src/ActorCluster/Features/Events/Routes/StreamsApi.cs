@@ -1,14 +1,14 @@
 using System.Text.Json.Serialization;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Auth;
-using ActorCluster.Core.Events;
-using ActorCluster.Events;
-using ActorCluster.Http.Routing;
+using ActorCluster.Core.Events.Streams;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>The streams of a topic's keys over HTTP. The key is a query parameter, because it can be any text.</summary>
 internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSettings limits)

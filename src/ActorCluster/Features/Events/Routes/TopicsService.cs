@@ -1,15 +1,15 @@
 using System.Buffers;
+using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
-using ActorCluster.Events;
-using ActorCluster.Http;
-using ActorCluster.Http.Routing;
+using ActorCluster.Grpc;
+using ActorCluster.Routing;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Events.Routes;
 
 /// <summary>
 /// Serves the client's topics.proto. Its messages are the client's own classes, so the methods are bound by hand. The binder finds only
@@ -77,7 +77,7 @@ internal class TopicsService(TopicService topics, NodeView view, AuthView auth, 
 
         // Such calls are many and mostly short, so the caller's permissions are watched only once any have changed.
         var http = context.GetHttpContext();
-        var authChanged = http.Features.Get<Auth.Caller>()?.WhenOutdated ?? auth.Current.WhenReplaced;
+        var authChanged = http.Features.Get<Caller>()?.WhenOutdated ?? auth.Current.WhenReplaced;
         var target = RequestTarget.Of(http);
         using var ended = target.LinkToStop(context.CancellationToken);
         var wait = http.WaitOf(request.WaitMs);

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Events;
 
-namespace ActorCluster.Events;
+namespace ActorCluster.Events.Webhooks;
 
 /// <summary>
 /// The time in which an endpoint wants no requests: until its Retry-After, or for ever after 410. A pause belongs to one configuration

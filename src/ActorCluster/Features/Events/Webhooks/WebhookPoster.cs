@@ -1,7 +1,7 @@
 using System.Net;
 using ActorCluster.Core.Events;
 
-namespace ActorCluster.Events;
+namespace ActorCluster.Events.Webhooks;
 
 /// <summary>
 /// Posts signed events. A secret that can be text or base64 gives two signatures, as Standard Webhooks allows. A receiver written for an

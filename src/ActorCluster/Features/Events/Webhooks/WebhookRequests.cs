@@ -6,7 +6,7 @@ using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 
-namespace ActorCluster.Events;
+namespace ActorCluster.Events.Webhooks;
 
 /// <summary>The request that carries one event to a web hook, signed in the scheme of Standard Webhooks.</summary>
 internal static class WebhookRequests

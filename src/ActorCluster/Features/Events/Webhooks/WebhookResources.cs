@@ -1,4 +1,4 @@
-namespace ActorCluster.Events;
+namespace ActorCluster.Events.Webhooks;
 
 /// <summary>The resources that all webhooks of a space share.</summary>
 /// <param name="Http">Sends the requests.</param>

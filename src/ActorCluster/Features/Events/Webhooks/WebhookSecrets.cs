@@ -5,7 +5,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Events;
+namespace ActorCluster.Events.Webhooks;
 
 /// <summary>The keys that sign the requests of web hooks. Of a secret in the node's settings, the log has only the name.</summary>
 internal sealed partial class WebhookSecrets(IReadOnlyDictionary<string, SecretSource> sources)

@@ -1,8 +1,9 @@
 using System.Net;
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Events;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Events;
+namespace ActorCluster.Events.Webhooks;
 
 /// <summary>
 /// The member of a group with a web hook: it posts each event, and settles it by the answer. Events of different keys are posted at the
@@ -265,7 +266,7 @@ internal sealed class WebhookSender(GroupCalls calls, WebhookResources shared, I
     private Task<string?> PostWithFaultsAsync(WebhookGroup group, DeliveredEvent each, CancellationToken cancellationToken)
     {
         var delivery = each.Delivery;
-        return Client.FaultInjector.Of(calls.Time) is { } faults
+        return FaultInjector.Of(calls.Time) is { } faults
             ? faults.RunAsync(
                 new($"webhook of group {group.Group}", delivery),
                 _ => PostAsync(group, each with { Delivery = delivery++ }, cancellationToken),

@@ -2,7 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Core.Events;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Events;
+namespace ActorCluster.Events.Webhooks;
 
 /// <summary>Runs a <see cref="WebhookSender"/> for each group with a webhook. A group never has two: they would be one member.</summary>
 internal sealed class WebhookSenders(BackgroundRunner runner, GroupCalls calls, WebhookResources shared, ICallGuard guard)

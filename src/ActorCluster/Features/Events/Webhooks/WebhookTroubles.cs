@@ -1,6 +1,6 @@
 using ActorCluster.Core.Events;
 
-namespace ActorCluster.Events;
+namespace ActorCluster.Events.Webhooks;
 
 /// <summary>
 /// Web hooks that hold up their groups without opening a breaker: they refuse event after event, or ask for a long pause. Thread-safe.

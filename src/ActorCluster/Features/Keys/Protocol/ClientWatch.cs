@@ -1,9 +1,10 @@
 using ActorCluster.Core.Kv;
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
 using static ActorCluster.Grpc.Wire.WatchCreateRequest.Types;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>One watch of an etcd client, and the form in which it wants its events.</summary>
 internal sealed class ClientWatch : KeyWatch

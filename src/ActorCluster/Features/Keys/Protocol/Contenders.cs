@@ -1,11 +1,11 @@
 using ActorCluster.Client.Wire;
-using ActorCluster.Kv;
+using ActorCluster.Grpc;
 using ActorCluster.Kv.Wire;
 using Akka.Event;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>Lets a call of Lock or Campaign wait in a <see cref="KeyQueue"/>.</summary>
 internal sealed class Contenders(IReplica replica, KeyFeed feed, KeyLeases leases, ResponseHeaders headers, ILoggingAdapter log)

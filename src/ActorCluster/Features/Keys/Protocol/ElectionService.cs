@@ -1,5 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Kv;
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
@@ -8,7 +9,7 @@ using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>etcd's Election service: a lock whose holder publishes a value. It has nothing to do with the leader of the cluster.</summary>
 internal sealed class ElectionService(IReplica replica, Contenders contenders, ResponseHeaders headers) : Election.ElectionBase

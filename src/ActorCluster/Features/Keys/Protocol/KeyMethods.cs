@@ -1,14 +1,15 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Kv;
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
-using ActorCluster.Http.Routing;
 using ActorCluster.Kv.Wire;
+using ActorCluster.Routing;
 using Google.Protobuf;
 using static ActorCluster.Core.Auth.KeyAccess;
-using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Kv.KeyPermissions;
+using static ActorCluster.Keys.KeyPermissions;
+using static ActorCluster.Routing.AccessRule;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>The methods of etcd's services for keys, watches, leases, locks and elections.</summary>
 internal static class KeyMethods

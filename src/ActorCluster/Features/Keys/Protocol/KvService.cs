@@ -1,18 +1,19 @@
 using System.Buffers;
 using ActorCluster.Core;
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
+using ActorCluster.Grpc;
 using ActorCluster.Http;
-using ActorCluster.Http.Routing;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Routing;
 using ActorCluster.Settings;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>etcd's KV service.</summary>
 internal sealed class KvService(

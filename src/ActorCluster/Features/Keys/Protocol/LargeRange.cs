@@ -1,11 +1,12 @@
-using ActorCluster.Core.Kv.Reading;
-using ActorCluster.Core.Kv.Rows;
+using ActorCluster.Core.Keys.Reading;
+using ActorCluster.Core.Keys.Rows;
+using ActorCluster.Grpc;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>Reads and encodes a range while it is sent, so that its size does not decide the memory that it takes.</summary>
 internal static class LargeRange

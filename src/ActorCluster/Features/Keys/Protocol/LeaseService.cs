@@ -1,11 +1,12 @@
 using System.Threading.Channels;
+using ActorCluster.Access;
 using ActorCluster.Core.Kv;
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
-using ActorCluster.Kv;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>etcd's Lease service.</summary>
 internal sealed class LeaseService(IReplica replica, KeyLeases leases, ResponseHeaders headers, AccessGate gate) : Lease.LeaseBase

@@ -1,13 +1,14 @@
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using Google.Protobuf;
 using Grpc.Core;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>etcd's Lock service. The create revision of the holder's key is its fencing token.</summary>
-internal sealed class LockService(IReplica replica, Contenders contenders, ResponseHeaders headers) : Wire.Lock.LockBase
+internal sealed class LockService(IReplica replica, Contenders contenders, ResponseHeaders headers) : Grpc.Wire.Lock.LockBase
 {
     public override async Task<LockResponse> Lock(LockRequest request, ServerCallContext context)
     {

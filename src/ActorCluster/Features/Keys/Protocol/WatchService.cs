@@ -1,9 +1,10 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
 using Grpc.Core;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <summary>etcd's Watch service. Each node serves watches from its own state.</summary>
 internal sealed class WatchService(IReplica replica, Task whenServing, AccessGate gate, Func<BatchedWriter, WatchStream> openStream)

@@ -1,11 +1,12 @@
 using System.Threading.Channels;
 using ActorCluster.Client.Wire;
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
 using ActorCluster.Core.Storage;
+using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
 
-namespace ActorCluster.Grpc;
+namespace ActorCluster.Keys.Protocol;
 
 /// <param name="ProgressInterval">How often an idle watch gets a progress notification, if it has asked for them.</param>
 /// <param name="FragmentBytes">The size at which a response is split, if the watch allows fragments.</param>

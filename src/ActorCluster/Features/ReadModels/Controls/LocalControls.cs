@@ -2,9 +2,12 @@ using System.Data.Common;
 using System.Net.Sockets;
 using ActorCluster.Client;
 using ActorCluster.Peers;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Controls;
 
 /// <summary>What an operator does to a read model. The numbers travel between nodes.</summary>
 internal enum ModelMove

@@ -1,4 +1,8 @@
-namespace ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
+
+namespace ActorCluster.ReadModels.Controls;
 
 /// <summary>
 /// What settings and operators want of a read model. While its tables have another identity, new ones are built beside them.

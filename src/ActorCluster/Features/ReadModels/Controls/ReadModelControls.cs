@@ -2,6 +2,9 @@ using System.ComponentModel;
 using ActorCluster.Client;
 using ActorCluster.Core;
 using ActorCluster.Peers;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 
 namespace ActorCluster.ReadModels;
 

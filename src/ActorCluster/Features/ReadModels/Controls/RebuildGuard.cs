@@ -1,6 +1,8 @@
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Controls;
 
 /// <summary>Decides whether new tables would lack a part of what the live ones hold. Pure.</summary>
 internal static class RebuildGuard

@@ -1,7 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Core;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Controls;
 
 /// <summary>
 /// Decides whether a member's SQLite tables hold something that neither the sources nor another member has. A new member votes before

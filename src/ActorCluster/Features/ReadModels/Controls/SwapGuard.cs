@@ -1,4 +1,8 @@
-namespace ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
+
+namespace ActorCluster.ReadModels.Controls;
 
 /// <summary>
 /// A swap drops tables that the new ones do not stand in for: those of other read models whose names it takes, and its own if they

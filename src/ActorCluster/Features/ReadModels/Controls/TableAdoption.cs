@@ -1,9 +1,11 @@
 using ActorCluster.Core;
-using ActorCluster.Legacy;
+using ActorCluster.Legacy.ReadModels;
 using ActorCluster.Peers;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using Akka.Event;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Controls;
 
 /// <summary>
 /// Gets a node without an SQLite file the file of another member, if retention or compaction has removed a part of the sources. Tables

@@ -1,7 +1,9 @@
 using ActorCluster.Peers;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Controls;
 
 /// <summary>Asks a <see cref="TableDonor"/> for a piece of its file.</summary>
 /// <param name="Cluster">The asking node's cluster.</param>

@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Text.Json;
-using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
+using ActorCluster.ReadModels.Queries;
+using ActorCluster.ReadModels.Stores;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Parameters;
 
 /// <summary>Gives a query's parameters one form, whether they arrive as JSON or as objects from the node's own process.</summary>
 internal static class ParameterValues

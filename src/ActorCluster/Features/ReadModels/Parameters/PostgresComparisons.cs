@@ -1,6 +1,7 @@
 using System.Globalization;
+using ActorCluster.ReadModels.Queries;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Parameters;
 
 /// <summary>
 /// Makes PostgreSQL compare a time or a GUID by value with a text column, as declared and built-in tables have them. Otherwise it would

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Parameters;
 
 /// <summary>A condition that compares a column with parameters and nothing else.</summary>
 /// <param name="First">The index of its first token.</param>

@@ -1,9 +1,10 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text.Json;
-using static ActorCluster.ReadModels.ParameterValues;
+using ActorCluster.ReadModels.Queries;
+using static ActorCluster.ReadModels.Parameters.ParameterValues;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Parameters;
 
 /// <summary>
 /// Makes SQLite compare GUIDs, times, durations and numbers by value. It keeps them as text in many forms: its driver writes

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Parameters;
 
 /// <summary>Collations that compare the times, durations and decimals that SQLite keeps as text by value. Each is a total order.</summary>
 internal sealed class TextCollations(SqliteConnection connection)

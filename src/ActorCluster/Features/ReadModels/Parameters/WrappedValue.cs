@@ -1,7 +1,8 @@
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Parameters;
 
 /// <summary>A parameter that is an object around one value, as a typed ID is, or a list of them. A column may hold either form.</summary>
 /// <param name="Json">The parameter as it was sent.</param>

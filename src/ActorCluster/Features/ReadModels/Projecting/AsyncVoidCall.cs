@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>
 /// Waits for an <c>async void</c> method of a projection. Otherwise it would write after its transaction, and an exception of it would end

@@ -1,10 +1,12 @@
 using System.Runtime.ExceptionServices;
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>
 /// Makes tables as an application's class says. Whatever the class throws becomes a <see cref="ProjectionFailedException"/>.

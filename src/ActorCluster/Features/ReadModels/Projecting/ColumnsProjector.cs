@@ -1,8 +1,10 @@
 using System.Data.Common;
 using System.Runtime.InteropServices;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>Makes one table, with the columns that the settings declare.</summary>
 internal sealed class ColumnsProjector(ReadModelSettings model, bool isPostgres) : IProjector

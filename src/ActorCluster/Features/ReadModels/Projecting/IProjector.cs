@@ -1,4 +1,7 @@
-namespace ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
+
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>How a read model makes tables of changes.</summary>
 internal interface IProjector

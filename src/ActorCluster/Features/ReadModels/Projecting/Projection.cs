@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Core.Events;
+using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Settings;
 
 namespace ActorCluster.ReadModels;

@@ -1,7 +1,8 @@
+using ActorCluster.ReadModels.Stores;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>Runs the steps of a <see cref="ProjectionLane"/> on a thread of its own, so that a slow database delays nothing else.</summary>
 internal sealed class ProjectionActor : ReceiveActor, IWithTimers

@@ -1,7 +1,9 @@
 using System.Reflection;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>A read model that is a class of the application's.</summary>
 /// <param name="Declaration">What its attribute says.</param>
@@ -17,7 +19,7 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
     /// <summary>Classes with the same name and lower versions. They keep their tables up to date until this one's are built.</summary>
     public IReadOnlyList<ProjectionClass> Earlier { get; init; } = [];
 
-    public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+    public ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
     public ClassProgress Progress { get; init; } = new(BlockedAfter);
 
@@ -44,7 +46,7 @@ internal sealed record ProjectionClass(ProjectionAttribute Declaration, Action<A
     }
 
     /// <summary>The class for a named space's replica. It runs in that space's scope, and a call that hangs blocks no other.</summary>
-    public ProjectionClass In(Client.SpaceBinding space) => this with
+    public ProjectionClass In(SpaceBinding space) => this with
     {
         Earlier = [.. Earlier.Select(version => version.In(space))],
         Progress = new(BlockedAfter),

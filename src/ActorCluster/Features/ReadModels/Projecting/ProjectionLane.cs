@@ -1,7 +1,11 @@
+using ActorCluster.Client.Values;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 using Akka.Event;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>Keeps one lane of a read model up to date, a batch at each step, if this node has the claim to it. Its steps block.</summary>
 internal sealed class ProjectionLane(ModelState state, Lane lane, ReadModelParts parts, ILoggingAdapter log) : IDisposable

@@ -1,7 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>What this node knows of its read models, for queries, operators and metrics. Safe for use by many threads at once.</summary>
 /// <param name="models">What is declared.</param>

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using ActorCluster.ReadModels.Stores;
 using Microsoft.Data.Sqlite;
 
 namespace ActorCluster.ReadModels;

@@ -1,4 +1,6 @@
-namespace ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Stores;
+
+namespace ActorCluster.ReadModels.Projecting;
 
 /// <summary>
 /// Applies the edits of a batch in memory, so that each row is written once. The result does not depend on where batches end. Pure.

@@ -1,10 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Projecting;
 
 internal enum EditKind
 {

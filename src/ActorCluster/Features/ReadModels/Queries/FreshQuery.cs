@@ -1,4 +1,8 @@
-namespace ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Sources;
+using ActorCluster.ReadModels.Stores;
+
+namespace ActorCluster.ReadModels.Queries;
 
 /// <summary>
 /// Runs one query on tables that show all that a read of its level would see. Positions and permissions are checked in the query's own

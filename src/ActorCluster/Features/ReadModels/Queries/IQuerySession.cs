@@ -1,6 +1,8 @@
 using System.Globalization;
+using ActorCluster.Client.Values.Serialization;
+using ActorCluster.ReadModels.Stores;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Queries;
 
 /// <summary>A query with its limits.</summary>
 /// <param name="Sql">One SELECT.</param>
@@ -23,7 +25,7 @@ internal sealed record SqlRequest(
     /// <summary>The built-in tables that it names.</summary>
     public IReadOnlyList<(TableShape Shape, List<object?[]> Rows)> BuiltIn { get; init; } = [];
 
-    public Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+    public ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
     /// <summary>The value of a parameter as the query writes it. Capital letters count only if two names differ in nothing else.</summary>
     public object? ValueOf(string name)

@@ -1,10 +1,12 @@
 using System.Data;
 using System.Globalization;
 using System.Text;
+using ActorCluster.ReadModels.Parameters;
+using ActorCluster.ReadModels.Stores;
 using Npgsql;
 using NpgsqlTypes;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Queries;
 
 /// <summary>
 /// A query in a read-only transaction that is rolled back. Such a transaction could still read other schemas, take locks that outlast it

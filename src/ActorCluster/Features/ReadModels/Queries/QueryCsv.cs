@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Queries;
 
 /// <summary>Answers of queries as CSV (RFC 4180). NULL is an empty cell, and an empty text is <c>""</c>.</summary>
 internal static class QueryCsv

@@ -1,5 +1,7 @@
 using System.Collections.ObjectModel;
 using System.ComponentModel;
+using ActorCluster.Client.Values.Serialization;
+using ActorCluster.ReadModels.Queries;
 
 namespace ActorCluster.ReadModels;
 
@@ -19,10 +21,10 @@ public sealed record QueryTable(IReadOnlyList<string> Columns, IReadOnlyList<IRe
     /// <inheritdoc cref="Client.QueryTable.Skipped"/>
     public IReadOnlyDictionary<string, long> Skipped { get; init; } = ReadOnlyDictionary<string, long>.Empty;
 
-    internal Client.Attached<Client.ValueSerializer> Values { get; init; }
+    internal Attached<ValueSerializer> Values { get; init; }
 
     /// <inheritdoc cref="Client.QueryTable.As{T}"/>
-    public IReadOnlyList<T> As<T>() => Client.SqlValues.Of(Values.Value ?? Client.ValueSerializer.Default).Rows<T>(Columns, Rows);
+    public IReadOnlyList<T> As<T>() => SqlValues.Of(Values.Value ?? ValueSerializer.Default).Rows<T>(Columns, Rows);
 }
 
 /// <summary>

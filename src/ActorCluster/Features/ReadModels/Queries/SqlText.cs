@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Queries;
 
 /// <summary>
 /// A query, written again so that PostgreSQL splits it into the same words as this class: without comments, and with a space before each

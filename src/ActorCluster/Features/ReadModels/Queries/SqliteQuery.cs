@@ -1,7 +1,10 @@
+using ActorCluster.ReadModels.Parameters;
+using ActorCluster.ReadModels.Stores;
+using ActorCluster.ReadModels.Stores.Checksums;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Queries;
 
 /// <summary>A query on a connection of its own, which has the file open for reading only.</summary>
 /// <param name="file">Null if the node has built-in tables only.</param>

@@ -1,11 +1,14 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ActorCluster.ReadModels;
+using ActorCluster.Access;
+using ActorCluster.Http;
+using ActorCluster.ReadModels.Parameters;
+using ActorCluster.ReadModels.Queries;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.ReadModels.Routes;
 
 /// <summary><c>/v1/query</c>: read-only SQL on the read models.</summary>
 internal sealed class QueryApi(QueryService queries, AccessGate gate, QuerySettings settings)

@@ -1,14 +1,15 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client;
 using ActorCluster.Core.Auth;
-using ActorCluster.Http.Routing;
-using ActorCluster.ReadModels;
+using ActorCluster.Http;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.RouteShapes;
-using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.NamedPermissions;
+using static ActorCluster.Access.NamedPermissions;
+using static ActorCluster.Routing.AccessRule;
+using static ActorCluster.Routing.RouteShapes;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.ReadModels.Routes;
 
 /// <summary><c>/v1/read-models</c>: the read models of all members.</summary>
 internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Events;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Sources;
 
 /// <summary>A position in a source, with a fingerprint of what stands there; 0 if there is none.</summary>
 internal readonly record struct Checkpoint(long Position, long Mark = 0);

@@ -1,6 +1,7 @@
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Sources;
 
 /// <summary>A source of read models, in this node's own state. One object feeds one table, and hands out each batch once.</summary>
 internal abstract class ChangeSource(ReadModelParts parts) : IDisposable

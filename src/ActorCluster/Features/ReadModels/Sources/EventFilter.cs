@@ -1,7 +1,7 @@
-using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Sources;
 
 /// <summary>Chooses events by type and value.</summary>
 internal sealed class EventFilter(FilterSettings settings)

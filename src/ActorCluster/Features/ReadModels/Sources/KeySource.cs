@@ -1,13 +1,12 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Unicode;
-using ActorCluster.Contracts;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Keys.Reading;
+using ActorCluster.Core.Keys.Rows;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
-using ActorCluster.Core.Kv.Rows;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Sources;
 
 /// <summary>
 /// The changes of the keys with a prefix. Positions are revisions. If a compaction has removed changes that a table needs, the present

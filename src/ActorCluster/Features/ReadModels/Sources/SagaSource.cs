@@ -2,9 +2,10 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Sources;
 
 /// <summary>
 /// The sagas that differ from what a table has seen. Positions are entries of the log. Quick moves of a saga come as one.

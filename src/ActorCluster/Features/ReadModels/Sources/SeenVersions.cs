@@ -1,7 +1,8 @@
 using ActorCluster.Core.Events;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Sources;
 
 /// <summary>
 /// The version of each key or saga that a read model took last, in a table beside its own. It says what a change must take back, and what

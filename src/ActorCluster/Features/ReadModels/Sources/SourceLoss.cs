@@ -1,8 +1,9 @@
+using ActorCluster.Core.Keys.Reading;
 using ActorCluster.Core.Kv;
-using ActorCluster.Core.Kv.Reading;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Sources;
 
 /// <summary>Finds out what a source could not give to new tables any more.</summary>
 /// <param name="Source">What the tables follow.</param>

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Events;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Sources;
 
 /// <summary>The events of a topic. Positions are offsets, which go on when a topic is deleted and made again.</summary>
 internal sealed class TopicSource(string topic, ReadModelParts parts) : ChangeSource(parts)

@@ -1,4 +1,7 @@
-namespace ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Queries;
+
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>The two sets of tables that a read model can have.</summary>
 internal enum Lane

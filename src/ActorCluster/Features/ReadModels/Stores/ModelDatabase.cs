@@ -1,6 +1,8 @@
 using System.Data.Common;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>
 /// A connection that writes tables of read models. Statements have $0, $1, … for their values, and run within <see cref="Write"/>.

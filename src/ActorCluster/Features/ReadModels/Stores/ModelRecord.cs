@@ -1,7 +1,9 @@
 using ActorCluster.Core.Events;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Sources;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>What a database says of one read model's tables.</summary>
 /// <param name="Name">The read model.</param>

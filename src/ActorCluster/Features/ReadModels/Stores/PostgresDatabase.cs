@@ -1,9 +1,10 @@
 using System.Data;
 using System.Globalization;
 using System.Text.RegularExpressions;
+using ActorCluster.ReadModels.Projecting;
 using Npgsql;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>One open connection to PostgreSQL. It never connects again, so it cannot write once it has lost its locks.</summary>
 /// <param name="connection">Its search path begins with the schema of its tables.</param>

@@ -1,9 +1,12 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Queries;
 using ActorCluster.Settings;
 using Npgsql;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>
 /// The read models of all nodes in one schema. A lane belongs to the session that holds its advisory lock, and is written through that

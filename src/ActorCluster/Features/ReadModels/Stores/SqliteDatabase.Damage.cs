@@ -1,6 +1,7 @@
+using ActorCluster.ReadModels.Projecting;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>What follows when a query or a write meets a wrong checksum, or other corruption.</summary>
 internal sealed partial class SqliteDatabase

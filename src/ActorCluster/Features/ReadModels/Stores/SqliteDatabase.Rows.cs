@@ -3,7 +3,7 @@ using System.Text;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <content>Reads and writes many rows with one statement. It binds values itself, which spares a command and a reader for each.</content>
 internal sealed partial class SqliteDatabase

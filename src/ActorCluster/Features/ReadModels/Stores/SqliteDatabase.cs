@@ -1,9 +1,11 @@
-using ActorCluster.Legacy;
+using ActorCluster.Legacy.ReadModels;
+using ActorCluster.ReadModels.Projecting;
+using ActorCluster.ReadModels.Stores.Checksums;
 using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>
 /// The only connection that writes to an SQLite file of read models. The projections share it, one transaction after another. Opening it

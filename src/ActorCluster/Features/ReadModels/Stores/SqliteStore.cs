@@ -1,6 +1,8 @@
+using ActorCluster.ReadModels.Controls;
+using ActorCluster.ReadModels.Queries;
 using ActorCluster.Settings;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>Read models in a node's own file. A rebuild fills a second file, where a class can use the same names for its tables.</summary>
 internal sealed class SqliteStore(string file, IReadOnlyList<IReadModel> models) : IModelStore

@@ -1,4 +1,4 @@
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>A table that the node reads and writes by its primary key. A row is an array with a value for each column.</summary>
 /// <param name="Name">The table.</param>

@@ -1,7 +1,8 @@
-using ActorCluster.Legacy;
+using ActorCluster.Legacy.ReadModels;
+using ActorCluster.ReadModels.Stores.Checksums;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>
 /// Tells damage from the work of other programs, which do not update checksums. They may add tables, indexes and views. Only the node may

@@ -1,6 +1,7 @@
+using ActorCluster.ReadModels.Stores.Checksums;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>Copies a file of read models, and writes the copy's checksums.</summary>
 internal static class TablesCopy

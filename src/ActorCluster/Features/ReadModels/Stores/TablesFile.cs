@@ -1,9 +1,10 @@
-using ActorCluster.Legacy;
+using ActorCluster.Legacy.ReadModels;
+using ActorCluster.ReadModels.Controls;
 using Akka.Event;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores;
 
 /// <summary>Puts a node's read-models.db aside instead of emptying it: its tables may hold events that retention has removed.</summary>
 internal static class TablesFile

@@ -2,7 +2,7 @@ using Akka.Actor.Setup;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Calls;
 
 /// <summary>The start and the end of the application that hosts this node, as they affect steps in C#.</summary>
 internal sealed class ApplicationLifetime : Setup

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Calls;
 
 /// <summary>
 /// A file that tells the next process which calls were running when this one ended. Each call has a slot in it, because a file for each

@@ -1,8 +1,8 @@
 using ActorCluster.Core.Sagas;
-using ActorCluster.Sagas.Calls;
+using ActorCluster.Sagas.Running;
 using Akka.Actor;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Calls;
 
 /// <summary>
 /// Memory and a connection for the next call of one saga's actor. The wait comes before the call is decided, so it uses no attempt, and a

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using ActorCluster.Sagas.Calls;
+using ActorCluster.Client.Values;
 using Akka.Event;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Calls;
 
 /// <summary>
 /// Runs steps in C# on the thread pool, so that one that blocks holds up neither its time limit nor the steps beside it. Safe for use by
@@ -19,7 +19,7 @@ internal sealed class CodeCalls(ILoggingAdapter log)
     public string? Space => Binding?.Space;
 
     /// <inheritdoc cref="LogScope.Binding"/>
-    public Client.SpaceBinding? Binding { get; init; }
+    public SpaceBinding? Binding { get; init; }
 
     /// <summary>Null without a host.</summary>
     public ApplicationLifetime? Application { get; init; }

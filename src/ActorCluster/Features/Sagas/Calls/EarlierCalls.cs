@@ -1,7 +1,7 @@
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Calls;
 
 /// <summary>
 /// What a leader must assume of calls that an earlier one has made without a trace in the log, and what it owes to a later one.

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Text;
+using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Sagas.Calls;
 using Akka.Event;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Calls;
 
 /// <summary>
 /// Holds back steps in C# during which this process keeps ending, by a stack overflow for example. Such a call leaves no trace in the log,

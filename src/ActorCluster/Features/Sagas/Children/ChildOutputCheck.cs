@@ -1,4 +1,4 @@
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Children;
 
 /// <summary>
 /// Finds conditions that name a step which an inline child does not have: the value would always count as null. Only starts are checked,

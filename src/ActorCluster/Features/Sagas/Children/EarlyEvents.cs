@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Running;
 
 namespace ActorCluster.Sagas.Children;
 

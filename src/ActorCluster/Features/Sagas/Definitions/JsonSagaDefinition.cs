@@ -2,7 +2,9 @@ using System.Collections.Concurrent;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using static ActorCluster.Sagas.SagaFields;
+using ActorCluster.Sagas.Definitions;
+using ActorCluster.Sagas.HttpCalls;
+using static ActorCluster.Sagas.Definitions.SagaFields;
 
 namespace ActorCluster.Sagas;
 

@@ -2,9 +2,11 @@ using System.Text;
 using System.Text.Json.Nodes;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
-using static ActorCluster.Sagas.SagaFields;
+using ActorCluster.Sagas.HttpCalls;
+using ActorCluster.Sagas.Running;
+using static ActorCluster.Sagas.Definitions.SagaFields;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Definitions;
 
 /// <summary>Reads one step of a definition in JSON, and notes what must be checked before a saga starts.</summary>
 /// <param name="fields">The step.</param>

@@ -1,7 +1,8 @@
 using System.Text.Json.Nodes;
-using static ActorCluster.Sagas.SagaFields;
+using ActorCluster.Sagas.Running;
+using static ActorCluster.Sagas.Definitions.SagaFields;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Definitions;
 
 /// <summary>Reads a step's <c>when</c>: <c>{ "value": "{input.total}", "greaterThan": 100 }</c>, or all, any or not of such.</summary>
 internal static class SagaCondition

@@ -1,6 +1,9 @@
 using System.Text.Json.Nodes;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Running;
+using ActorCluster.Sagas.Typed;
 
 namespace ActorCluster.Sagas;
 
@@ -30,7 +33,7 @@ public sealed partial record SagaDefinition
     internal Func<string, bool>? TakesOutputOf { get; init; }
 
     /// <summary>Gives the typed state the application's serializer, and checks its type; null if it has none.</summary>
-    internal Action<Client.ValueSerializer>? UseValues { get; init; }
+    internal Action<ValueSerializer>? UseValues { get; init; }
 
     /// <summary>Makes the typed state's part of a baseline from the input; null if it has no typed state.</summary>
     internal Func<string, JsonObject>? Baseline { get; init; }

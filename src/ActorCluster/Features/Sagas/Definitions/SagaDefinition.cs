@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Breakers;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 

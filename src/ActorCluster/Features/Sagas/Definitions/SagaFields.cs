@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Definitions;
 
 /// <summary>Reads the fields of a definition in JSON. Each method throws a <see cref="FormatException"/> that names the place.</summary>
 internal static class SagaFields

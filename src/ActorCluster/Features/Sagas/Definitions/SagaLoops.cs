@@ -2,9 +2,10 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using static ActorCluster.Sagas.SagaFields;
+using ActorCluster.Core.Records;
+using static ActorCluster.Sagas.Definitions.SagaFields;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Definitions;
 
 /// <summary>A step of a definition in JSON, and where it stands there.</summary>
 internal readonly record struct PlacedStep(JsonObject Fields, string Place);

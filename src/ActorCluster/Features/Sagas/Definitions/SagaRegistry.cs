@@ -1,7 +1,10 @@
 using System.Collections.Concurrent;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.HttpCalls;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Settings;
 
 namespace ActorCluster.Sagas;
@@ -25,7 +28,7 @@ public sealed class SagaRegistry
     }
 
     /// <summary>For typed definitions without JSON options of their own.</summary>
-    internal Client.ValueSerializer Values { get; init; } = Client.ValueSerializer.Default;
+    internal ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
     /// <summary>The steps that keep failing at this node.</summary>
     internal Telemetry.FailingSteps Failing { get; } = new();

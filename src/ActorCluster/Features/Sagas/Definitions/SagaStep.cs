@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Definitions;
 
 namespace ActorCluster.Sagas;
 

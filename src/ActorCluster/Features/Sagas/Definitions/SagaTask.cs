@@ -1,7 +1,8 @@
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.Running;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Definitions;
 
 /// <summary>What the runner of a saga is to do next.</summary>
 internal abstract record SagaTask

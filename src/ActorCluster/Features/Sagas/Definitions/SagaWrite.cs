@@ -3,9 +3,9 @@ using System.Text.Json.Nodes;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
-using static ActorCluster.Sagas.SagaFields;
+using static ActorCluster.Sagas.Definitions.SagaFields;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Definitions;
 
 /// <summary>
 /// An action or a compensation that changes keys, publishes an event, or both. It is in the same entry as the saga's move, so it happens

@@ -4,7 +4,7 @@ using System.Text;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.HttpCalls;
 
 /// <summary>A call whose placeholders are filled.</summary>
 internal sealed record FilledCall(

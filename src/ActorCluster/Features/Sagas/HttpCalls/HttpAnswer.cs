@@ -3,6 +3,8 @@ using System.IO.Compression;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using ActorCluster.Sagas.HttpCalls;
+using ActorCluster.Sagas.Running;
 
 namespace ActorCluster.Sagas;
 

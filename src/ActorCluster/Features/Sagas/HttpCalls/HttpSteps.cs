@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.HttpCalls;
 
 /// <summary>An HTTP call of a JSON definition.</summary>
 /// <param name="Method">POST where it is not given.</param>

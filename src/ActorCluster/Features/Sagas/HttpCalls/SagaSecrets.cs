@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.HttpCalls;
 
 /// <summary>
 /// Fills <c>{secrets.NAME}</c> in the headers of calls. Only the node's settings say where a secret is read and to which URLs it may be

@@ -4,7 +4,7 @@ using System.Net.Http.Headers;
 using System.Text;
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.HttpCalls;
 
 /// <summary>The HTTP client of sagas and web hooks. It keeps nothing of one call for the next, and follows no redirects.</summary>
 internal sealed class ServiceClient : DelegatingHandler

@@ -1,4 +1,4 @@
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.HttpCalls;
 
 /// <summary>
 /// A connection to a service. A server of HTTP/1.0, such as Python's <c>http.server</c>, closes it after one answer without saying so.

@@ -1,10 +1,10 @@
 using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Sagas;
+using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Sagas.Routes;
 
 /// <summary>Reads the options of a saga's start and the filters of a list. Mistakes are a <see cref="BadRequestException"/>.</summary>
 internal static class SagaRequests

@@ -1,14 +1,15 @@
 using System.Text.Json;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
+using static ActorCluster.Access.NamedPermissions;
 using static ActorCluster.Client.Messages.SagaMessages;
-using static ActorCluster.Http.RouteShapes;
-using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.NamedPermissions;
+using static ActorCluster.Routing.AccessRule;
+using static ActorCluster.Routing.RouteShapes;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Sagas.Routes;
 
 /// <summary>The routes of sagas.</summary>
 internal static class SagaRoutes

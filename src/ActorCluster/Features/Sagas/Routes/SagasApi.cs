@@ -3,12 +3,12 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Http.Routing;
+using ActorCluster.Http;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Sagas;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http;
+namespace ActorCluster.Sagas.Routes;
 
 /// <summary>Sagas over HTTP.</summary>
 internal sealed class SagasApi(IReplica replica, SagaService sagas, TimeProvider clock)

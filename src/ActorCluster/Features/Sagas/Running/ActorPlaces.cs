@@ -1,4 +1,4 @@
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>Limits how many sagas of each line have an actor, and lets the others take turns.</summary>
 /// <param name="max">The places of one line.</param>

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas.Calls;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>Finds the outputs that were cut or dropped by the notes in a history. Stored notes begin so, and must not change.</summary>
 internal static class LostOutputs

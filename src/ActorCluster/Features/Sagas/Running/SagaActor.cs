@@ -1,12 +1,14 @@
 using ActorCluster.Breakers;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.Calls;
 using ActorCluster.Sagas.Children;
+using ActorCluster.Sagas.Definitions;
 using Akka.Actor;
 using Akka.Event;
 using Failure = ActorCluster.Machine.Wire.Failure;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>
 /// One saga that has work to do, on the leader: does the tasks of a <see cref="SagaRun"/>. It stops when the saga ends or has long to wait.

@@ -1,13 +1,15 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
+using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas.Calls;
+using ActorCluster.Sagas.HttpCalls;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>One attempt at a step: makes the call, and says what its end means.</summary>
 /// <param name="saga">The saga, at the step.</param>
@@ -68,7 +70,7 @@ internal sealed class SagaAttempt(
         var span = SagaSpans.BeginAttempt(saga, isCall: !definition.Json.IsEmpty, compensating);
         try
         {
-            return await (Client.FaultInjector.Of(time) is { } faults
+            return await (FaultInjector.Of(time) is { } faults
                 ? RunWithFaultsAsync(faults, action, span, cancellationToken)
                 : RunAsync(action, span, cancellationToken));
         }
@@ -85,7 +87,7 @@ internal sealed class SagaAttempt(
 
     /// <summary>A repeat is the same attempt as a new leader makes it, which cannot know whether the earlier call took effect.</summary>
     private Task<StepOutcome> RunWithFaultsAsync(
-        Client.FaultInjector faults, SagaStepAction action, Activity? span, CancellationToken cancellationToken)
+        FaultInjector faults, SagaStepAction action, Activity? span, CancellationToken cancellationToken)
     {
         var name = $"saga {saga.Definition}, {(compensating ? "compensation of" : "step")} {step.Name}";
         return faults.RunAsync(new(name, saga.Attempt), RunOnceAsync, cancellationToken);
@@ -99,7 +101,7 @@ internal sealed class SagaAttempt(
 
     private async Task<StepOutcome> RunAsync(SagaStepAction action, Activity? span, CancellationToken cancellationToken)
     {
-        using var observed = (time as Client.SkippingTime)?.BeginCall(saga.Id);
+        using var observed = (time as SkippingTime)?.BeginCall(saga.Id);
         var hasWaited = compensating && definition.Json.IsEmpty && Late is { } late && await late.WaitAsync(saga, cancellationToken);
         var timeout = TimeoutOf(step, definition, settings);
         timeout = timeout < s_longestTimeout ? timeout : s_longestTimeout;

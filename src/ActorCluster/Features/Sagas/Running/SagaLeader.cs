@@ -2,7 +2,7 @@ using ActorCluster.Sagas.Calls;
 using ActorCluster.Sagas.Children;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>What all sagas of one leader are run with.</summary>
 /// <param name="Service">The node's definitions, calls, limits and warnings.</param>

@@ -1,7 +1,7 @@
 using ActorCluster.Core.Sagas;
 using Akka.Event;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>The lines of the node's log about sagas.</summary>
 internal static class SagaLog

@@ -3,7 +3,7 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>Deletes the sagas that ended more than <c>actorcluster.sagas.keep-ended</c> ago.</summary>
 internal sealed class SagaRetention(IReplica replica, TimeSpan keep, TimeProvider time)

@@ -1,9 +1,12 @@
 using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas.Calls;
 using ActorCluster.Sagas.Children;
+using ActorCluster.Sagas.Definitions;
+using ActorCluster.Sagas.Typed;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>
 /// Runs one saga on one leader, without input or output of its own. Each move names the state that it was decided on, so a move that a

@@ -2,10 +2,11 @@ using ActorCluster.Breakers;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.Sagas.Rows;
 using ActorCluster.Machine;
+using ActorCluster.Sagas.Calls;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>
 /// Runs all sagas for one term of leadership: a <see cref="SagaActor"/> for each one that has work to do, and one timer for all that wait.

@@ -5,7 +5,7 @@ using ActorCluster.Sagas.Children;
 using ActorCluster.Settings;
 using Akka.Actor;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>/user/sagas: wakes the callers that wait for a saga, and has sagas run while this node leads.</summary>
 internal sealed class SagasActor : ReceiveActor, IWithTimers

@@ -3,10 +3,11 @@ using System.Text.Unicode;
 using ActorCluster.Core;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas.Children;
+using ActorCluster.Sagas.Definitions;
 using ActorCluster.Sagas.Starting;
 using ActorCluster.Sagas.Typed;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>Decides what one open step of a saga needs next, by its kind.</summary>
 internal sealed class StepDecision(SagaLeader leader, SagaDefinition definition, SagaState saga, OpenStep open, SagaAttempt attempt)

@@ -1,4 +1,4 @@
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>The sagas that this node, as the leader, cannot run with its definitions. Safe for use by many threads at once.</summary>
 internal sealed class StrandedSagas

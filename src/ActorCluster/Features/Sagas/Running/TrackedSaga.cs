@@ -1,7 +1,7 @@
 using ActorCluster.Core.Sagas;
 using Akka.Actor;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Running;
 
 /// <summary>What the leader remembers of a saga that has work to do.</summary>
 internal sealed class TrackedSaga(string id)

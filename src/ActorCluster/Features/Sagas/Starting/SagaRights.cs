@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;

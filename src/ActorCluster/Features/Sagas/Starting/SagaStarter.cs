@@ -2,10 +2,10 @@ using System.Text;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
-using ActorCluster.Sagas.Starting;
+using ActorCluster.Sagas.Children;
 using ActorCluster.Telemetry;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Starting;
 
 /// <summary>
 /// Starts sagas. What can be known to be wrong is refused before the first step, and the same id with an input that means the same is the

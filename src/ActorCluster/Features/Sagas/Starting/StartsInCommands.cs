@@ -1,7 +1,7 @@
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Starting;
 
 /// <summary>
 /// Completes the starts of sagas in commands that an application has encoded itself. As written, such a saga would run without the version,

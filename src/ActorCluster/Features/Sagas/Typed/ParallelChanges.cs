@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Running;
 
 namespace ActorCluster.Sagas.Typed;
 

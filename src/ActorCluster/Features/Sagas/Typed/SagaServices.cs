@@ -1,7 +1,7 @@
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Typed;
 
 /// <summary>Makes instances of an application's classes for steps, from the host's services.</summary>
 internal sealed class SagaServices(IServiceProvider services)

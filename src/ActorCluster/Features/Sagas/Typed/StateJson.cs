@@ -1,8 +1,9 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Typed;
 
 /// <summary>The typed state of a saga as JSON, and its changes as the outputs of steps.</summary>
 /// <param name="definition">The definition's name, for errors.</param>

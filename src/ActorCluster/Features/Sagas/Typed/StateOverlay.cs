@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Typed;
 
 /// <summary>Lays a step's changes over the JSON of a state. A null among them also stands for a property that is gone.</summary>
 internal static class StateOverlay

@@ -1,8 +1,9 @@
 using System.Text.Json;
 using ActorCluster.Core.Sagas;
-using ActorCluster.Legacy;
+using ActorCluster.Legacy.Sagas;
+using ActorCluster.Sagas.Running;
 
-namespace ActorCluster.Sagas;
+namespace ActorCluster.Sagas.Typed;
 
 /// <summary>Whether the type of a definition's state still fits what a saga has stored, perhaps under an earlier deployment.</summary>
 /// <param name="Problem">Why the saga must pause: its state cannot be read, or would be wrong. Null if it can go on.</param>

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Sagas.Starting;
 
 namespace ActorCluster.Sagas.Typed;

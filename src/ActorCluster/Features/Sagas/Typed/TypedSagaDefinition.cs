@@ -1,7 +1,9 @@
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Sagas.Typed;
 
 namespace ActorCluster.Sagas;
@@ -186,7 +188,7 @@ public sealed class SagaDefinition<TState>
 
     private TState Fold(SagaStepContext context) => NewFold().StateOf(context);
 
-    private void UseValues(Client.ValueSerializer application)
+    private void UseValues(ValueSerializer application)
     {
         _json.Use(application);
         try

@@ -3,9 +3,9 @@ using System.Text.Json;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Schedules;
-using ActorCluster.Schedules;
+using ActorCluster.Http;
 
-namespace ActorCluster.Http.Schedules;
+namespace ActorCluster.Schedules.Routes;
 
 /// <summary>Converts between the JSON of schedules and their stored form.</summary>
 internal static class ScheduleTranslation

@@ -1,14 +1,14 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Schedules;
-using ActorCluster.Http.Routing;
-using ActorCluster.Schedules;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Auth.KeyAccess;
-using static ActorCluster.Http.Routing.AccessRule;
-using static ActorCluster.Http.Schedules.ScheduleTranslation;
+using static ActorCluster.Routing.AccessRule;
+using static ActorCluster.Schedules.Routes.ScheduleTranslation;
 
-namespace ActorCluster.Http.Schedules;
+namespace ActorCluster.Schedules.Routes;
 
 /// <summary>The routes under <c>/v1/schedules</c>.</summary>
 internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, AuthView auth)

@@ -5,7 +5,7 @@ using Google.Protobuf.WellKnownTypes;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>
 /// The older form of messages to entities, which a plain .NET worker uses. A request is JSON in an external event for the entity, named

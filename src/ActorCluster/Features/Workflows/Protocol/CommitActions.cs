@@ -1,5 +1,7 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
+using ActorCluster.Admission;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Events;
@@ -7,11 +9,10 @@ using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
-using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>Reads the JSON of a commit. The transaction's comparisons are its conditions.</summary>
 /// <exception cref="FormatException">The text is not a commit. The message names the place.</exception>

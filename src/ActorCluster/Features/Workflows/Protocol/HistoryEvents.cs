@@ -1,9 +1,9 @@
 using ActorCluster.Core.Workflows;
-using static ActorCluster.Grpc.DurableTask.ProtocolValues;
+using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>Converts histories and leased items to the protocol.</summary>
 internal static class HistoryEvents

@@ -1,10 +1,9 @@
 using System.Diagnostics;
 using ActorCluster.Core.Workflows;
-using ActorCluster.Workflows;
-using static ActorCluster.Grpc.DurableTask.ProtocolValues;
+using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>The calls on many instances or entities: queries and purges.</summary>
 internal sealed class InstanceLists(WorkflowService service, CancellationToken cancellation)

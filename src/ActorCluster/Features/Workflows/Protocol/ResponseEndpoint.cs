@@ -1,16 +1,16 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
-using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
+using ActorCluster.Grpc;
 using ActorCluster.Settings;
-using ActorCluster.Workflows;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>
 /// Serves the three methods that complete work items. They accept larger messages than other methods: a fan-out can take several log

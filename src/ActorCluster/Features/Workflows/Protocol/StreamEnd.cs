@@ -1,10 +1,9 @@
 using ActorCluster.Client.Wire;
-using ActorCluster.Workflows;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>
 /// Tells how a worker's stream has ended. The protocol has no goodbye: a worker that stops gracefully resets its stream, finishes its

@@ -1,13 +1,14 @@
+using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Workflows;
-using ActorCluster.Workflows;
+using ActorCluster.Grpc;
 using Google.Protobuf.WellKnownTypes;
 using Grpc.Core;
-using static ActorCluster.Grpc.DurableTask.ProtocolValues;
+using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>
 /// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> serves the completions. The base class answers the other methods

@@ -1,13 +1,12 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
-using ActorCluster.Core;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows;
-using ActorCluster.Workflows;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>Converts the items of a stream whose worker has asked for a <see cref="TurnNote"/> with each turn.</summary>
 internal sealed class TurnNotes(WorkflowService service)

@@ -1,9 +1,9 @@
 using ActorCluster.Core.Workflows;
-using static ActorCluster.Grpc.DurableTask.ProtocolValues;
+using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>Converts workers' responses to events. Each method throws <see cref="FormatException"/> for what it cannot convert.</summary>
 internal static class WorkerActions

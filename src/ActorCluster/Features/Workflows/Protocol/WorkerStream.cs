@@ -1,14 +1,14 @@
 using System.Net.Sockets;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Grpc;
 using ActorCluster.Settings;
-using ActorCluster.Workflows;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>The two streams that a worker reads: its work items, and long histories.</summary>
 internal sealed class WorkerStream(WorkflowService service, NodeView view, ServerCallContext call)

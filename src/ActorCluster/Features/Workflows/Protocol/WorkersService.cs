@@ -2,11 +2,11 @@ using System.Buffers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Core.Workflows;
-using ActorCluster.Workflows;
+using ActorCluster.Grpc;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>The service of workers.proto: heartbeats, cancellation, graceful stops and batches of responses.</summary>
 internal sealed class WorkersService(WorkflowService service, ResponseEndpoint responses)

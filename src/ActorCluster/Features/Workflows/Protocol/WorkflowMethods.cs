@@ -1,15 +1,14 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Auth;
-using ActorCluster.Http.Routing;
-using ActorCluster.Workflows;
+using ActorCluster.Routing;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using static ActorCluster.Core.Auth.KeyAccess;
-using static ActorCluster.Http.Routing.AccessRule;
+using static ActorCluster.Routing.AccessRule;
 using P = Microsoft.DurableTask.Protobuf;
 
-namespace ActorCluster.Grpc.DurableTask;
+namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>The methods of the Durable Task protocol. A worker can start and signal any workflow, so it needs access to all.</summary>
 internal static class WorkflowMethods

@@ -2,11 +2,11 @@ using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
-using ActorCluster.Workflows;
+using ActorCluster.Http;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Workflows.WorkflowRequest;
+using static ActorCluster.Workflows.Routes.WorkflowRequest;
 
-namespace ActorCluster.Http.Workflows;
+namespace ActorCluster.Workflows.Routes;
 
 /// <summary>What can be done to all instances that a filter matches.</summary>
 internal enum BulkChange

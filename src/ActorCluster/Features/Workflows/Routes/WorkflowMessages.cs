@@ -2,7 +2,7 @@ using System.Text.Json;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 
-namespace ActorCluster.Http.Workflows;
+namespace ActorCluster.Workflows.Routes;
 
 // The bodies of the routes of workflows. The OpenAPI document is made from them. Workers choose the format of payloads, so responses
 // have them as strings.

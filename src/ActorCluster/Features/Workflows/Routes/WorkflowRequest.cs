@@ -1,12 +1,13 @@
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
-using ActorCluster.Workflows;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
-namespace ActorCluster.Http.Workflows;
+namespace ActorCluster.Workflows.Routes;
 
 /// <summary>Reads the parameters that the routes of workflows share.</summary>
 internal static class WorkflowRequest

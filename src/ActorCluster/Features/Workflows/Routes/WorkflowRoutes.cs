@@ -1,14 +1,14 @@
 using System.Text.Json;
-using ActorCluster.Auth;
+using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
-using ActorCluster.Http.Routing;
-using ActorCluster.Workflows;
+using ActorCluster.Http;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Workflows.WorkflowRequest;
+using static ActorCluster.Workflows.Routes.WorkflowRequest;
 
-namespace ActorCluster.Http.Workflows;
+namespace ActorCluster.Workflows.Routes;
 
 /// <summary>The routes by which operators see and change workflows.</summary>
 internal static class WorkflowRoutes

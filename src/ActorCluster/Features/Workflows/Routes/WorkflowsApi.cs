@@ -3,14 +3,14 @@ using System.Text.Json;
 using ActorCluster.Core;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
-using ActorCluster.Grpc.DurableTask;
+using ActorCluster.Http;
 using ActorCluster.Telemetry;
-using ActorCluster.Workflows;
+using ActorCluster.Workflows.Protocol;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
-using static ActorCluster.Http.Workflows.WorkflowRequest;
+using static ActorCluster.Workflows.Routes.WorkflowRequest;
 
-namespace ActorCluster.Http.Workflows;
+namespace ActorCluster.Workflows.Routes;
 
 /// <summary>Answers the <see cref="WorkflowRoutes"/>.</summary>
 internal sealed class WorkflowsApi(IReplica replica, WorkflowService service)

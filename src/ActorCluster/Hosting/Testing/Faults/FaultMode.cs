@@ -1,4 +1,5 @@
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
+using ActorCluster.Hosting.Testing.Faults;
 
 namespace ActorCluster.Testing;
 

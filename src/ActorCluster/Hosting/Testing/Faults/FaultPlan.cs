@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
-using ActorCluster.Client;
+using ActorCluster.Client.Values;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing.Faults;
 
 /// <summary>
 /// The faults that a seed picks. Each choice is a hash of the seed and of a place in the application's code, such as "the second write

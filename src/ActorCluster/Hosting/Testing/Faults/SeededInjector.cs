@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
+using ActorCluster.Client.Values;
 using ActorCluster.Sagas;
 
-namespace ActorCluster.Testing;
+namespace ActorCluster.Hosting.Testing.Faults;
 
 /// <summary>
 /// Injects the faults of a plan, and records them. A repeat follows at once and in place, so it uses neither an attempt nor a back-off,

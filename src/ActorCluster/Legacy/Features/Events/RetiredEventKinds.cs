@@ -3,7 +3,7 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using Proto = ActorCluster.Events.Wire;
 
-namespace ActorCluster.Legacy;
+namespace ActorCluster.Legacy.Events;
 
 /// <summary>The kinds of operations on events that only earlier releases write.</summary>
 internal static class RetiredEventKinds

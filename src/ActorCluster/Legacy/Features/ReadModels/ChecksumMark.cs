@@ -1,7 +1,7 @@
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Stores;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.Legacy;
+namespace ActorCluster.Legacy.ReadModels;
 
 /// <summary>
 /// Shows that a file's checksums are current. Release 0.6.0 may have got such a file, and changed rows without their checksums.

@@ -1,8 +1,9 @@
 using System.Text.RegularExpressions;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Stores;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Legacy;
+namespace ActorCluster.Legacy.ReadModels;
 
 /// <summary>Brings the first release's file of read models up to date.</summary>
 internal static partial class FirstReleaseTables

@@ -1,8 +1,9 @@
-using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Stores;
+using ActorCluster.ReadModels.Stores.Checksums;
 using Akka.Event;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.Legacy;
+namespace ActorCluster.Legacy.ReadModels;
 
 /// <summary>Before release 0.7.0, the pages of a file of read models had no room for checksums.</summary>
 internal static class UncheckedTables

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Sagas;
 
-namespace ActorCluster.Legacy;
+namespace ActorCluster.Legacy.Sagas;
 
 /// <summary>Earlier releases stored a step's changes even if the state's own type could not read them, and left a note.</summary>
 internal static class UnreadableStates

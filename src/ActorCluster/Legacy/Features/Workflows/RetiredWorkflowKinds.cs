@@ -1,7 +1,7 @@
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
 
-namespace ActorCluster.Legacy;
+namespace ActorCluster.Legacy.Workflows;
 
 /// <summary>The kinds of operations on workflows that only earlier releases write.</summary>
 internal static class RetiredWorkflowKinds

@@ -3,7 +3,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Formats;
 using ActorCluster.StateMachine;
 
-namespace ActorCluster.Legacy;
+namespace ActorCluster.Legacy.Admission;
 
 /// <summary>A log follows the rules of the formats 1 to 5 until its first agreement. That is also true of a new cluster's log.</summary>
 internal static class UnagreedLog

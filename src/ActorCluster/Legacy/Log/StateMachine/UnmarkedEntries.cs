@@ -1,7 +1,7 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Records;
 
-namespace ActorCluster.Legacy;
+namespace ActorCluster.Legacy.StateMachine;
 
 /// <summary>Early releases let a client's malformed command into the log, and did not mark their entries as strict.</summary>
 internal static class UnmarkedEntries

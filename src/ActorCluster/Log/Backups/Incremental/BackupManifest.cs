@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
-using ActorCluster.Core;
-using ActorCluster.Core.Machine;
+using ActorCluster.Core.Records;
+using ActorCluster.Core.StateMachine;
 
 namespace ActorCluster.Backups.Incremental;
 

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.Serialization;
+using ActorCluster.Journal.Segments;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Marked;
 
 /// <summary>
 /// Does one persistence ID's requests to an SQL plugin in turn. It writes the mark after each commit and before the response, and checks

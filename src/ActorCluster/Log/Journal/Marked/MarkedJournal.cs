@@ -1,3 +1,5 @@
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Segments;
 using Akka.Actor;
 using Akka.Persistence;
 

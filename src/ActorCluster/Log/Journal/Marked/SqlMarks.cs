@@ -1,9 +1,10 @@
+using ActorCluster.Journal.Segments;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Marked;
 
 /// <summary>Locates the marks of an SQL journal. An actor system has this setup if its node uses such a journal.</summary>
 internal sealed class SqlMarks(NodeSettings settings) : Setup

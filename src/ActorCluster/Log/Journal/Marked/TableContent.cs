@@ -1,7 +1,8 @@
+using ActorCluster.Journal.Segments;
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Marked;
 
 /// <summary>Takes the place of an event with a wrong checksum. An exception would end the replay before the later events.</summary>
 internal sealed record DamagedEvent(string Problem);

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Marked;
 
 /// <summary>Replays an ID once, and tells its parent the <see cref="TableContent"/> or a <see cref="ReplayMessagesFailure"/>.</summary>
 internal sealed class TableReader(IActorRef plugin, string persistenceId) : UntypedActor

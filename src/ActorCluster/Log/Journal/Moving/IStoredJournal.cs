@@ -1,4 +1,4 @@
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Moving;
 
 /// <summary>A node's journal while no plugin uses it. Applications' own persistence IDs are left out, and stay where they are.</summary>
 internal interface IStoredJournal : IDisposable

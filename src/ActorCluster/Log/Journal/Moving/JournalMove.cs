@@ -1,9 +1,11 @@
 using System.Data.Common;
 using System.Runtime.Serialization;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Settings;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Moving;
 
 /// <summary>
 /// Moves a starting node's events into the journal that its settings name: after an upgrade, or when an operator has chosen another one.

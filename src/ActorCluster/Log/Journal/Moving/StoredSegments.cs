@@ -1,7 +1,8 @@
 using System.Runtime.Serialization;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Settings;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Moving;
 
 /// <summary>The segment journal of a node that has not started yet.</summary>
 internal sealed class StoredSegments(NodeSettings settings) : IStoredJournal

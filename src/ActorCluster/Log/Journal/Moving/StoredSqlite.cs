@@ -1,6 +1,7 @@
+using ActorCluster.Journal.Segments;
 using Microsoft.Data.Sqlite;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Moving;
 
 /// <summary>A journal in a SQLite file, whichever plugin writes it.</summary>
 internal sealed class StoredSqlite(string file, SqliteOpenMode mode = SqliteOpenMode.ReadWrite)

@@ -1,6 +1,7 @@
 using System.Data.Common;
+using ActorCluster.Journal.Segments;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Moving;
 
 /// <summary>A table of Akka.Persistence.Sql in SQLite or PostgreSQL.</summary>
 /// <param name="connect">Opens a connection to a database that has the table.</param>

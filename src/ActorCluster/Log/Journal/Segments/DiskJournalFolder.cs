@@ -1,4 +1,4 @@
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>A journal's files on this machine's disk. The folder is created with the first file.</summary>
 /// <param name="Path">The folder of the segments.</param>

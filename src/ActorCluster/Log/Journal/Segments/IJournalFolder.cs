@@ -1,4 +1,4 @@
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>
 /// The files of one persistence ID: its segments, and the file <see cref="JournalMark.Name"/>. Every method blocks, and throws

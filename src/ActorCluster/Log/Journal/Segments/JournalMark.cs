@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>
 /// Says which events the segments must have. It is written after each flush and before the acknowledgement, so a bad record up to the

@@ -2,7 +2,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>
 /// Reads a journal's files without changing them, and finds out whether a flushed event is lost. An event was flushed if the mark says so,

@@ -2,7 +2,7 @@ using System.Runtime.Serialization;
 using Akka.Actor;
 using Akka.Persistence;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>What a persistent actor must still know if some of its events are damaged. The journal stores it apart from them.</summary>
 /// <param name="Promises">Changes rarely, because each change costs a second flush. An unchanged value must be the same array.</param>

@@ -1,4 +1,4 @@
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>Writes a <see cref="JournalMark"/> in place. New promises are flushed at once, and other changes on request.</summary>
 /// <param name="folder">Has the file.</param>

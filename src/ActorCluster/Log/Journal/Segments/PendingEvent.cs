@@ -2,7 +2,7 @@ using ActorCluster.Core;
 using Akka.Actor;
 using AkkaSerialization = Akka.Serialization.Serialization;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>A serializer that can write into the journal's pooled buffer. The bytes are those of its <c>ToBinary</c>.</summary>
 internal interface IBufferSerializer

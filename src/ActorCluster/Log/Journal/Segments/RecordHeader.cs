@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>
 /// Begins a record, which holds the events of one write. A segment is a sequence of records.

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.IO.Hashing;
 using ActorCluster.Core;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>
 /// One file of a journal. It is named <c>ID.open</c> while records are appended, and then <c>ID.segment</c>. A sealed file never changes,

@@ -1,4 +1,4 @@
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>The place of a serialized event in a segment that has so many bytes.</summary>
 internal readonly record struct EventPlace(long Segment, long SegmentBytes, long Position);

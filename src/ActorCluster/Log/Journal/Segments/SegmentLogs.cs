@@ -3,7 +3,7 @@ using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Actor.Setup;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>The logs of a node's segment journal, by persistence ID. An actor system has this setup if it uses that journal.</summary>
 /// <param name="create">Makes a log without opening it.</param>

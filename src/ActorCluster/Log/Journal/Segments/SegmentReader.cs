@@ -1,7 +1,6 @@
 using System.Runtime.InteropServices;
-using ActorCluster.Core;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>A record whose header is intact.</summary>
 /// <param name="Header">The header.</param>

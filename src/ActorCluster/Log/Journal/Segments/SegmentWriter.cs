@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
 
-namespace ActorCluster.Journal;
+namespace ActorCluster.Journal.Segments;
 
 /// <summary>Answers the journal protocol for one persistence ID, on a thread that may wait for the disk.</summary>
 internal sealed class SegmentWriter(SegmentLog log) : UntypedActor, IWithTimers

@@ -1,12 +1,14 @@
 using ActorCluster.Backups;
 using ActorCluster.Backups.Incremental;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Membership;
 
 /// <summary>The dependencies of <see cref="BootstrapActor"/>.</summary>
 /// <param name="Settings">The node's settings.</param>

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication;
 using ActorCluster.Settings;
 
 namespace ActorCluster;

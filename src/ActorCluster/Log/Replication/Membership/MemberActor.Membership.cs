@@ -1,11 +1,14 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Membership;
 
 /// <content>Follows the configuration in the log, and passes membership changes to the leader.</content>
 internal sealed partial class MemberActor

@@ -1,10 +1,14 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Membership;
 
 /// <content>
 /// Reads the journal and starts the first role: when the node starts, and again after a failed write. After a failed write the disk's

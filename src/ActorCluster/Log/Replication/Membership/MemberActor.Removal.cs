@@ -1,9 +1,10 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Membership;
 
 /// <content>Stops the node when its member is removed, refused or quarantined.</content>
 internal sealed partial class MemberActor

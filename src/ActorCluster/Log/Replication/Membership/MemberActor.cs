@@ -1,9 +1,12 @@
 using ActorCluster.Core;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Membership;
 
 /// <summary>
 /// /user/raft: supervises this member's journal, snapshots, state machine and role. It recovers the state from disk, starts the first role,

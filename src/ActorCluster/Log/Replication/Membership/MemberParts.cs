@@ -1,8 +1,12 @@
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Membership;
 
 /// <summary>The dependencies of <see cref="MemberActor"/>.</summary>
 /// <param name="Settings">The node's settings.</param>

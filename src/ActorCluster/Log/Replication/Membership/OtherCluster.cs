@@ -1,9 +1,11 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Membership;
 
 /// <summary>
 /// Detects messages from members of another cluster. For example: n1 has lost its data and is started with a file that names only itself,

@@ -1,6 +1,6 @@
 using static ActorCluster.Core.Raft.JournalEvent;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Membership;
 
 /// <summary>Identifies this start of the process. It is written to the journal before anything else, as <see cref="Started"/>.</summary>
 /// <param name="DataId">The ID of the data, if the journal is empty.</param>

@@ -1,8 +1,9 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Requests;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>
 /// Sends large envelopes to one member in pieces, a few at a time. Remoting copies each message several times, and a piece keeps those

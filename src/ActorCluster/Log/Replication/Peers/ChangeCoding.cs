@@ -2,7 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using static ActorCluster.Core.Raft.ConfigurationChange;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>The wire format of membership changes and their replies.</summary>
 internal static class ChangeCoding

@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>The wire format of a <see cref="PeerEnvelope"/>. Payloads are read in place, without a copy.</summary>
 internal static class EnvelopeCoding

@@ -1,9 +1,11 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Roles;
 using Akka.Actor;
 using Envelope = ActorCluster.Core.Raft.Envelope;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>
 /// Collects the role's messages to other members until the role has handled the messages in its mailbox, and sends each member one

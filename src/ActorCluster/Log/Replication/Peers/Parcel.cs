@@ -1,6 +1,6 @@
 using ActorCluster.Core;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>Everything that one node's spaces send to another's at one time, as a single network message.</summary>
 /// <param name="From">Its sender.</param>

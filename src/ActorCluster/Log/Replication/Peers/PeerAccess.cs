@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>How a node's member reaches the others, and learns where they are.</summary>
 /// <param name="Resolve">Finds an actor by its system's address and its path there.</param>

@@ -4,7 +4,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>
 /// The addresses of the other members. They come from the configuration in the log, or else from the settings, and are updated from gossip

@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>Everything that one member's role sends to another's at one time, as a single network message.</summary>
 /// <param name="From">Its sender.</param>

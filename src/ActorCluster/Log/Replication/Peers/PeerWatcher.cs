@@ -4,7 +4,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Remote;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>
 /// Reports the other members' addresses and lost connections to the member's actor, as gossip and remoting see them. These are hints; no

@@ -1,7 +1,6 @@
 using ActorCluster.Core;
-using ActorCluster.Machine;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>Joins the pieces of large envelopes, in the memory in which the log then keeps their payloads.</summary>
 internal sealed class PieceAssembly

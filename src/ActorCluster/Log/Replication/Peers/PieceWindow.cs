@@ -1,4 +1,4 @@
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Peers;
 
 /// <summary>
 /// Limits the pieces on their way to one member, so that a small message never finds a long queue in the connection. The window grows

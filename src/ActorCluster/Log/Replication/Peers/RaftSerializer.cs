@@ -2,6 +2,7 @@ using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Peers;
 using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using ActorCluster.Core.Raft;
 using Akka.Event;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>
 /// The file that records the last entry this node has applied. The journal does not record the commit index, so without this file a

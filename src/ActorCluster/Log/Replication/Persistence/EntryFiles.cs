@@ -1,9 +1,9 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Journal;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Snapshots;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>Knows where a segment journal has the payloads of large entries, so that their events need not be written again.</summary>
 internal sealed class EntryFiles(SegmentLogs logs, string persistenceId) : IEntryFiles

@@ -1,11 +1,12 @@
 using ActorCluster.Core.Raft;
-using ActorCluster.Journal;
+using ActorCluster.Core.Raft.Log;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Settings;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <content>
 /// Replaces a damaged journal. Its intact entries go to the member, which returns a whole log. That log is appended under the old promises,

@@ -1,7 +1,13 @@
 using System.Runtime.Serialization;
 using ActorCluster.Backups;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
 using ActorCluster.Journal;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Moving;
+using ActorCluster.Journal.Segments;
+using ActorCluster.Replication.Membership;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using ActorCluster.Telemetry;
 using Akka.Actor;
@@ -10,7 +16,7 @@ using Akka.Persistence;
 using Microsoft.Data.Sqlite;
 using static ActorCluster.Core.Raft.JournalEvent;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>
 /// The persistent actor of the log. Appends that arrive during a write become the next write: one record, one flush. If a write fails,

@@ -1,7 +1,7 @@
 using ActorCluster.Core.Raft;
 using static ActorCluster.Core.Raft.JournalEvent;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>Merges several journal appends into one write.</summary>
 internal static class JournalMerge

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>
 /// Finds journal events to delete. Once a <see cref="JournalEvent.Compacted"/> is written, the events before it can be deleted, up to the

@@ -1,8 +1,9 @@
 using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Journal;
-using ActorCluster.Replication;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Segments;
+using ActorCluster.Replication.Persistence;
 using Akka.Actor;
 using Akka.Serialization;
 

@@ -1,9 +1,10 @@
-using ActorCluster.Core;
 using ActorCluster.Core.Raft;
-using ActorCluster.Journal;
+using ActorCluster.Core.Raft.Log;
+using ActorCluster.Core.Records;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>Keeps a member's <see cref="Promises"/> as the summary that the journal stores apart from the events.</summary>
 internal sealed class PromiseCopy(Promises promises)

@@ -2,7 +2,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>
 /// Folders with data that a node no longer uses, but that may be the last copy of acknowledged writes. Only an operator deletes them. The

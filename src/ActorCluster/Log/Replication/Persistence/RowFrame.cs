@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>The header of each event in the journal: a version byte and a checksum (CRC-32C, four bytes, little-endian).</summary>
 internal static class RowFrame

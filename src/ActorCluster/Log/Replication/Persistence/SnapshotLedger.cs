@@ -1,6 +1,6 @@
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Persistence;
 
 /// <summary>
 /// Tracks the snapshots on this member's disk, and which of them the journal has reached. A snapshot is useless at the next start if a

@@ -1,6 +1,4 @@
-using ActorCluster.Machine;
-
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>
 /// Decides which of a node's commands are bulk, which other commands may overtake. A large command is bulk. So is one that shares a

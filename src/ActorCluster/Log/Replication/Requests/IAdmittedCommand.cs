@@ -1,6 +1,6 @@
 using ActorCluster.Core.Machine;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>What admission has learned of a command by decoding it.</summary>
 internal interface IAdmittedCommand

@@ -4,10 +4,12 @@ using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>
 /// Holds every request of this node's clients from its arrival to its answer, and is the only owner of that state. Thread-safe.

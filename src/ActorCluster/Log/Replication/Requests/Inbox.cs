@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>
 /// A queue of requests for the member's role. Any thread adds items, and the role takes all of them. Only the first item wakes the role.

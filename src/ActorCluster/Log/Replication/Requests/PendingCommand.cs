@@ -1,7 +1,7 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine.Wire;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>A client's command from its arrival to its answer. Thread-safe; only the first answer counts.</summary>
 /// <param name="number">The request number. Together with this node's ID, it names the command in the log.</param>
@@ -24,7 +24,7 @@ internal sealed class PendingCommand(long number, ReadOnlyMemory<byte> bytes, in
     /// <summary>Null if the command is large, or has bypassed admission.</summary>
     public IAdmittedCommand? Admitted { get; init; }
 
-    /// <summary>Null unless the command is bulk. See <see cref="Replication.BulkSubjects"/>.</summary>
+    /// <summary>Null unless the command is bulk. See <see cref="Requests.BulkSubjects"/>.</summary>
     public string[]? BulkSubjects { get; init; }
 
     public bool IsBulk => BulkSubjects is not null;

@@ -1,7 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>A request at this node to change the members.</summary>
 /// <param name="change">The requested change.</param>

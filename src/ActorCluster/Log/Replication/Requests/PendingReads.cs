@@ -1,6 +1,6 @@
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>
 /// Reads that wait for their read index. All waiting reads share one request. Reads that arrive during that request form the next group,

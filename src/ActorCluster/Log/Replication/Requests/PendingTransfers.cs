@@ -1,7 +1,8 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Roles;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>A request to hand leadership to another member.</summary>
 /// <param name="to">The new leader; null for the voter with the most complete log.</param>

@@ -1,6 +1,6 @@
 using ActorCluster.Core;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>How far a read has come. Only a scan counts as running. It then has no timeout, because it may take long.</summary>
 internal enum ReadStage

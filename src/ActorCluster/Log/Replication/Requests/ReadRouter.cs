@@ -1,7 +1,7 @@
 using ActorCluster.Core.Raft;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>Passes clients' reads to the rules, and from there to the state machine.</summary>
 internal sealed class ReadRouter(InFlightRequests requests, IActorRef stateMachine, RequestIds ids)

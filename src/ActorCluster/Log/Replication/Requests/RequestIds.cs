@@ -1,4 +1,4 @@
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>
 /// Numbers that are never used twice at one node, even after a restart. They begin at the start time in milliseconds, times about four

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using ActorCluster.Settings;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Requests;
 
 /// <summary>
 /// Fails requests that have timed out. All requests have the same timeout, so checking the oldest is enough. The check runs once per tick,

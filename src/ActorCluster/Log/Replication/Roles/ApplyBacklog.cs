@@ -1,6 +1,6 @@
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>
 /// Entries stay in memory until they are applied and a snapshot covers them. A member whose store is slower than the log would run out of

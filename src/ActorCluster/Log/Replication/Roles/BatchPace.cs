@@ -1,7 +1,7 @@
 using ActorCluster.Core.Raft;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>
 /// Decides when a leader may append its next batch. While batches reach a majority within a tick, each waits for the previous one, so more

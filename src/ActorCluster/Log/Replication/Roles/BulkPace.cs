@@ -1,7 +1,7 @@
 using ActorCluster.Core.Raft;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>
 /// Limits a leader's uncommitted bulk commands, because a small write commits only after all entries before it. The limit follows the

@@ -1,10 +1,11 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine;
+using ActorCluster.Replication.Peers;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>
 /// The leader. Commands that arrive while a batch is under way form the next batch: one journal append, one message to each follower.

@@ -1,6 +1,6 @@
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>Holds back votes and acknowledgements until the state that they promise is on disk.</summary>
 /// <param name="disk">The rules' record of their writes.</param>

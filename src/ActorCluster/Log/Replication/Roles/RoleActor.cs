@@ -1,10 +1,12 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
+using ActorCluster.Replication.Peers;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>
 /// /user/raft/role: plays one role of the member. It gives each input to the rules, and <see cref="RuleRunner"/> performs their output.

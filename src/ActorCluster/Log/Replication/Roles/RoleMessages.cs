@@ -1,8 +1,11 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Replication.Requests;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>Messages to the role from the other actors of its node.</summary>
 internal abstract record RoleMessage : INoSerializationVerificationNeeded

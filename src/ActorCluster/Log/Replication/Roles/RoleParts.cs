@@ -1,8 +1,10 @@
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>The dependencies of the role actors.</summary>
 /// <param name="Settings">The node's settings.</param>

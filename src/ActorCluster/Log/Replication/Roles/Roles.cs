@@ -1,6 +1,7 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Peers;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>Waits until the journal is read, and takes no part meanwhile.</summary>
 internal sealed class RecoveringActor(RoleParts parts, RuleRunner rules) : RoleActor(parts, rules)

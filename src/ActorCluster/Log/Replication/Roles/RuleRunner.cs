@@ -1,11 +1,15 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Replication.Membership;
+using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Persistence;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Envelope = ActorCluster.Core.Raft.Envelope;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>
 /// Runs steps of the rules and performs their output in this order: write, send, apply, answer. Each role's actor passes it to the next

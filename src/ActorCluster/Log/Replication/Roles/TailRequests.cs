@@ -1,6 +1,6 @@
 using ActorCluster.Core.Raft;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>Combines the requests to shorten the log's tail, so that no request cancels another.</summary>
 internal sealed class TailRequests

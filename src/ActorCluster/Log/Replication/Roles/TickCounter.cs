@@ -1,7 +1,7 @@
 using ActorCluster.Core.Raft;
 using Akka.Actor;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 /// <summary>The timing settings of a role.</summary>
 /// <param name="Tick">The length of a tick.</param>

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
+using ActorCluster.Replication.Peers;
 
-namespace ActorCluster.Replication;
+namespace ActorCluster.Replication.Roles;
 
 internal sealed record WaitingCommand(NodeId Origin, ForwardedCommand Command, bool IsBulk)
 {

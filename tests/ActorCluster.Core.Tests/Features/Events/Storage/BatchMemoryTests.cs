@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;

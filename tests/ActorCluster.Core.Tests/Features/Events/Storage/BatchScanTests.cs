@@ -1,4 +1,6 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Chunks;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Events;

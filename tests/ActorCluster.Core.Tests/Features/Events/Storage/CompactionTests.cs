@@ -1,8 +1,11 @@
 using System.Text;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Tests.Kafka;
 using Xunit;

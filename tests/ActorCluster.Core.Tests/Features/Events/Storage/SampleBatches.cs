@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Tests.Events;
 

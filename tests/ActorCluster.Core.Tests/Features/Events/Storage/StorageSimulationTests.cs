@@ -1,4 +1,7 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;

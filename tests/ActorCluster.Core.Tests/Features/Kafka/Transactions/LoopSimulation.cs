@@ -1,6 +1,8 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Tests.Events;
 

@@ -1,5 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Kafka;

@@ -1,5 +1,8 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Sagas;
 using Xunit;
 

@@ -1,8 +1,12 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Sagas;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Tests.Events;
 using Xunit;
 

@@ -1,6 +1,8 @@
 using System.Text.Json;
-using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.ReadModels;
+using ActorCluster.ReadModels.Parameters;
+using ActorCluster.ReadModels.Stores;
 using Microsoft.Data.Sqlite;
 using Xunit;
 

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Tests.Seeded;
 
 namespace ActorCluster.Tests.Sagas.Simulation;

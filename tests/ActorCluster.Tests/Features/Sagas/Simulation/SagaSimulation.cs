@@ -3,6 +3,8 @@ using ActorCluster.Core.Sagas;
 using ActorCluster.Events.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.HttpCalls;
+using ActorCluster.Sagas.Running;
 using ActorCluster.Settings;
 using ActorCluster.Tests.Seeded;
 using Akka.Actor;

@@ -2,6 +2,8 @@ using System.Text;
 using System.Text.Json.Serialization;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Sagas;
+using ActorCluster.Sagas.Starting;
+using ActorCluster.Sagas.Typed;
 using Xunit;
 
 namespace ActorCluster.Tests.Sagas.Typed;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;

@@ -1,5 +1,5 @@
-using ActorCluster.Client;
-using ActorCluster.Testing;
+using ActorCluster.Client.Values;
+using ActorCluster.Hosting.Testing.Faults;
 using Xunit;
 
 namespace ActorCluster.Tests.Testing.Faults;

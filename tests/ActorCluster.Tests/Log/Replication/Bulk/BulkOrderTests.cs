@@ -2,7 +2,8 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Machine;
-using ActorCluster.Replication;
+using ActorCluster.Replication.Requests;
+using ActorCluster.Replication.Roles;
 using Xunit;
 
 namespace ActorCluster.Tests.Replication;

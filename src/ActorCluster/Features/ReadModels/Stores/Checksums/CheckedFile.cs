@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using SQLitePCL;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores.Checksums;
 
 /// <summary>An open SQLite file whose pages are checked as they are read. A wrong checksum is reported as corruption.</summary>
 internal unsafe struct CheckedFile

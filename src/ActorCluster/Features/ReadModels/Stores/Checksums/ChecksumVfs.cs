@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using Microsoft.Data.Sqlite;
 using SQLitePCL;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores.Checksums;
 
 /// <summary>SQLite's default file system (VFS), with each database and write-ahead log opened as a <see cref="CheckedFile"/>.</summary>
 internal static unsafe partial class ChecksumVfs

@@ -1,4 +1,4 @@
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores.Checksums;
 
 /// <summary>While it lasts, this thread's reads through <see cref="ChecksumVfs"/> record wrong checksums instead of failing.</summary>
 internal sealed class MismatchScope : IDisposable

@@ -3,7 +3,7 @@ using System.IO.Hashing;
 using System.Numerics;
 using System.Runtime.InteropServices;
 
-namespace ActorCluster.ReadModels;
+namespace ActorCluster.ReadModels.Stores.Checksums;
 
 /// <summary>The checksums of SQLite's pages. A page keeps its checksum in the reserved bytes at its end, which SQLite ignores.</summary>
 internal static class PageChecksums

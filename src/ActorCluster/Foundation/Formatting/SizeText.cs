@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Formatting;
 
 /// <summary>Formats a limit in bytes for a message.</summary>
 internal static class SizeText

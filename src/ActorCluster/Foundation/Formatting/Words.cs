@@ -1,4 +1,4 @@
-namespace ActorCluster;
+namespace ActorCluster.Formatting;
 
 /// <summary>The lower-case words by which routes, metrics and tables name the values of an enum.</summary>
 internal static class Words

@@ -1,7 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using ActorCluster.Client.Wire;
+using ActorCluster.Client.Values;
 
 namespace ActorCluster;
 
@@ -12,7 +12,7 @@ namespace ActorCluster;
 public static class JsonText
 {
     /// <summary>The maximum nesting depth of JSON that is passed through. Readers allow this depth plus a few enclosing levels.</summary>
-    public const int MaxDepth = Client.JsonSyntax.MaxDepth;
+    public const int MaxDepth = JsonSyntax.MaxDepth;
 
     private static readonly string[] s_messageSuffixes = [" Path: ", " LineNumber: ", " Change the reader options."];
 
@@ -23,7 +23,7 @@ public static class JsonText
     /// Returns the JSON on one line: removes the white space between tokens and changes nothing else. Returns null if the bytes are not
     /// valid JSON in UTF-8.
     /// </summary>
-    public static ReadOnlyMemory<byte>? OneLine(ReadOnlyMemory<byte> json) => Client.JsonSyntax.OneLine(json);
+    public static ReadOnlyMemory<byte>? OneLine(ReadOnlyMemory<byte> json) => JsonSyntax.OneLine(json);
 
     /// <summary>Describes a JSON syntax error and its location. Lines and bytes count from 1.</summary>
     /// <param name="cause">The exception that a JSON reader threw.</param>
@@ -54,8 +54,8 @@ public static class JsonText
     /// <summary>JSON for the log. .NET's default writes each letter outside ASCII as six bytes, and an emoji as twelve.</summary>
     internal static string Of(JsonNode? json) => JsonEmoji.Unescape(json?.ToJsonString(Compact) ?? "null");
 
-    /// <inheritdoc cref="Client.JsonSurrogates.EscapeHalves"/>
-    internal static ReadOnlyMemory<byte> EscapeHalves(ReadOnlyMemory<byte> json) => Client.JsonSurrogates.EscapeHalves(json);
+    /// <inheritdoc cref="JsonSurrogates.EscapeHalves"/>
+    internal static ReadOnlyMemory<byte> EscapeHalves(ReadOnlyMemory<byte> json) => JsonSurrogates.EscapeHalves(json);
 
-    internal static bool IsJson(ReadOnlySpan<byte> json, int maxDepth = MaxDepth) => Client.JsonSyntax.IsValid(json, maxDepth);
+    internal static bool IsJson(ReadOnlySpan<byte> json, int maxDepth = MaxDepth) => JsonSyntax.IsValid(json, maxDepth);
 }

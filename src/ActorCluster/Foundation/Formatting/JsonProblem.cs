@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 
-namespace ActorCluster;
+namespace ActorCluster.Formatting;
 
 /// <summary>Explains in plain words why a text is not valid JSON, and gives the line, the position in the line and the field.</summary>
 internal static class JsonProblem

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace ActorCluster;
+namespace ActorCluster.Formatting;
 
 /// <summary>Parses durations in options, headers, query parameters and saga definitions, such as 500ms, 1h30m or PT5M.</summary>
 internal static partial class DurationText

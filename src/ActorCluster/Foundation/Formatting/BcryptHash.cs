@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 
-namespace ActorCluster;
+namespace ActorCluster.Formatting;
 
 /// <summary>The text form of a password hash.</summary>
 internal static partial class BcryptHash

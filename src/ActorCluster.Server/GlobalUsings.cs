@@ -1,0 +1,2 @@
+global using ActorCluster.Formatting;
+global using ActorCluster.IO;
