@@ -36,6 +36,6 @@ internal static class ServingServices
         /// <summary>Checks the access rights of client requests. Calls from within the process bypass this check.</summary>
         public AccessGate Gate => replica.Served.Gate;
 
-        public ResponseHeaders Headers => new(replica.Group, replica.View);
+        public ResponseHeaders EtcdHeaders => new(replica.Group, replica.View);
     }
 }

@@ -25,7 +25,7 @@ internal sealed class BoundSource(params IEnumerable<(string Path, string Code)>
     public static BoundSource Product => AllPackages.Value;
 
     /// <summary>The declared types, nested ones and extension blocks included.</summary>
-    public IEnumerable<INamedTypeSymbol> Types => TypesIn(_compilation.Assembly.GlobalNamespace);
+    public IEnumerable<INamedTypeSymbol> Types => field ??= [.. TypesIn(_compilation.Assembly.GlobalNamespace)];
 
     public IEnumerable<ISymbol> Members => Types.SelectMany(type => type.GetMembers()).Where(member => member is not ITypeSymbol);
 

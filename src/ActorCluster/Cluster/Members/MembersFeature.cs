@@ -29,7 +29,7 @@ internal sealed class MembersFeature : ServedFeature
         RouteScope.Cluster,
         "etcdserverpb.Cluster",
         replica => new ClusterService(
-            replica, replica.Group, replica.MemberChanges, replica.Headers, replica.Settings.ClusterName, replica.Settings.Tls),
+            replica, replica.Group, replica.MemberChanges, replica.EtcdHeaders, replica.Settings.ClusterName, replica.Settings.Tls),
         describe: null));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];

@@ -47,11 +47,11 @@ internal sealed class UpkeepFeature : ServedFeature
         var settings = replica.Settings;
         var status = new EtcdStatus(
             replica.Status, () => DataDirectory.JournalBytes(settings), replica.View, replica.Group, replica.Capacity, replica.Alarms,
-            replica.Headers);
+            replica.EtcdHeaders);
         var backups = new BackupStream(replica, replica.SideData, replica.Gate, replica.Group, replica.WhenServing, settings.Journal);
         var transfer = new RemoteTransfer(replica.PeerCalls, settings.Requests.Timeout);
-        var leader = new LeaderMove(replica.Status, replica.Group, transfer, replica.Headers);
-        return new(replica, replica.Headers, replica.Alarms, status, backups, leader);
+        var leader = new LeaderMove(replica.Status, replica.Group, transfer, replica.EtcdHeaders);
+        return new(replica, replica.EtcdHeaders, replica.Alarms, status, backups, leader);
     }
 }
 

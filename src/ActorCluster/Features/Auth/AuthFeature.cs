@@ -19,5 +19,5 @@ internal sealed class AuthFeature : ServedFeature
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
     private static AuthService ServiceOf(Replica replica) =>
-        new(replica, replica.View.Auth, replica.Gate, replica.Headers, replica.Settings.Tls, replica.Services.Get<IRevocations>());
+        new(replica, replica.View.Auth, replica.Gate, replica.EtcdHeaders, replica.Settings.Tls, replica.Services.Get<IRevocations>());
 }

@@ -47,7 +47,7 @@ internal sealed class KeysFeature : ServedFeature
     private static KvService KvOf(Replica replica)
     {
         var answerLimit = new AnswerLimit(replica.Settings.Memory.JsonBytes);
-        return new(replica, replica.Headers, replica.View, replica.Capacity.KeyRoom, replica.Settings.Requests, answerLimit);
+        return new(replica, replica.EtcdHeaders, replica.View, replica.Capacity.KeyRoom, replica.Settings.Requests, answerLimit);
     }
 
     private static WatchService WatchesOf(Replica replica)
@@ -57,17 +57,17 @@ internal sealed class KeysFeature : ServedFeature
         return new(replica, replica.WhenServing, replica.Gate, OpenStream);
 
         WatchStream OpenStream(BatchedWriter writer) =>
-            new(replica, view.KeyFeed, view.Heap, view.HeapBudget, replica.Headers, settings, writer);
+            new(replica, view.KeyFeed, view.Heap, view.HeapBudget, replica.EtcdHeaders, settings, writer);
     }
 
-    private static LeaseService LeasesOf(Replica replica) => new(replica, replica.Leases, replica.Headers, replica.Gate);
+    private static LeaseService LeasesOf(Replica replica) => new(replica, replica.Leases, replica.EtcdHeaders, replica.Gate);
 
-    private static LockService LocksOf(Replica replica) => new(replica, ContendersOf(replica), replica.Headers);
+    private static LockService LocksOf(Replica replica) => new(replica, ContendersOf(replica), replica.EtcdHeaders);
 
-    private static ElectionService ElectionsOf(Replica replica) => new(replica, ContendersOf(replica), replica.Headers);
+    private static ElectionService ElectionsOf(Replica replica) => new(replica, ContendersOf(replica), replica.EtcdHeaders);
 
     private static Contenders ContendersOf(Replica replica) =>
-        new(replica, replica.View.KeyFeed, replica.Leases, replica.Headers, replica.System.Log);
+        new(replica, replica.View.KeyFeed, replica.Leases, replica.EtcdHeaders, replica.System.Log);
 }
 
 internal static class KeyServices
