@@ -19,14 +19,14 @@ public static class DamagedSegment
 
     private static IEnumerable<(string Path, int Position)> PlacesOf(string folder, string text) =>
         from path in Directory.GetFiles(folder).Order(StringComparer.Ordinal)
-        let position = File.ReadAllBytes(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text))
+        let position = LiveFile.ReadAllBytes(path).AsSpan().IndexOf(Encoding.UTF8.GetBytes(text))
         where position >= 0
         select (path, position);
 
     private static void Change(string folder, string text, Action<FileStream> change)
     {
         var (path, position) = Assert.Single(PlacesOf(folder, text).Take(1));
-        using var file = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
+        using var file = LiveFile.Open(path);
         file.Position = position;
         change(file);
     }

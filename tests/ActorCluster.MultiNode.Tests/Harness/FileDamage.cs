@@ -18,7 +18,7 @@ internal static class FileDamages
             return;
         }
 
-        using var file = File.Open(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite | FileShare.Delete);
+        using var file = LiveFile.Open(path);
         var at = file.Position = position ?? file.Length / 2;
         var octet = file.ReadByte();
         file.Position = at;

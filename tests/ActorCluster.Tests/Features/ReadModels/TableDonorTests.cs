@@ -20,9 +20,9 @@ public sealed class TableDonorTests
         using var donor = new TableDonor(bench.File, TimeProvider.System);
         Assert.NotEmpty(donor.Read(new(1, Guid.NewGuid(), 0)));
 
-        var bytes = File.ReadAllBytes(bench.File);
+        var bytes = LiveFile.ReadAllBytes(bench.File);
         bytes[bytes.AsSpan().IndexOf("order-1"u8)] ^= 1;
-        File.WriteAllBytes(bench.File, bytes);
+        LiveFile.WriteAllBytes(bench.File, bytes);
 
         Assert.Contains("damaged", Assert.Throws<IOException>(() => donor.Read(new(1, Guid.NewGuid(), 0))).Message);
     }
