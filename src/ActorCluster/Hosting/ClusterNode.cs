@@ -67,6 +67,9 @@ public sealed partial class ClusterNode : IReplica
     /// <summary>One for each running replica, and for the default one even after it has stopped.</summary>
     internal IEnumerable<SpaceProbe> Probes => Replica.Node.Replicas.Union([Replica]).Select(ProbeOf);
 
+    /// <summary>Unlike this facade, it ignores the caller's <see cref="Client.SpaceScope"/>.</summary>
+    internal IReplica DefaultSpace => Replica;
+
     internal ServedReplica Served => Replica.Served;
 
     internal NodeCheckup Checkup => Replica.Node.Checkup;

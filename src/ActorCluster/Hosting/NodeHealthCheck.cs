@@ -7,7 +7,7 @@ namespace ActorCluster.Hosting;
 internal sealed class NodeHealthCheck(ClusterNode node) : IHealthCheck
 {
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
-        await HealthApi.ProblemAsync(node, cancellationToken) is { } problem
+        await HealthApi.ProblemAsync(node.DefaultSpace, cancellationToken) is { } problem
             ? new HealthCheckResult(context.Registration.FailureStatus, problem)
             : HealthCheckResult.Healthy();
 }
