@@ -2,9 +2,10 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Machine.Wire;
 using Akka.Event;
 
-namespace ActorCluster.Compatibility;
+namespace ActorCluster;
 
 /// <summary>Logs the failures that the node's older interfaces return as values, because a bare <c>await</c> drops them.</summary>
+/// <remarks>Its full name is a documented log category.</remarks>
 internal sealed class RefusalLog(ILoggingAdapter log)
 {
     public static RefusalLog None { get; } = new(NoLogger.Instance);

@@ -12,7 +12,8 @@ public sealed class RefusalLogTests
     public async Task A_returned_refusal_is_logged_once_and_a_thrown_one_is_not()
     {
         var log = new RecordedLog();
-        await using var host = await ActorClusterTestHost.StartAsync(services => services.AddSingleton<ILoggerProvider>(log));
+        await using var host = await ActorClusterTestHost.StartAsync(services => services.AddLogging(logging =>
+            logging.AddProvider(log).AddFilter<RecordedLog>((category, _) => category == "ActorCluster.RefusalLog")));
         var (node, cluster) = (host.Services.GetRequiredService<ClusterNode>(), host.Cluster);
         await RefusedAsync(cluster.Topics.PublishAsync("a b", new ActorCluster.Client.NewEvent("", "", "1")));
         await RefusedAsync(cluster.Sagas.CancelAsync("unknown"));
