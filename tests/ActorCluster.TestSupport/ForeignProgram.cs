@@ -35,11 +35,11 @@ public static class ForeignProgram
     /// <summary>Why a program cannot be used here; null where it can.</summary>
     public static string? WhyUnusable(string program) => Reasons.GetOrAdd(program, name => name switch
     {
-        "cc" => WhyMissing(name, "gcc") ?? WhyMissing("/usr/include/errno.h", "libc6-dev"),
         "git" => WhyMissing(name, "git"),
         "unix" => OperatingSystem.IsWindows() ? "this test needs Linux or macOS" : null,
         _ when !OperatingSystem.IsLinux() => "this test needs Linux",
         "linux" => null,
+        "cc" => WhyMissing(name, "gcc") ?? WhyMissing("/usr/include/errno.h", "libc6-dev"),
         "chromium" => WhyMissing(name, "chromium"),
         "etcd" => WhyMissing(name, "etcd-server"),
         "etcd3" or "kafkajs" => WhyModuleIsMissing(name),
