@@ -41,14 +41,14 @@ internal static class ComputedMembers
 
         void Check(JsonPropertyInfo property, object owner, object? value)
         {
-            if (MemberSetters.Gives(property, owner, value))
+            if (StillGives(property, owner, value))
             {
                 return;
             }
 
             // A member such as IsOverdue changes by itself. That is no loss if it shows none of the fields.
-            var numbers = unrestored.FindAll(NumberFields.Includes);
-            if (NumberFields.Affect(property.Get!, numbers, owner) || unrestored.Except(numbers).Any(one => MayShow(one, property, owner)))
+            var scalars = unrestored.FindAll(ScalarFields.Includes);
+            if (ScalarFields.Affect(property.Get!, scalars, owner) || unrestored.Except(scalars).Any(one => MayShow(one, property, owner)))
             {
                 throw MemberSetters.NotRestorable(property);
             }
@@ -58,10 +58,24 @@ internal static class ComputedMembers
         bool MayShow(FieldInfo field, JsonPropertyInfo property, object owner) => field.GetValue(owner) switch
         {
             IEnumerable items and not string => GetterResults.Shows(property.Get!, field, owner, items),
+            { } part and not (string or ValueType) when field.IsInitOnly => GetterResults.Shows(property.Get!, field, owner, part),
             _ => GetterResults.Fills(property.Get!, field, owner)
                 || !(computed.Exists(other => GetterResults.Fills(other.Get!, field, owner))
                     || TypeFields.IgnoredGettersBeside(field).Any(other => GetterResults.Fills(other.GetValue, field, owner))),
         };
+    }
+
+    private static bool StillGives(JsonPropertyInfo property, object owner, object? value)
+    {
+        try
+        {
+            return MemberSetters.Gives(property, owner, value);
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            // The getter may need a member that older JSON lacks. That fails the read only if it shows a private field.
+            return false;
+        }
     }
 
     private static PropertyInfo? HandWritten(JsonPropertyInfo property) =>

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client.Values.Serialization;
@@ -37,6 +38,25 @@ public sealed class HandWrittenMemberTests
     [Fact]
     public void A_getter_that_shows_private_data_through_a_method_fails_the_read() =>
         Assert.Contains("Counter.Total", Assert.Throws<NotSupportedException>(() => s_values.Read<Counter>("""{"total":5}""")).Message);
+
+    [Theory]
+    [InlineData("""{"balance":5}""")]
+    [InlineData("""{"interest":5}""")]
+    [InlineData("""{"isRefunded":true}""")]
+    public void A_getter_that_subtracts_or_compares_private_numbers_fails_the_read(string json) =>
+        Assert.Throws<NotSupportedException>(() => s_values.Read<Wallet>(json));
+
+    [Theory]
+    [InlineData("""{"year":2020}""")]
+    [InlineData("""{"note":"a"}""")]
+    public void A_getter_that_shows_a_private_date_or_helper_fails_the_read(string json) =>
+        Assert.Throws<NotSupportedException>(() => s_values.Read<Account>(json));
+
+    [Theory]
+    [InlineData("""{"days":3,"isOverdue":true}""")]
+    [InlineData("""{"days":3,"daysPerPart":1}""")]
+    public void A_getter_may_change_or_throw_beside_private_dates_and_helpers(string json) =>
+        Assert.Equal(3, s_values.Read<Account>(json)!.Days);
 
     [Fact]
     public void A_record_that_changes_an_argument_is_refused_at_any_depth()
@@ -117,6 +137,41 @@ public sealed class HandWrittenMemberTests
         public string Summary => _text ??= $"{Days} days";
 
         public void Touch() => _isDirty |= _log.Count > _rate * _touches++;
+    }
+
+    private sealed class Account
+    {
+        private readonly StringBuilder _text = new();
+        private DateTime? _openedAt;
+
+        public int Days { get; set; }
+
+        public int Parts { get; set; }
+
+        public bool IsOverdue => Days > 30;
+
+        public int DaysPerPart => Days / Parts;
+
+        public int? Year => _openedAt?.Year;
+
+        public string Note => _text.ToString();
+
+        public void Open() => _openedAt = DateTime.UnixEpoch;
+    }
+
+    private sealed class Wallet
+    {
+        private int _paid;
+        private int _spent;
+        private int _rate;
+
+        public int Balance => _paid - _spent;
+
+        public int Interest => _rate * (_paid - _spent);
+
+        public bool IsRefunded => _spent < 0;
+
+        public void Fill() => _paid = _spent = _rate = 1;
     }
 
     private sealed class Counter
