@@ -42,7 +42,8 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
         }
 
         var progress = new ProjectionProgress(models, settings.Requests.Timeout, replica.Time);
-        var parts = new ReadModelParts(replica, StoreOf(settings, models), progress)
+        var store = replica.Services.Add(StoreOf(settings, models));
+        var parts = new ReadModelParts(replica, store, progress)
         {
             WatchKeys = replica.View.KeyFeed.WakeOnce,
             JsonOfSaga = SagaJson.Of,

@@ -213,7 +213,7 @@ public sealed class SnapshotActorSpec : FolderTestKit
         }
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public void A_flush_that_the_system_refuses_is_a_failure()
     {
         using var noFile = new Microsoft.Win32.SafeHandles.SafeFileHandle(int.MaxValue, ownsHandle: false);

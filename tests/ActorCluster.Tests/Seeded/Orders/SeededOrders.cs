@@ -77,6 +77,7 @@ internal sealed class SeededOrders : IDisposable
             node.Sagas = [SagaOf(node)];
             node.Folder = () => _readModels.Folder(node);
             node.Started = () => _consumers.Begin(node);
+            node.Started += () => _readModels.CloseAtEnd(node);
             node.Crashed = () => Crashed(node);
         }
     }

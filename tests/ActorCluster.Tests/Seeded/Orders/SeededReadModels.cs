@@ -31,6 +31,7 @@ internal sealed class SeededReadModels(SeededCluster cluster, SeededTopic topic)
         Path.Combine(Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath(), $"actorcluster-seeded-{Guid.NewGuid():n}"));
 
     private readonly Dictionary<SeededNode, List<string>> _kept = [];
+    private readonly List<IModelStore> _stores = [];
 
     /// <summary>Starts of a process with an older database than its node's last one, or with none.</summary>
     public int Lost { get; private set; }
@@ -59,6 +60,9 @@ internal sealed class SeededReadModels(SeededCluster cluster, SeededTopic topic)
 
         return folder;
     }
+
+    /// <summary>A simulated process ends without closing its database, and Windows deletes no open file.</summary>
+    public void CloseAtEnd(SeededNode node) => _stores.Add(node.Running!.Replica.Services.Get<IModelStore>());
 
     /// <summary>A node's process has ended: what it has written stays.</summary>
     public void Keep(SeededNode node)
@@ -124,7 +128,11 @@ internal sealed class SeededReadModels(SeededCluster cluster, SeededTopic topic)
             $"the read model of {node.Name} at {at} has [{string.Join("; ", rows.Except(expected))}], but the events make [{string.Join("; ", expected.Except(rows))}] of it");
     }
 
-    public void Dispose() => _root.Delete(recursive: true);
+    public void Dispose()
+    {
+        _stores.ForEach(store => store.Dispose());
+        _root.Delete(recursive: true);
+    }
 
     private void Heal(SeededNode node, int life)
     {
