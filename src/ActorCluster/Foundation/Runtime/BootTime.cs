@@ -6,34 +6,37 @@ namespace ActorCluster.Runtime;
 /// The machine's clocks, with timestamps that go on while it sleeps. Those of .NET do that only on Windows, so elsewhere a night's sleep
 /// would look like a wall clock that was set ahead.
 /// </summary>
-internal sealed class BootTime : TimeProvider
+internal sealed unsafe class BootTime : TimeProvider
 {
     private const int LinuxBootTime = 7;
     private const int MacMonotonic = 6;
 
     private static readonly int ClockId = OperatingSystem.IsLinux() ? LinuxBootTime : MacMonotonic;
 
+    // A DllImport would bypass a preloaded library such as libfaketime, from which .NET gets the time of day.
+    private static readonly delegate* unmanaged<int, TimeSpec*, int> ClockGetTime =
+        NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "clock_gettime", out var address)
+            ? (delegate* unmanaged<int, TimeSpec*, int>)address
+            : null;
+
     private BootTime()
     {
     }
 
     public static TimeProvider OfMachine { get; } =
-        (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) && ReadClock(ClockId, out _) == 0 ? new BootTime() : System;
+        (OperatingSystem.IsLinux() || OperatingSystem.IsMacOS()) && Read() is not null ? new BootTime() : System;
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
-    public override long GetTimestamp()
+    public override long GetTimestamp() => Read() ?? throw new InvalidOperationException("the system's clock can no longer be read");
+
+    private static long? Read()
     {
-        if (ReadClock(ClockId, out var now) != 0)
-        {
-            throw new InvalidOperationException("the system's clock can no longer be read");
-        }
-
-        return (now.Seconds * TimeSpan.TicksPerSecond) + (now.Nanoseconds / TimeSpan.NanosecondsPerTick);
+        TimeSpec now = default;
+        return ClockGetTime is not null && ClockGetTime(ClockId, &now) == 0
+            ? (now.Seconds * TimeSpan.TicksPerSecond) + (now.Nanoseconds / TimeSpan.NanosecondsPerTick)
+            : null;
     }
-
-    [DllImport("libc", EntryPoint = "clock_gettime")]
-    private static extern int ReadClock(int clockId, out TimeSpec now);
 
     private readonly record struct TimeSpec(nint Seconds, nint Nanoseconds);
 }
