@@ -1,4 +1,5 @@
 using System.Globalization;
+using ActorCluster.Admission;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
@@ -22,6 +23,8 @@ internal sealed class Erasure(
     ISnapshotFolder folder,
     string dataFolder,
     string nodeFolder,
+    DiskReserve disk,
+    TimeProvider time,
     ILoggingAdapter logger)
 {
     private const string RecordName = "erased";
@@ -46,7 +49,7 @@ internal sealed class Erasure(
     /// <exception cref="IOException">The files cannot be rewritten or deleted now. A later call tries again.</exception>
     public async Task RunOnceAsync()
     {
-        if (Environment.TickCount64 < _nextStepMs)
+        if (time.NowMs < _nextStepMs)
         {
             return;
         }
@@ -56,11 +59,11 @@ internal sealed class Erasure(
             // The work begins at the next call. By then a follower that is only a moment behind no longer needs the log before it.
             var last = await LastIndexAsync();
             var isDue = last > 0 && last != (_finished ??= ReadRecord());
-            _round = isDue ? new Round(last, view.Machine.Applied.Index) : null;
+            _round = isDue ? new Round(last, view.Machine.Applied.Index) { BeganMs = time.NowMs } : null;
             return;
         }
 
-        var isLate = Environment.TickCount64 - round.BeganMs >= WarnAfterMs;
+        var isLate = time.NowMs - round.BeganMs >= WarnAfterMs;
         if (isLate)
         {
             Problem ??= "the work has taken more than a minute";
@@ -145,7 +148,7 @@ internal sealed class Erasure(
         await File.WriteAllTextAsync(RecordPath, round.Index.ToString(CultureInfo.InvariantCulture));
         _finished = round.Index;
         _round = null;
-        _nextStepMs = Environment.TickCount64 + BetweenRoundsMs;
+        _nextStepMs = time.NowMs + BetweenRoundsMs;
         Problem = null;
         if (PutAsideData.OfSpace(nodeFolder, view.SpaceName) is [_, ..] copies)
         {
@@ -239,8 +242,7 @@ internal sealed class Erasure(
         do
         {
             var before = left?.Count;
-            var freeBytes = DiskSpace.Of(dataFolder)?.FreeBytes ?? long.MaxValue;
-            if (!await maintenance.SnapshotAsync(rewriteBytes: freeBytes / 4))
+            if (!await maintenance.SnapshotAsync(rewriteBytes: disk.FreeBytes / 4))
             {
                 return false;
             }
@@ -269,7 +271,7 @@ internal sealed class Erasure(
     {
         public long SeenUnixSeconds { get; } = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
-        public long BeganMs { get; } = Environment.TickCount64;
+        public required long BeganMs { get; init; }
 
         public RocksDatabase? CompactedStore { get; set; }
 

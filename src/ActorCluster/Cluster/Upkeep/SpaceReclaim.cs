@@ -17,8 +17,8 @@ internal sealed class SpaceReclaim(
     Task whenServing,
     LogMaintenance maintenance,
     DiskReserve disk,
-    string dataFolder,
     string snapshotsFolder,
+    TimeProvider time,
     ILoggingAdapter logger)
 {
     private const long MinBytes = 4 << 20;
@@ -33,8 +33,6 @@ internal sealed class SpaceReclaim(
     private long _compactsFromMs;
     private long _stuckBytes;
     private long _applied;
-
-    private long FreeBytes => DiskSpace.Of(dataFolder)?.FreeBytes ?? long.MaxValue;
 
     /// <summary>Whether a later run will free space. It may be asked during a run.</summary>
     public async Task<bool> IsDueAsync()
@@ -67,7 +65,7 @@ internal sealed class SpaceReclaim(
         _stuckBytes = Math.Min(_stuckBytes, unused);
         while (IsWorth(unused - _stuckBytes, used))
         {
-            var room = FreeBytes / 4;
+            var room = disk.FreeBytes / 4;
             if (!await maintenance.SnapshotAsync(room) || !await maintenance.SnapshotAsync(room, dropsTail: isIdle))
             {
                 return;
@@ -84,7 +82,7 @@ internal sealed class SpaceReclaim(
     private void Compact(RocksStore store, long keyBytes)
     {
         _compactedDeletions = Math.Min(_compactedDeletions, store.Deletions);
-        if (Environment.TickCount64 < _compactsFromMs)
+        if (time.NowMs < _compactsFromMs)
         {
             return;
         }
@@ -98,11 +96,11 @@ internal sealed class SpaceReclaim(
         {
             // Replacing the snapshots may still free space.
             logger.Warning("The space of deleted rows is freed later: {0}", cause.Message);
-            _compactsFromMs = Environment.TickCount64 + AfterFailureMs;
+            _compactsFromMs = time.NowMs + AfterFailureMs;
         }
 
         var pauseMs = CompactionShare * (long)Stopwatch.GetElapsedTime(began).TotalMilliseconds;
-        _compactsFromMs = Math.Max(_compactsFromMs, Environment.TickCount64 + pauseMs);
+        _compactsFromMs = Math.Max(_compactsFromMs, time.NowMs + pauseMs);
     }
 
     private void CompactFamilies(RocksStore store, long keyBytes)
@@ -127,7 +125,7 @@ internal sealed class SpaceReclaim(
     private bool HasDeadValues(RocksDatabase database, long keyBytes) =>
         database.ContentOf(RocksDatabase.Values).RowBytes - keyBytes >= Math.Max(MinBytes, keyBytes / 10) && HasRoomForValues(keyBytes);
 
-    private bool HasRoomForValues(long keyBytes) => Math.Min(keyBytes, disk.StoreBytes) < FreeBytes;
+    private bool HasRoomForValues(long keyBytes) => Math.Min(keyBytes, disk.StoreBytes) < disk.FreeBytes;
 
     /// <summary>The latest deletions are not in the files yet.</summary>
     private bool HasDeadRows(RocksStore store)
@@ -135,7 +133,7 @@ internal sealed class SpaceReclaim(
         var database = store.Database;
         var bytes = database.Property(RocksDatabase.Others, RocksDatabase.FileBytes);
         var enough = bytes < AlwaysWorthBytes ? 0 : database.Property(RocksDatabase.Others, "rocksdb.estimate-num-keys") / 10;
-        return bytes >= MinBytes && bytes < FreeBytes
+        return bytes >= MinBytes && bytes < disk.FreeBytes
             && Math.Max(store.Deletions - _compactedDeletions, database.ContentOf(RocksDatabase.Others).Deletions) > enough;
     }
 

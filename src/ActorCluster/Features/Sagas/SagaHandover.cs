@@ -13,7 +13,7 @@ namespace ActorCluster.Sagas;
 /// so leadership cannot go back and forth.
 /// </summary>
 internal sealed class SagaHandover(
-    SagaService sagas, NodeView view, ReplicaGroup group, IPeerCalls peers, MemberControl control, ILoggingAdapter log)
+    SagaService sagas, NodeView view, ReplicaGroup group, IPeerCalls peers, MemberControl control, TimeProvider time, ILoggingAdapter log)
 {
     /// <summary>Commands wait during a transfer, so one that fails or does not last is seldom repeated.</summary>
     private const long PauseAfterTransferMs = 60_000;
@@ -34,11 +34,11 @@ internal sealed class SagaHandover(
 
     public async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
-        if (Environment.TickCount64 >= _nextTransferMs && await FindSuccessorAsync(_applied) is { } successor)
+        if (time.NowMs >= _nextTransferMs && await FindSuccessorAsync(_applied) is { } successor)
         {
             cancellation.ThrowIfCancellationRequested();
             log.Info("Handing leadership to {0}, which has the definitions of sagas that this node cannot run", successor);
-            _nextTransferMs = Environment.TickCount64 + PauseAfterTransferMs;
+            _nextTransferMs = time.NowMs + PauseAfterTransferMs;
             await control.TransferLeadershipAsync(successor);
         }
 

@@ -117,7 +117,7 @@ internal sealed class SagasFeature : ServedFeature
     }
 
     private static SagaHandover HandoverOf(Replica replica) =>
-        new(replica.SagaService, replica.View, replica.Group, replica.PeerCalls, replica.Control, replica.Scope.Log);
+        new(replica.SagaService, replica.View, replica.Group, replica.PeerCalls, replica.Control, replica.UpkeepTime, replica.Scope.Log);
 }
 
 internal static class SagaFeatureServices

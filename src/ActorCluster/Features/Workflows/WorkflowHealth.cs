@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 
@@ -11,7 +10,8 @@ namespace ActorCluster.Workflows;
 /// <param name="service">The node's workflows.</param>
 /// <param name="appliedIndex">The last entry in this node's state.</param>
 /// <param name="showsNames">Whether warnings, which need no login, may have the names of workflows and activities.</param>
-internal sealed class WorkflowHealth(WorkflowService service, Func<long> appliedIndex, Func<bool> showsNames)
+/// <param name="time">Paces the scan.</param>
+internal sealed class WorkflowHealth(WorkflowService service, Func<long> appliedIndex, Func<bool> showsNames, TimeProvider time)
 {
     /// <summary>The pause after a page is this many times as long as its read, so that the scan takes 2% of a core.</summary>
     private const int PausePerRead = 50;
@@ -58,7 +58,7 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
             _agesIndex = index;
         }
 
-        if ((_scan.Next is not null || index != _scan.Index) && Environment.TickCount64 >= _scanDueMs)
+        if ((_scan.Next is not null || index != _scan.Index) && time.NowMs >= _scanDueMs)
         {
             await ScanAsync(_scan.Next is null ? new(index, Next: null, Found: 0) : _scan);
         }
@@ -114,10 +114,10 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
 
     private async Task ScanAsync(Scan scan)
     {
-        var began = Stopwatch.GetTimestamp();
+        var began = time.GetTimestamp();
         var page = await service.AskAsync<WorkflowPage>(FirstPage with { After = scan.Next }, Consistency.Local, CancellationToken.None);
-        var pauseMs = Math.Min(PausePerRead * Stopwatch.GetElapsedTime(began).TotalMilliseconds, LongestPause.TotalMilliseconds);
-        _scanDueMs = Environment.TickCount64 + (long)pauseMs;
+        var pauseMs = Math.Min(PausePerRead * time.GetElapsedTime(began).TotalMilliseconds, LongestPause.TotalMilliseconds);
+        _scanDueMs = time.NowMs + (long)pauseMs;
         _scan = scan with { Next = page.Next, Found = scan.Found + page.Workflows.Count };
         _retrying = page.Next is null ? _scan.Found : Math.Max(_retrying, _scan.Found);
     }

@@ -20,8 +20,8 @@ internal sealed class WorkflowsFeature : ServedFeature
         var settings = replica.Settings;
         var workflows = replica.Services.Add(
             new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers));
-        var health = replica.Services.Add(
-            new WorkflowHealth(workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses));
+        var health = replica.Services.Add(new WorkflowHealth(
+            workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));
         replica.Scope.OnStop(workflows.Changes.Close);
         new WorkflowUpkeep(workflows, replica.Time).Start(replica.Background);
         replica.Background.Add(

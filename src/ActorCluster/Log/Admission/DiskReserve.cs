@@ -33,6 +33,9 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
 
     public DiskLevel Own => _own;
 
+    /// <summary>Measures the free space now; the largest number if it is unknown.</summary>
+    public long FreeBytes => measure()?.FreeBytes ?? long.MaxValue;
+
     public bool IsAnyPeerLow => _peers.Keys.Any(member => LevelOf(member) != DiskLevel.Roomy);
 
     /// <summary>The size of the store. Its compactions write new files before they delete the old ones.</summary>

@@ -6,19 +6,19 @@ using Akka.Actor;
 namespace ActorCluster.Replicas;
 
 /// <summary>Changes the leader and the members of one log. Thread-safe.</summary>
-internal sealed class MemberControl(LogActors actors, NodeView view, InFlightRequests requests, Task whenStopped)
+internal sealed class MemberControl(LogActors actors, NodeView view, InFlightRequests requests, Task whenStopped, TimeProvider time)
 {
     private const int StaysAsideMs = 60_000;
 
     private long _asideUntilMs;
 
     /// <summary>Whether this replica has just stepped aside. It is then about to stop, or cannot keep up, and should not lead.</summary>
-    public bool IsAside => Environment.TickCount64 < Volatile.Read(ref _asideUntilMs);
+    public bool IsAside => time.NowMs < Volatile.Read(ref _asideUntilMs);
 
     /// <summary>Transfers leadership if this replica is the leader and there is another voter.</summary>
     public async Task StepAsideAsync()
     {
-        Volatile.Write(ref _asideUntilMs, Environment.TickCount64 + StaysAsideMs);
+        Volatile.Write(ref _asideUntilMs, time.NowMs + StaysAsideMs);
         var member = view.Member;
         if (member.Leader == view.Name && member.Configuration.Voters.Count > 1)
         {

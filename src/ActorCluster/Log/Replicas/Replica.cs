@@ -50,7 +50,7 @@ internal sealed class Replica : IClientCommands
         PeerCalls = new PeerCalls(Group, Peers, Scope);
         Log = new ReplicatedLog(this);
         Users = ofDefault?.Users ?? new NodeUsers(Log, View, WhenServing);
-        Control = new MemberControl(Log.Actors, View, Log.Requests, Scope.WhenStopped);
+        Control = new MemberControl(Log.Actors, View, Log.Requests, Scope.WhenStopped, UpkeepTime);
         Maintenance = new LogMaintenance(Log.Actors, View, Log.Requests, Scope, UpkeepTime, Settings.Requests.Timeout);
         Metrics = new NodeMetrics(Name, ofDefault?.Metrics, DefineMetrics);
         Scope.OnStop(Metrics.Dispose);
