@@ -108,9 +108,10 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
 
     private static GrpcMethod MethodOf(HttpContext context, GrpcRoute route, RequestTarget target)
     {
-        var bind = route.Direct ?? throw new GrpcException(GrpcStatusCode.Unimplemented, $"{context.Request.Path.Value} is not served");
+        var method = target.Served.HandlerOf(route)
+            ?? throw new GrpcException(GrpcStatusCode.Unimplemented, $"{context.Request.Path.Value} is not served");
         return context.Response.SupportsTrailers()
-            ? target.Served.Get(bind)
+            ? method
             : throw new GrpcException(GrpcStatusCode.Unimplemented, "gRPC needs HTTP/2 all the way: in nginx, use grpc_pass");
     }
 

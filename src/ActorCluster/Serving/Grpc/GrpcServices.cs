@@ -24,7 +24,7 @@ internal sealed class GrpcServices(IServiceProvider services)
     {
         context.Features.Set(method);
         context.Features.Set(target);
-        context.RequestServices = new WithInstance(target.Served.Get(method.Service!.Create), services);
+        context.RequestServices = new WithInstance(target.Served.InstanceOf(method.Service!), services);
         return (_handlers.TryGetValue(method.Path, out var handler) ? handler : Bind(method))(context);
     }
 

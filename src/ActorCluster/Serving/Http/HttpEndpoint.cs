@@ -100,7 +100,7 @@ internal static class HttpEndpoint
                 QueryParameters.AllowOnly(context, [.. about.Query.Select(parameter => parameter.Name)]);
             }
 
-            await target.Served.Get(route.Bind)(context);
+            await target.Served.HandlerOf(route)(context);
         }
         catch (CommandFailedException failed)
         {

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using ActorCluster.Access;
+using ActorCluster.Grpc;
 using Akka.Event;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Routing;
 
@@ -59,6 +61,13 @@ internal sealed class ServedReplica
     /// <summary>Returns the one instance that <paramref name="create"/> makes for this replica.</summary>
     public T Get<T>(Func<Replica, T> create) where T : class =>
         (T)_made.GetOrAdd(create, static (create, build) => build((Func<Replica, object>)create), _build);
+
+    public RequestDelegate HandlerOf(HttpRoute route) => Get(route.Bind);
+
+    /// <summary>Null unless the method is a direct one.</summary>
+    public GrpcMethod? HandlerOf(GrpcRoute method) => method.Direct is { } bind ? Get(bind) : null;
+
+    public object InstanceOf(GrpcService service) => Get(service.Create);
 
     private async Task EndRequestsAsync()
     {
