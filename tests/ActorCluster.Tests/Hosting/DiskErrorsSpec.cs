@@ -126,7 +126,7 @@ public sealed class DiskErrorsSpec : IDisposable
         Assert.True(File.Exists($"{Database}.undeclared"));
     }
 
-    [Fact]
+    [FactNeeding("unix")]
     public async Task A_query_that_cannot_open_the_file_does_not_advise_to_delete_it()
     {
         using var bench = new ModelBench(null);

@@ -86,7 +86,7 @@ public sealed class SqliteJournalSpec : FolderTestKit
     {
         var failure = Assert.Throws<InvalidOperationException>(() => Driver("akka.persistence.journal.no-folder").Shown());
 
-        Assert.Contains("/no/such/folder/journal.db", Assert.IsType<SqliteException>(failure.InnerException).Message);
+        Assert.Contains(Path.GetFullPath("/no/such/folder/journal.db"), Assert.IsType<SqliteException>(failure.InnerException).Message);
     }
 
     /// <summary>It ends with its connection, which an error must not close.</summary>
