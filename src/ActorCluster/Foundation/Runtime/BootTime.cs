@@ -14,10 +14,12 @@ internal sealed unsafe class BootTime : TimeProvider
     private static readonly int ClockId = OperatingSystem.IsLinux() ? LinuxBootTime : MacMonotonic;
 
     // A DllImport would bypass a preloaded library such as libfaketime, from which .NET gets the time of day.
+#pragma warning disable RS0030 // This calls a public function of libc. Nothing is patched.
     private static readonly delegate* unmanaged<int, TimeSpec*, int> ClockGetTime =
         NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "clock_gettime", out var address)
             ? (delegate* unmanaged<int, TimeSpec*, int>)address
             : null;
+#pragma warning restore RS0030
 
     private BootTime()
     {
