@@ -27,11 +27,14 @@ internal static class LogFormat
     /// <summary>Release 0.7: workflows and consumer groups stay right while an application's code changes.</summary>
     public const int SafeDeployments = 7;
 
+    /// <summary>Release 0.8: adds archives, paused spaces and flow control for workflows.</summary>
+    public const int Archives = 8;
+
     /// <summary>Every running member must know this format. It is the latest one of the release before this.</summary>
     public const int Minimum = SafeDeployments;
 
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
-    public const int Known = SafeDeployments;
+    public const int Known = Archives;
 
     /// <summary>The formats on which an entry can record an agreement.</summary>
     public static IEnumerable<int> Recorded => Enumerable.Range(CheckedOutcomes, Known - CheckedOutcomes + 1);
@@ -39,6 +42,7 @@ internal static class LogFormat
     /// <summary>The first format that has a kind.</summary>
     public static int ThatAdded(int kind) => kind switch
     {
+        >= LogKind.AgreeOnArchives => Archives,
         >= LogKind.AgreeOnSafeDeployments => SafeDeployments,
         >= LogKind.AgreeOnCheckedOutcomes => CheckedOutcomes,
         LogKind.Receive => StandIns,
@@ -60,6 +64,7 @@ internal static class LogFormat
     {
         CheckedOutcomes => LogKind.AgreeOnCheckedOutcomes,
         SafeDeployments => LogKind.AgreeOnSafeDeployments,
+        Archives => LogKind.AgreeOnArchives,
         _ => throw new ArgumentOutOfRangeException(nameof(format), format, "no entry records this format"),
     };
 }

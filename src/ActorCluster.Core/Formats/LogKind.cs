@@ -62,4 +62,7 @@ internal static class LogKind
     public const int KafkaOffsets = 1770;
     public const int KafkaTransaction = 1771;
     public const int RefoundSpace = 1790;
+
+    // Format 8
+    public const int AgreeOnArchives = 1800;
 }

@@ -204,6 +204,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, WireOperations.Of(LogKind.Format6Workflow, WorkflowCoding.Encode(new DisconnectWorker(1, 0)).Span)),
         new(Nothing, As(LogKind.AgreeOnCheckedOutcomes, new ActorCluster.Events.Wire.Nothing())),
         new(Nothing, As(LogKind.AgreeOnSafeDeployments, new ActorCluster.Events.Wire.Nothing())),
+        new(Nothing, As(LogKind.AgreeOnArchives, new ActorCluster.Events.Wire.Nothing())),
     ];
 
     /// <summary>Reads protobuf's JSON with bare names and 'texts'.</summary>

@@ -37,7 +37,7 @@ internal sealed class FormatGate(
     /// The lowest format that the members agree on. A member that has never answered is assumed to know it. If that member does not, it
     /// stops at the agreement's entry.
     /// </summary>
-    public int Minimum { get; init; } = LogFormat.Minimum;
+    private static int Minimum => LogFormat.Minimum;
 
     /// <summary>Whether this node has applied any agreement.</summary>
     public bool HasAgreement => Agreed > 0;
@@ -121,7 +121,7 @@ internal sealed class FormatGate(
         return format;
     }
 
-    private int RequiredBy(ParsedCommand command) => UnagreedLog.MayTake(command) ? 0 : Math.Max(command.Format, Minimum);
+    private static int RequiredBy(ParsedCommand command) => UnagreedLog.MayTake(command) ? 0 : Math.Max(command.Format, Minimum);
 
     private bool IsOpenFor(int format) => format <= Agreed;
 

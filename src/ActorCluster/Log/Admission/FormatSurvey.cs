@@ -32,14 +32,14 @@ internal sealed class FormatSurvey(FormatGate gate, NodeView view, NodeFault fau
         await gate.SurveyAsync().WaitAsync(cancellation);
         if (gate.Unsupported is [_, ..] unsupported)
         {
-            var release = $"0.{gate.Minimum}.0";
+            var release = $"0.{LogFormat.Minimum}.0";
             var problem = $"this release cannot run beside one before {release}, which runs at {string.Join(", ", unsupported)}: "
                 + $"upgrade every node to {release} first, or stop all nodes before you upgrade them";
             fault.Report(problem, null, NodeFailureKind.NotAdmitted);
             return NextRun.WhenWoken;
         }
 
-        if (IsAgreementDue && view.Member.LeaderRules is not null && await gate.CanUseAsync(gate.Minimum, cancellation))
+        if (IsAgreementDue && view.Member.LeaderRules is not null && await gate.CanUseAsync(LogFormat.Minimum, cancellation))
         {
             await gate.CanUseAsync(LogFormat.Known, cancellation);
         }

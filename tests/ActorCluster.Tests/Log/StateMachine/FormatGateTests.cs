@@ -19,8 +19,7 @@ public sealed class FormatGateTests
     private static readonly Operation Append = new() { Publish = new() { ExpectedLastOffset = 0 } };
 
     private readonly List<string> _log = [];
-    private FormatGate _gate;
-    private int _minimum = LogFormat.Minimum;
+    private readonly FormatGate _gate;
     private int? _formatOfPeer = LogFormat.Known;
     private int _agreed;
     private bool _isCutOff;
@@ -75,10 +74,9 @@ public sealed class FormatGateTests
 
     [Theory]
     [InlineData(null, true)]
-    [InlineData(LogFormat.CheckedOutcomes, false)]
+    [InlineData(LogFormat.Minimum, false)]
     public async Task The_last_answer_of_a_member_counts(int? laterAnswer, bool isAgreed)
     {
-        SupportTwoFormats();
         await _gate.SurveyAsync();
         _formatOfPeer = laterAnswer;
         Assert.Equal(isAgreed, await _gate.CanUseAsync(LogFormat.Known, default));
@@ -93,18 +91,18 @@ public sealed class FormatGateTests
     }
 
     [Theory]
-    [InlineData(LogFormat.CheckedOutcomes)]
+    [InlineData(LogFormat.Minimum)]
     [InlineData(null)]
     public async Task A_member_of_the_previous_or_an_unknown_release_blocks_only_the_latest_format(int? format)
     {
-        SupportTwoFormats();
         _formatOfPeer = format;
         Assert.False(await _gate.CanUseAsync(LogFormat.Known, default));
         Assert.Null((await SendAsync(KafkaChange)).Failure);
-        Assert.Equal(LogFormat.CheckedOutcomes, _agreed);
+        Assert.Equal(LogFormat.Minimum, _agreed);
 
         _formatOfPeer = LogFormat.Known;
         await _gate.SurveyAsync();
+        Assert.True(await _gate.CanUseAsync(LogFormat.Known, default));
         await SendAsync(KafkaChange);
         Assert.Equal(["agreement", "command", "agreement", "command"], _log);
     }
@@ -112,11 +110,10 @@ public sealed class FormatGateTests
     [Fact]
     public async Task A_space_follows_the_format_of_the_cluster_also_while_a_member_is_down()
     {
-        SupportTwoFormats();
-        var clusterFormat = LogFormat.CheckedOutcomes;
+        var clusterFormat = LogFormat.Minimum;
         var cluster = GateOf(() => clusterFormat, cluster: null);
         var space = GateOf(() => _agreed, cluster);
-        Assert.True(await space.CanUseAsync(LogFormat.CheckedOutcomes, default));
+        Assert.True(await space.CanUseAsync(LogFormat.Minimum, default));
         Assert.False(await space.CanUseAsync(LogFormat.Known, default));
 
         clusterFormat = LogFormat.Known;
@@ -128,11 +125,10 @@ public sealed class FormatGateTests
     [Fact]
     public async Task A_space_names_the_member_that_holds_the_cluster_back()
     {
-        SupportTwoFormats();
-        _formatOfPeer = LogFormat.CheckedOutcomes;
-        var cluster = GateOf(() => LogFormat.CheckedOutcomes, cluster: null);
+        _formatOfPeer = LogFormat.Minimum;
+        var cluster = GateOf(() => LogFormat.Minimum, cluster: null);
         await cluster.SurveyAsync();
-        var latest = Admitted.Of(CommandBytes.Of(WireOperations.Of(LogKind.AgreeOnSafeDeployments, [])));
+        var latest = Admitted.Of(CommandBytes.Of(WireOperations.Of(LogKind.AgreeOnArchives, [])));
         Assert.Contains("n2: upgrade", (await GateOf(() => _agreed, cluster).AdmitAsync(latest, default))!.Failure.Message);
     }
 
@@ -147,13 +143,6 @@ public sealed class FormatGateTests
         Assert.False(ParsedCommand.TryParse(Admitted.Operations, cutOff, out _, out _));
     }
 
-    /// <summary>As in a release that adds a format.</summary>
-    private void SupportTwoFormats()
-    {
-        _minimum = LogFormat.CheckedOutcomes;
-        _gate = GateOf(() => _agreed, cluster: null);
-    }
-
     private FormatGate GateOf(Func<int> agreed, FormatGate? cluster) => new(
         new FakePeers((member, _) => (member == "n1" ? LogFormat.Known : _formatOfPeer) is { } own ? new Abilities(own, 0) : null, "n2"),
         agreed,
@@ -165,7 +154,6 @@ public sealed class FormatGateTests
         })
     {
         Cluster = cluster,
-        Minimum = _minimum,
     };
 
     private async Task<Answer> SendAsync(Operation operation)

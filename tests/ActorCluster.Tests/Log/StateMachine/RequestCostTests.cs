@@ -81,7 +81,7 @@ public sealed class RequestCostTests : PatientTestKit
     {
         var block = PublishCoding.Encode(new Publish("t", [.. Enumerable.Repeat(new NewEvent("", "", new byte[2_000]), 100)]));
         HashSet<byte[]> slabs = [];
-        Execute(CommandBytes.Of(WireOperations.Of(LogKind.AgreeOnSafeDeployments, [])));
+        Execute(CommandBytes.Of(WireOperations.Of(LogKind.AgreeOnArchives, [])));
 
         var bytes = BytesOf(() =>
         {
