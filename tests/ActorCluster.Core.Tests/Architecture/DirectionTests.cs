@@ -37,7 +37,7 @@ public sealed class DirectionTests
     ];
 
     private static readonly string[][] Foundation =
-        [["Formatting", "IO", "Runtime", "Tls"], ["Hocon", "Remoting", "Telemetry"], ["Settings"]];
+        [["Formatting", "IO", "Runtime", "Tls"], ["Hocon", "ObjectStores", "Remoting", "Telemetry"], ["Settings"]];
 
     private static readonly string[][] Log =
     [
@@ -68,7 +68,11 @@ public sealed class DirectionTests
         Assert.Empty(Repository.ReferencesOf(Project("ActorCluster.Aspire")));
         Assert.Equal(["ActorCluster.Client", "ActorCluster.Core"], Repository.ReferencesOf(Project("ActorCluster")).Order());
         Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.Kafka")));
-        Assert.Equal(["ActorCluster", "ActorCluster.Kafka"], Repository.ReferencesOf(Project("ActorCluster.Server")).Order());
+        Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.S3")));
+        Assert.Equal(["ActorCluster"], Repository.ReferencesOf(Project("ActorCluster.AzureBlobs")));
+        Assert.Equal(
+            ["ActorCluster", "ActorCluster.AzureBlobs", "ActorCluster.Kafka", "ActorCluster.S3"],
+            Repository.ReferencesOf(Project("ActorCluster.Server")).Order());
         Assert.Equal(["ActorCluster.Client"], Repository.ReferencesOf(Project("ActorCluster.Workflows")));
         Assert.Equal(["ActorCluster.Client"], Repository.ReferencesOf(Project("ActorCluster.EntityFrameworkCore")));
     }

@@ -5,10 +5,14 @@ namespace ActorCluster.IO;
 /// <summary>Gives an immutable file a second name.</summary>
 internal static class HardLink
 {
+    /// <summary>Returns false if the name is taken, or the file system refuses the link.</summary>
+    public static bool TryCreate(string existing, string name) =>
+        OperatingSystem.IsWindows() ? CreateOnWindows(name, existing, 0) : Link(existing, name) == 0;
+
     /// <summary>Falls back to a flushed copy if the file system has no hard links, or the names are on different ones.</summary>
     public static void CreateOrCopy(string existing, string name)
     {
-        if (OperatingSystem.IsWindows() ? CreateOnWindows(name, existing, 0) : Link(existing, name) == 0)
+        if (TryCreate(existing, name))
         {
             return;
         }
