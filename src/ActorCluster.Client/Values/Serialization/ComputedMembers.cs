@@ -1,4 +1,3 @@
-using System.Collections;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization.Metadata;
@@ -6,8 +5,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace ActorCluster.Client.Values.Serialization;
 
 /// <summary>
-/// A getter such as <c>Total => _cents / 100m</c> shows data that the reader cannot restore. So in a class with a private field that no
-/// member accounts for, each computed member must come back with its value in the JSON. In other classes, the reader skips them.
+/// A getter such as <c>Total => _cents / 100m</c> shows data that the reader cannot restore. So a computed member must come back with its
+/// value in the JSON if a private field of its type has no other owner, or if the reader restores no member at all. Only the class's shape
+/// decides that. Any other loss of a private field is refused by <see cref="RoundTrip"/>, before the value is stored.
 /// </summary>
 internal static class ComputedMembers
 {
@@ -25,58 +25,39 @@ internal static class ComputedMembers
             return;
         }
 
-        var unrestored = hidden.FindAll(field => !IsAccountedFor(field, hidden, contract));
+        var unrestored = hidden.FindAll(field => CanChange(field) && !IsAccountedFor(field, hidden, contract));
+        var restoresNothing = !contract.Properties.Any(TypeFields.IsRead);
         var computed = contract.Properties.Where(property => HandWritten(property) is not null && !TypeFields.IsRead(property)).ToList();
         foreach (var property in computed)
         {
             s_besideHiddenFields.Add(property, null);
-
-            // The check has to read the stored value, which fails for an abstract type.
-            var isAbstract = (ElementOf(property.PropertyType) ?? property.PropertyType).IsAbstract;
-            if (unrestored.Exists(field => !isAbstract || Fits(field, property.PropertyType)))
+            if (unrestored.Exists(field => restoresNothing || MayShow(property.PropertyType, field)))
             {
-                property.Set = MemberSetters.AfterReading(contract, (owner, value) => Check(property, owner, value));
+                property.Set = MemberSetters.AfterReading(contract, (owner, value) => Require(property, owner, value));
             }
         }
-
-        void Check(JsonPropertyInfo property, object owner, object? value)
-        {
-            if (StillGives(property, owner, value))
-            {
-                return;
-            }
-
-            // A member such as IsOverdue changes by itself. That is no loss if it shows none of the fields.
-            var scalars = unrestored.FindAll(ScalarFields.Includes);
-            if (ScalarFields.Affect(property.Get!, scalars, owner) || unrestored.Except(scalars).Any(one => MayShow(one, property, owner)))
-            {
-                throw MemberSetters.NotRestorable(property);
-            }
-        }
-
-        // In doubt, a getter shows every field but the cache of another getter.
-        bool MayShow(FieldInfo field, JsonPropertyInfo property, object owner) => field.GetValue(owner) switch
-        {
-            IEnumerable items and not string => GetterResults.Shows(property.Get!, field, owner, items),
-            { } part and not (string or ValueType) when field.IsInitOnly => GetterResults.Shows(property.Get!, field, owner, part),
-            _ => GetterResults.Fills(property.Get!, field, owner)
-                || !(computed.Exists(other => GetterResults.Fills(other.Get!, field, owner))
-                    || TypeFields.IgnoredGettersBeside(field).Any(other => GetterResults.Fills(other.GetValue, field, owner))),
-        };
     }
 
-    private static bool StillGives(JsonPropertyInfo property, object owner, object? value)
+    private static void Require(JsonPropertyInfo property, object owner, object? value)
     {
-        try
+        if (!MemberSetters.Gives(property, owner, value))
         {
-            return MemberSetters.Gives(property, owner, value);
-        }
-        catch (Exception cause) when (cause is not OutOfMemoryException)
-        {
-            // The getter may need a member that older JSON lacks. That fails the read only if it shows a private field.
-            return false;
+            throw MemberSetters.NotRestorable(property);
         }
     }
+
+    /// <summary>The constructor restores a read-only number or string.</summary>
+    private static bool CanChange(FieldInfo field) =>
+        !field.IsInitOnly || !(field.FieldType.IsValueType || field.FieldType == typeof(string));
+
+    /// <summary>Flags are left out, because one such as <c>IsOverdue</c> changes by itself.</summary>
+    private static bool MayShow(Type computed, FieldInfo field) =>
+        computed != typeof(bool) && (Fits(field, computed) || (IsNumber(computed) && IsNumber(field.FieldType)));
+
+    private static bool IsNumber(Type type) =>
+        Nullable.GetUnderlyingType(type) is { } inner
+            ? IsNumber(inner)
+            : !type.IsEnum && Type.GetTypeCode(type) is >= TypeCode.SByte and <= TypeCode.Decimal;
 
     private static PropertyInfo? HandWritten(JsonPropertyInfo property) =>
         property is { Get: not null, AttributeProvider: PropertyInfo member } && !TypeFields.IsIgnored(member)
@@ -84,12 +65,12 @@ internal static class ComputedMembers
 
     /// <summary>
     /// A property without a field of its name accounts for one field of its type if it is read, as <c>Name { get => _n; set => … }</c> is,
-    /// or if it is an ignored collection.
+    /// or if it is ignored.
     /// </summary>
     private static bool IsAccountedFor(FieldInfo field, List<FieldInfo> hidden, JsonTypeInfo contract)
     {
         var read = contract.Properties.Where(TypeFields.IsRead).Select(HandWritten).OfType<PropertyInfo>();
-        var ignored = TypeFields.IgnoredGettersBeside(field).Where(member => TypeFields.IsCollection(member.PropertyType));
+        var ignored = TypeFields.IgnoredGettersBeside(field);
         var owners = read.Concat(ignored).Count(member => TypeFields.StorageOf(member) is null && Fits(field, member.PropertyType));
         return owners >= hidden.Count(other => other.FieldType == field.FieldType)
             || (TypeFields.IsNamedAsHash(field) && !contract.Properties.Any(each => TypeFields.NameOf(each).Contains("Hash")));

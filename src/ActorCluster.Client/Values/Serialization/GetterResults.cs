@@ -43,7 +43,7 @@ internal static class GetterResults
     }
 
     /// <summary>Whether a field is a getter's cache, as in <c>Summary => _text ??= Describe()</c>.</summary>
-    public static bool Fills(Func<object, object?> getter, FieldInfo field, object owner)
+    private static bool Fills(Func<object, object?> getter, FieldInfo field, object owner)
     {
         var copy = CopyOf(owner, field, null);
         Of(getter, copy);
@@ -57,7 +57,7 @@ internal static class GetterResults
         TypeFields.IgnoredGettersBeside(field).Any(property => Shows(property.GetValue, field, owner, content));
 
     /// <summary>A shallow copy with one other field. Null gives a field of a value type its default.</summary>
-    public static object CopyOf(object owner, FieldInfo changed, object? content)
+    private static object CopyOf(object owner, FieldInfo changed, object? content)
     {
         var copy = RuntimeHelpers.GetUninitializedObject(owner.GetType());
         GC.SuppressFinalize(copy);

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client.Values.Serialization;
@@ -46,16 +45,18 @@ public sealed class HandWrittenMemberTests
     public void A_getter_that_subtracts_or_compares_private_numbers_fails_the_read(string json) =>
         Assert.Throws<NotSupportedException>(() => s_values.Read<Wallet>(json));
 
-    [Theory]
-    [InlineData("""{"year":2020}""")]
-    [InlineData("""{"note":"a"}""")]
-    public void A_getter_that_shows_a_private_date_or_helper_fails_the_read(string json) =>
-        Assert.Throws<NotSupportedException>(() => s_values.Read<Account>(json));
+    [Fact]
+    public void A_getter_with_the_type_of_a_private_field_fails_the_read() =>
+        Assert.Throws<NotSupportedException>(() => s_values.Read<Account>("""{"days":3,"since":"2020-01-01T00:00:00Z"}"""));
+
+    [Fact]
+    public void A_private_field_that_no_getter_of_its_type_shows_fails_the_write() =>
+        Assert.Equal("$._owner", RefusedPath(new Account { Parts = 1 }.Assign()));
 
     [Theory]
     [InlineData("""{"days":3,"isOverdue":true}""")]
     [InlineData("""{"days":3,"daysPerPart":1}""")]
-    public void A_getter_may_change_or_throw_beside_private_dates_and_helpers(string json) =>
+    public void A_getter_may_change_or_throw_beside_private_fields_of_other_types(string json) =>
         Assert.Equal(3, s_values.Read<Account>(json)!.Days);
 
     [Fact]
@@ -141,7 +142,7 @@ public sealed class HandWrittenMemberTests
 
     private sealed class Account
     {
-        private readonly StringBuilder _text = new();
+        private string? _owner;
         private DateTime? _openedAt;
 
         public int Days { get; set; }
@@ -152,9 +153,13 @@ public sealed class HandWrittenMemberTests
 
         public int DaysPerPart => Days / Parts;
 
-        public int? Year => _openedAt?.Year;
+        public DateTime? Since => _openedAt;
 
-        public string Note => _text.ToString();
+        public Account Assign()
+        {
+            _owner ??= "Ada";
+            return this;
+        }
 
         public void Open() => _openedAt = DateTime.UnixEpoch;
     }
@@ -169,7 +174,7 @@ public sealed class HandWrittenMemberTests
 
         public int Interest => _rate * (_paid - _spent);
 
-        public bool IsRefunded => _spent < 0;
+        public bool IsRefunded => _spent == 42;
 
         public void Fill() => _paid = _spent = _rate = 1;
     }
