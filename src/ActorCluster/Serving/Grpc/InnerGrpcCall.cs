@@ -14,12 +14,15 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
 {
     private const string MetadataPrefix = "Grpc-Metadata-";
 
+    /// <summary>Only the method uses this. A context is not thread-safe, and the gateway sends and receives meanwhile.</summary>
     private readonly DefaultHttpContext _context;
+    private readonly CancellationToken _aborted;
     private readonly Pipe _requests = new();
     private readonly Pipe _responses = new();
 
     public InnerGrpcCall(HttpContext outer, string method, CancellationToken aborted)
     {
+        _aborted = aborted;
         _context = new DefaultHttpContext { RequestAborted = aborted };
         _context.Features.Set(outer.Features.Get<ITlsConnectionFeature>());
         _context.Features.Set(outer.Features.Get<IHttpConnectionFeature>());
@@ -45,7 +48,7 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
         try
         {
             await server(_context);
-            await _context.Response.BodyWriter.FlushAsync(_context.RequestAborted);
+            await _context.Response.BodyWriter.FlushAsync(_aborted);
         }
         finally
         {
@@ -67,7 +70,7 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
     public async Task SendAsync(IMessage request)
     {
         GrpcFrame.Write(_requests.Writer, request);
-        await _requests.Writer.FlushAsync(_context.RequestAborted);
+        await _requests.Writer.FlushAsync(_aborted);
     }
 
     public void EndRequests() => _requests.Writer.Complete();
@@ -79,10 +82,11 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
     public async Task ReceiveAllAsync(MessageParser parser, Func<IMessage, Task> respond)
     {
         var reader = _responses.Reader;
-        while ((await reader.ReadAsync(_context.RequestAborted)).Buffer is { IsEmpty: false } arrived)
+        var receiver = new DefaultHttpContext { RequestAborted = _aborted };
+        while ((await reader.ReadAsync(_aborted)).Buffer is { IsEmpty: false } arrived)
         {
             reader.AdvanceTo(arrived.Start);
-            var (bytes, end) = await GrpcFrame.ReadAsync(reader, _context, int.MaxValue, uploads: null);
+            var (bytes, end) = await GrpcFrame.ReadAsync(reader, receiver, int.MaxValue, uploads: null);
             var response = parser.ParseFrom(bytes);
             reader.AdvanceTo(end);
             await respond(response);
