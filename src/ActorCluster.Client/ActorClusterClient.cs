@@ -144,6 +144,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     {
         ArgumentNullException.ThrowIfNull(commit);
         var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(Calls.Values));
+        HandlerLoads.In(Calls.Space)?.Forget(commit.Batches);
         var calls = await commit.VerifyAsync(Calls, cancellationToken).ConfigureAwait(false);
         var response = await calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
         return response.Read<CommitResult>();

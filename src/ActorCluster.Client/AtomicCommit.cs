@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
@@ -36,6 +37,11 @@ public sealed class AtomicCommit
     /// <summary>Whether a consumer sends this commit when its handler returns.</summary>
     internal bool IsOfHandler { get; init; }
 
+    /// <summary>The commit of an event that no handler has received. Nothing would send it, so it takes nothing.</summary>
+    internal static AtomicCommit None { get; } = new() { _isClosed = true };
+
+    internal IReadOnlyList<EventBatch> Batches => _batches;
+
     /// <summary>Whether <see cref="VerifyAsync"/> has anything to do.</summary>
     internal bool HasChecks => _appendChecks.Count > 0 || !_origins.IsEmpty;
 
@@ -64,7 +70,7 @@ public sealed class AtomicCommit
 
     /// <summary>Requires that a stream has no new events since it was loaded.</summary>
     public AtomicCommit IfUnchanged<T>(LoadedStream<T> loaded)
-        where T : class, new() => Append(loaded);
+        where T : class? => Append(loaded);
 
     /// <summary>Requires that a lock is still held.</summary>
     public AtomicCommit IfHeld(IHeldLock held)
@@ -83,6 +89,20 @@ public sealed class AtomicCommit
 
     /// <summary>Deletes a key if it exists.</summary>
     public AtomicCommit Delete(Bytes key) => Add(_ => new KeyDeleteBody(TextOf(key), Base64Of(key)));
+
+    /// <summary>Appends a declared event to its topic.</summary>
+    /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
+    public AtomicCommit Publish(string key, object data) => Publish(DeclaredTopic.NameFor(data), key, data);
+
+    /// <summary>Stores a declared event with the commit, and appends it to its topic after a delay.</summary>
+    /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
+    public AtomicCommit PublishLater(string key, object data, TimeSpan delay) =>
+        PublishLater(DeclaredTopic.NameFor(data), key, data, delay);
+
+    /// <summary>Stores a declared event with the commit, and appends it to its topic at a time.</summary>
+    /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
+    public AtomicCommit PublishLater(string key, object data, DateTimeOffset at) =>
+        PublishLater(DeclaredTopic.NameFor(data), key, data, at);
 
     /// <summary>Appends one or more events to a topic.</summary>
     public AtomicCommit Publish(string topic, params NewEvent[] events) => Publish(new EventBatch(topic, events));
@@ -107,9 +127,11 @@ public sealed class AtomicCommit
         ArgumentNullException.ThrowIfNull(batch);
         NewEvent[] events = [.. batch.Events];
         batch = batch with { ExpectedVersions = batch.ExpectedVersions?.ToDictionary() };
+        var index = _batches.Count;
+        Add(values =>
+            PublishBodies.BatchOf(EventWire.RequestOf(_batches[index] with { Events = [.. events.Select(each => each.With(values))] })));
         _batches.Add(batch with { Events = events });
-        return Add(values =>
-            PublishBodies.BatchOf(EventWire.RequestOf(batch with { Events = [.. events.Select(each => each.With(values))] })));
+        return this;
     }
 
     /// <summary>
@@ -132,8 +154,9 @@ public sealed class AtomicCommit
     /// If an <c>Apply</c> throws, so does the commit, and nothing is stored.
     /// </summary>
     public AtomicCommit Append<T>(LoadedStream<T> loaded, params object[] events)
-        where T : class, new()
+        where T : class?
     {
+#pragma warning disable CS8634 // The state of an empty stream is null, but its class is the same.
         ArgumentNullException.ThrowIfNull(loaded);
         AggregateType<T>.Instance.RequireMethodsFor(events);
         var (topic, key, version, _) = loaded;
@@ -141,6 +164,7 @@ public sealed class AtomicCommit
         _origins.Add(loaded.Origin, "stream", key);
         _appendChecks[(topic, key, typeof(T))] = (calls, cancellation) =>
             new AggregateLoader<T>(calls, topic, key).VerifyAsync(version, EventsOfStream(topic, key), cancellation);
+#pragma warning restore CS8634
         return this;
     }
 
@@ -195,6 +219,15 @@ public sealed class AtomicCommit
         return bound;
     }
 
+    /// <summary>Makes the commit's append to a stream expect a version.</summary>
+    internal void Expect(string topic, string key, long version)
+    {
+        var index = _batches.FindIndex(batch => AppendsTo(batch, topic) && batch.Events.Any(each => each.Key == key));
+        var versions = _batches[index].ExpectedVersions?.ToDictionary() ?? [];
+        versions[key] = version;
+        _batches[index] = _batches[index] with { ExpectedVersions = versions };
+    }
+
     /// <summary>The handler has returned, so a later addition would be lost.</summary>
     internal void Close() => _isClosed = true;
 
@@ -232,6 +265,8 @@ public sealed class AtomicCommit
     private static bool IsPlain(Bytes bytes) =>
         !bytes.Span.ContainsAnyExceptInRange((byte)' ', (byte)'~') && !bytes.Span.ContainsAny((byte)'"', (byte)'\\');
 
+    private static bool AppendsTo(EventBatch batch, string topic) => batch.Topic == topic && batch is { Delay: null, DeliverAt: null };
+
     private static string? TextOf(Bytes bytes) => IsPlain(bytes) ? bytes.ToString() : null;
 
     private static string? Base64Of(Bytes bytes) => IsPlain(bytes) ? null : Convert.ToBase64String(bytes.Span);
@@ -244,10 +279,7 @@ public sealed class AtomicCommit
         _items.OfType<Func<ValueSerializer, T>>().Select(make => make(values)).ToArray() is [_, ..] some ? some : null;
 
     private List<NewEvent> EventsOfStream(string topic, string key) =>
-    [
-        .. _batches.Where(batch => batch.Topic == topic && batch is { Delay: null, DeliverAt: null })
-            .SelectMany(batch => batch.Events).Where(each => each.Key == key),
-    ];
+        [.. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)];
 
     private AtomicCommit If(Bytes key, ConditionBody condition) =>
         Add(_ => condition with { Key = TextOf(key), KeyBase64 = Base64Of(key) });
@@ -267,7 +299,9 @@ public sealed class AtomicCommit
     {
         if (_isClosed)
         {
-            throw new InvalidOperationException("the handler has returned, and its commit is closed: await all work that adds to it");
+            throw new InvalidOperationException(IsOfHandler
+                ? "the handler has returned, and its commit is closed: await all work that adds to it"
+                : "only the event of an ITopicHandler<T> has a commit");
         }
 
         _items.Add(make);

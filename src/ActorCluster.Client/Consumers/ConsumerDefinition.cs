@@ -3,7 +3,7 @@ using ActorCluster.Client.Values;
 namespace ActorCluster.Client.Consumers;
 
 /// <summary>One call of <c>AddConsumer</c>.</summary>
-internal sealed record ConsumerDefinition(string Topic, string Group, TopicConsumerOptions Options, HandlerMethods Methods)
+internal sealed record ConsumerDefinition(string Topic, string Group, TopicConsumerOptions Options, IHandlerMethods Methods)
 {
     /// <summary>Null for the space of the host's client.</summary>
     public SpacePattern? Spaces { get; init; }

@@ -58,14 +58,9 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
         using var span = BeginSpan(received);
         try
         {
-            if (definition.Methods.Find(received) is { } method)
+            if (definition.Methods.Choose(received, log.OtherType) is { } method)
             {
                 await _runs.RunAsync(received, commit => RunAsync(method, commit), cancellation).ConfigureAwait(false);
-            }
-            else if (!definition.Options.SkipOtherTypes)
-            {
-                throw new UnprocessableEventException(
-                    $"the handler has no method for events of type '{received.Type}': add one, or set SkipOtherTypes");
             }
         }
         catch (Exception cause)

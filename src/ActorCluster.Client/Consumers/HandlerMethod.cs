@@ -1,3 +1,4 @@
+using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Client.Topics.Streams;
 
@@ -14,8 +15,28 @@ internal abstract record HandlerMethod
 
     public abstract Type DataType { get; }
 
-    public static HandlerMethod Of(Type contract) =>
-        (HandlerMethod)Activator.CreateInstance(typeof(Typed<>).MakeGenericType(contract.GenericTypeArguments))!;
+    /// <summary>The types in its <see cref="HandlesEventTypeAttribute"/>s.</summary>
+    public IReadOnlyList<string> MarkedTypes { get; init; } = [];
+
+    public static HandlerMethod For(Type dataType) => (HandlerMethod)Activator.CreateInstance(typeof(Typed<>).MakeGenericType(dataType))!;
+
+    public static bool IsContract(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ITopicHandler<>);
+
+    /// <exception cref="ArgumentException">The class is no handler.</exception>
+    public static List<HandlerMethod> AllOf(Type handler)
+    {
+        var contracts = handler.GetInterfaces().Where(IsContract).ToList();
+        if (contracts.Count == 0 || handler.IsAbstract)
+        {
+            throw new ArgumentException($"{handler.Name} must be a concrete class that implements ITopicHandler<T>");
+        }
+
+        return contracts.ConvertAll(contract =>
+        {
+            var marks = handler.GetInterfaceMap(contract).TargetMethods[0].GetCustomAttributes<HandlesEventTypeAttribute>();
+            return For(contract.GenericTypeArguments[0]) with { MarkedTypes = [.. marks.Select(mark => mark.Type).Distinct()] };
+        });
+    }
 
     /// <summary>Reads the event's data, and returns the call to make on a handler.</summary>
     /// <exception cref="UnprocessableEventException">The data cannot be read.</exception>
@@ -27,17 +48,10 @@ internal abstract record HandlerMethod
 
         public override Func<object, CancellationToken, Task> Bind(ConsumerDefinition consumer, ReceivedEvent received, AtomicCommit commit)
         {
-            var typed = new TopicEvent<T>(Read(received))
+            var typed = TopicEvent<T>.Of(Read(received), received, consumer.Topic) with
             {
                 Space = received.Space,
-                Topic = consumer.Topic,
                 Group = consumer.Group,
-                Offset = received.Offset,
-                At = received.At,
-                Type = received.Type,
-                Key = received.Key,
-                MessageId = received.MessageId,
-                Headers = received.Headers,
                 Delivery = received.Delivery,
                 Effects = new(commit),
             };
@@ -46,6 +60,11 @@ internal abstract record HandlerMethod
 
         private T Read(ReceivedEvent received)
         {
+            if (typeof(T) == typeof(Tombstone))
+            {
+                return (T)(object)new Tombstone(received.Key);
+            }
+
             try
             {
                 if (Reader is null)

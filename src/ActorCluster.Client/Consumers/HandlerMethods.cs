@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Client.Topics;
@@ -7,15 +8,20 @@ using ActorCluster.Client.Values;
 namespace ActorCluster.Client.Consumers;
 
 /// <summary>
-/// Chooses the <see cref="ITopicHandler{T}"/> method of one class for an event. In this order, the event's type is looked up among:
+/// The methods of a handler whose events are not declared. These rules are frozen. In this order, an event's type is looked up among:
 /// <list type="number">
 /// <item>the methods' <see cref="HandlesEventTypeAttribute"/>s;</item>
 /// <item>the classes of the other methods, with their subclasses and the types that those upcast.</item>
 /// </list>
 /// The rest goes to a method for any JSON. Without one, the only unmarked method gets it, unless it is another class of the application.
 /// </summary>
-internal sealed class HandlerMethods
+internal sealed class HandlerMethods : IHandlerMethods
 {
+    private const int MaxWarnings = 100;
+
+    private readonly ConcurrentDictionary<string, bool> _warnedTypes = new();
+    private readonly Dictionary<(string Type, string? ClassHeader), HandlerMethod> _namesakes = [];
+    private readonly HandlerMethod? _forTombstones;
     private readonly Type _handler;
     private readonly ApplicationClasses _application;
     private readonly Dictionary<string, HandlerMethod> _byType = [];
@@ -27,17 +33,18 @@ internal sealed class HandlerMethods
 
     /// <exception cref="ArgumentException">The class has no such method, or two for the same events.</exception>
     public HandlerMethods(Type handler)
+        : this(handler, HandlerMethod.AllOf(handler))
     {
-        var contracts = handler.GetInterfaces().Where(IsContract).ToList();
-        if (contracts.Count == 0 || handler.IsAbstract)
-        {
-            throw new ArgumentException($"{handler.Name} must be a concrete class that implements ITopicHandler<T>");
-        }
+    }
 
+    /// <summary>Also for a projection class, which has one method.</summary>
+    public HandlerMethods(Type handler, List<HandlerMethod> methods)
+    {
         _handler = handler;
-        _application = new(contracts.Select(contract => contract.GenericTypeArguments[0].Assembly).Append(handler.Assembly));
+        _application = new(methods.Select(method => method.DataType.Assembly).Append(handler.Assembly));
         _classesByType = new(IndexClasses);
-        var unmarked = AddMarked(contracts);
+        _forTombstones = methods.Find(method => method.DataType == typeof(Tombstone));
+        var unmarked = AddMarked(methods.FindAll(method => method != _forTombstones));
         _markedTypes = [.. _byType.Keys];
         var untyped = unmarked.FindAll(method => !_application.Declares(method.DataType) || method.DataType.IsArray);
         _forAnyType = untyped.Count <= 1
@@ -54,18 +61,60 @@ internal sealed class HandlerMethods
         Classes = [.. readers.Union(standAlone)];
     }
 
-    /// <summary>The classes that events are read as.</summary>
+    public bool SkipsOtherTypes { get; init; }
+
     public IReadOnlyList<Type> Classes { get; }
 
-    /// <summary>The types of event that have a method by name.</summary>
     public IReadOnlyCollection<string> HandledTypes => _byType.Keys;
 
-    /// <summary>The same without the classes of a method that may be meant for foreign types.</summary>
     public IReadOnlyCollection<string> ExpectedTypes { get; }
 
-    /// <summary>Null if no method handles the event.</summary>
+    /// <summary>Whether the only method's class is certainly an event, and not a view of several.</summary>
+    public bool TakesEventClass => _forForeignTypes is not null && _takesEventClass.Value;
+
+    public HandlerMethod? Choose(Event received, Action<string> warn)
+    {
+        var method = Find(received);
+        if (method is null && !SkipsOtherTypes)
+        {
+            throw new UnprocessableEventException(
+                $"the handler has no method for events of type '{received.Type}': add one, or set SkipOtherTypes");
+        }
+
+        // An event without a type, such as a Kafka producer's, has no other name.
+        if (method is null || !ReferenceEquals(method, _forForeignTypes) || received.Type.Length == 0)
+        {
+            return method;
+        }
+
+        // An object of another class is what SkipOtherTypes is for. A type that was given as a string may be meant for the method.
+        var isExpected = SkipsOtherTypes && ClassHeader.AssemblyOf(received) is not null;
+        if (!isExpected && !_warnedTypes.ContainsKey(received.Type) && _warnedTypes.Count < MaxWarnings
+            && _warnedTypes.TryAdd(received.Type, true))
+        {
+            var name = method.DataType.Name;
+            warn(SkipsOtherTypes
+                ? $"{_handler.Name} skips events of type '{received.Type}'. If they are its {name}s, give that class an [EventType]"
+                : $"{_handler.Name} reads events of type '{received.Type}' as {name}. If that is right, give that class an [EventType]; "
+                    + "otherwise set SkipOtherTypes");
+        }
+
+        return SkipsOtherTypes ? null : method;
+    }
+
+    /// <summary>Null if no method fits the event.</summary>
     public HandlerMethod? Find(Event received)
     {
+        if (received.IsTombstone && _forTombstones is not null)
+        {
+            return _forTombstones;
+        }
+
+        if (_namesakes.TryGetValue((received.Type, received.Headers.GetValueOrDefault(ClassHeader.Name)), out var ofWriter))
+        {
+            return ofWriter;
+        }
+
         if (_byType.GetValueOrDefault(received.Type) is not { } named)
         {
             return _forAnyType ?? (_forForeignTypes is not null && !IsOfApplicationClass(received) ? _forForeignTypes : null);
@@ -78,8 +127,6 @@ internal sealed class HandlerMethods
 
         return IsObjectOfApplication(received) || IsAppendedByEarlierRelease(received) ? named : named with { IsForeign = true };
     }
-
-    private static bool IsContract(Type type) => type.IsGenericType && type.GetGenericTypeDefinition() == typeof(ITopicHandler<>);
 
     /// <summary>Whether the data and a class have members, but none in common. Then only their names are the same.</summary>
     private static bool IsUnrelated(Event received, Type type)
@@ -117,25 +164,23 @@ internal sealed class HandlerMethods
         || EventClass.Unchecked(type).StoredTypes.Count > 1 || _application.Applies(type);
 
     private ILookup<string, Type> IndexClasses() => _application.All
-        .Where(type => !type.GetInterfaces().Any(IsContract))
+        .Where(type => !type.GetInterfaces().Any(HandlerMethod.IsContract))
         .SelectMany(type => EventClass.Unchecked(type).StoredTypes, (type, storedType) => (Type: type, StoredType: storedType))
         .ToLookup(each => each.StoredType, each => each.Type);
 
     /// <returns>The methods without an attribute.</returns>
-    private List<HandlerMethod> AddMarked(List<Type> contracts)
+    private List<HandlerMethod> AddMarked(List<HandlerMethod> methods)
     {
         List<HandlerMethod> unmarked = [];
-        foreach (var contract in contracts)
+        foreach (var method in methods)
         {
-            var method = HandlerMethod.Of(contract);
-            var marks = _handler.GetInterfaceMap(contract).TargetMethods[0].GetCustomAttributes<HandlesEventTypeAttribute>().ToList();
-            if (marks.Count == 0)
+            if (method.MarkedTypes.Count == 0)
             {
                 unmarked.Add(method);
             }
 
             var own = _application.All.Contains(method.DataType) ? EventClass.Of(method.DataType) : null;
-            foreach (var type in marks.Select(mark => mark.Type).Distinct())
+            foreach (var type in method.MarkedTypes)
             {
                 if (!_byType.TryAdd(type, method with { Reader = own?.StoredTypes.Contains(type) == true ? own : null }))
                 {
@@ -165,12 +210,25 @@ internal sealed class HandlerMethods
             _byType[ofType.Key] = closest switch
             {
                 [var only] => only,
-                [var first, ..] when closest.TrueForAll(each => each.DataType == first.DataType) => first with { Reader = null },
+                [var first, ..] when closest.TrueForAll(each => each.DataType == first.DataType) => AddNamesakes(ofType.Key, closest),
                 _ => throw TwoMethods(ofType.Key),
             };
         }
 
         static bool IsCloser(Type one, Type other) => one != other && one.IsAssignableTo(other);
+    }
+
+    /// <summary>Several subclasses of one method's class have one name, so only an event's header can tell which has written it.</summary>
+    /// <returns>The method for an event without that header.</returns>
+    private HandlerMethod AddNamesakes(string type, List<HandlerMethod> namesakes)
+    {
+        var byHeader = namesakes.GroupBy(each => ClassHeader.ValueOf(each.Reader!.Type));
+        foreach (var distinct in byHeader.Where(same => same.Count() == 1))
+        {
+            _namesakes[(type, distinct.Key)] = distinct.Single();
+        }
+
+        return namesakes[0] with { Reader = null };
     }
 
     private ArgumentException TwoMethods(string type) => new($"{_handler.Name} has two methods for events of type '{type}'");

@@ -1,3 +1,5 @@
+using ActorCluster.Client.Topics.Streams;
+
 namespace ActorCluster.Client.Consumers;
 
 /// <summary>Runs a handler for one delivery, and applies its commit. It runs the handler again if another writer came first.</summary>
@@ -55,7 +57,13 @@ internal sealed class HandlerRuns(ConsumerLog log)
             var commit = new AtomicCommit { IsOfHandler = true };
             try
             {
-                await run(commit).ConfigureAwait(false);
+                var loads = new HandlerLoads(received.Space);
+                await loads.RecordAsync(() => run(commit)).ConfigureAwait(false);
+                foreach (var (topic, key, version) in loads.UnprotectedIn([.. commit.Batches]))
+                {
+                    commit.Expect(topic, key, version);
+                }
+
                 last = commit;
             }
             finally

@@ -4,8 +4,8 @@ namespace ActorCluster.Client;
 /// Handles the events of a consumer that <c>AddConsumer</c> has registered. A class implements this interface once for each class of event.
 /// </summary>
 /// <remarks>
-/// A method gets the events of its class and its subclasses. If the handler has only one method without
-/// <see cref="HandlesEventTypeAttribute"/>, that one also gets the types that name no class of the application.
+/// A method gets the events of its class and its subclasses, and one for <see cref="Tombstone"/> gets deletions. Declare the classes with
+/// a <see cref="TopicAttribute"/>. Otherwise a handler's only method may also get events of other names.
 /// </remarks>
 /// <typeparam name="T">The events' data. <see cref="System.Text.Json.JsonElement"/> takes events of any type.</typeparam>
 public interface ITopicHandler<T>

@@ -19,8 +19,8 @@ public sealed class TopicConsumerOptions
     public TimeSpan StallTimeout { get; set; } = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Whether events of a type that the handler has no method for are acknowledged. By default they become dead letters, so that a
-    /// misspelt type loses nothing.
+    /// Whether events of an unknown type are acknowledged. By default they become dead letters, so that a misspelt type loses nothing.
+    /// A declared class without a method is always acknowledged.
     /// </summary>
     public bool SkipOtherTypes { get; set; }
 

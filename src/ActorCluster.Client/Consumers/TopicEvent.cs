@@ -47,4 +47,17 @@ public sealed record TopicEvent<T>(T Data)
     public AtomicCommit Commit => Effects.Value!;
 
     internal Attached<AtomicCommit> Effects { get; init; } = new(new AtomicCommit());
+
+    /// <summary>An event without a group and a commit.</summary>
+    internal static TopicEvent<T> Of(T data, Event stored, string topic) => new(data)
+    {
+        Topic = topic,
+        Offset = stored.Offset,
+        At = stored.At,
+        Type = stored.Type,
+        Key = stored.Key,
+        MessageId = stored.MessageId,
+        Headers = stored.Headers,
+        Effects = new(AtomicCommit.None),
+    };
 }

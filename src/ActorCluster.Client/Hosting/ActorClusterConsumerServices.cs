@@ -19,6 +19,31 @@ public static class ActorClusterConsumerServices
     public const string SpacesHealthCheck = ServedSpaces.HealthCheck;
 
     /// <summary>
+    /// Adds a consumer for each topic whose declared events a handler takes. Mistakes in the handler and its events fail the host's start.
+    /// </summary>
+    /// <typeparam name="THandler">A class that implements <see cref="ITopicHandler{T}"/>. It needs no registration.</typeparam>
+    /// <param name="services">The host's services, which must also provide an <see cref="IActorCluster"/>.</param>
+    /// <param name="group">The group. Processes that name the same group share its events.</param>
+    /// <param name="configure">Changes the consumer's settings.</param>
+    public static IServiceCollection AddConsumer<THandler>(
+        this IServiceCollection services, string group, Action<TopicConsumerOptions>? configure = null)
+        where THandler : class
+    {
+        var topics = DeclaredMethods.TopicsOf(typeof(THandler));
+        if (topics.Count == 0)
+        {
+            DeclarationChecks.Add(services, null, new DeclaredMethods(typeof(THandler), topic: null, skipsOtherTypes: false).Mistakes);
+        }
+
+        foreach (var topic in topics.Select(each => each.Name).Distinct())
+        {
+            services.AddConsumer<THandler>(topic, group, configure);
+        }
+
+        return services;
+    }
+
+    /// <summary>
     /// Adds a member of a consumer group that starts and stops with the host. Each event gets a new scope and a new handler. Failures are
     /// logged and retried, and never stop the host. An event whose data cannot be read becomes a dead letter at once.
     /// </summary>
@@ -35,9 +60,10 @@ public static class ActorClusterConsumerServices
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(topic);
         ArgumentException.ThrowIfNullOrWhiteSpace(group);
-        var (options, methods) = (new TopicConsumerOptions(), new HandlerMethods(typeof(THandler)));
+        var options = new TopicConsumerOptions();
         configure?.Invoke(options);
         options.Validate();
+        var methods = MethodsOf(typeof(THandler), topic, options, services);
         var others = services.Where(service => service.ServiceType == typeof(ConsumerDefinition))
             .Select(service => (ConsumerDefinition)service.ImplementationInstance!).ToList();
         var spaces = options.Spaces is null ? null : new SpacePattern(options.Spaces);
@@ -73,6 +99,18 @@ public static class ActorClusterConsumerServices
         }
 
         return services.AddSingleton(definition);
+    }
+
+    private static IHandlerMethods MethodsOf(Type handler, string topic, TopicConsumerOptions options, IServiceCollection services)
+    {
+        if (DeclaredMethods.TopicsOf(handler).Count == 0)
+        {
+            return new HandlerMethods(handler) { SkipsOtherTypes = options.SkipOtherTypes };
+        }
+
+        var methods = new DeclaredMethods(handler, topic, options.SkipOtherTypes);
+        DeclarationChecks.Add(services, methods.Topic, methods.Mistakes);
+        return methods;
     }
 
     private static ConsumerJob JobOf(ConsumerDefinition definition, ServedSpace space, IServiceProvider services)

@@ -33,6 +33,9 @@ public sealed class QueryTable
     /// <summary>The read models of this query that have skipped events, and how many: the rows lack those.</summary>
     public IReadOnlyDictionary<string, long> Skipped { get; }
 
+    /// <summary>How many rows the caller expects at most. A result that is cut before that is incomplete.</summary>
+    internal int WantedRows { get; init; }
+
     internal ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
     /// <summary>
@@ -40,8 +43,17 @@ public sealed class QueryTable
     /// takes the columns in order, and a simple type such as <see cref="Guid"/> takes the only column.
     /// </summary>
     /// <exception cref="JsonException">A value does not fit its property.</exception>
-    public IReadOnlyList<T> As<T>() =>
-        SqlValues.Of(Values).Rows<T>(Columns, _rows.EnumerateArray().Select(row => row.EnumerateArray().Cast<object?>()));
+    /// <exception cref="InvalidOperationException">The node's row limit has cut the result, and the query did not ask for that.</exception>
+    public IReadOnlyList<T> As<T>()
+    {
+        if (IsTruncated && Rows.Count < WantedRows)
+        {
+            throw new InvalidOperationException(
+                $"the query has more than {Rows.Count} rows: pass maxRows to ReadModels.QueryAsync, or read pages with LIMIT");
+        }
+
+        return SqlValues.Of(Values).Rows<T>(Columns, _rows.EnumerateArray().Select(row => row.EnumerateArray().Cast<object?>()));
+    }
 
     private static object? ValueOf(JsonElement value) => value.ValueKind switch
     {

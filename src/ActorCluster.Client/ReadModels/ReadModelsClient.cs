@@ -17,7 +17,8 @@ public sealed class ReadModelsClient : IReadModelsClient
     {
         var body = Json.Of(new { sql, parameters = Json.Parse("parameters", SqlValues.Of(_calls.Values).Write(parameters)), maxRows });
         var request = new ApiRequest(HttpMethod.Post, "/v1/query", body, level);
-        return new(await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false)) { Values = _calls.Values };
+        var response = await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false);
+        return new(response) { Values = _calls.Values, WantedRows = maxRows ?? int.MaxValue };
     }
 
     /// <inheritdoc />

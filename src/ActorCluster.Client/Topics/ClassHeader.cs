@@ -5,7 +5,7 @@ namespace ActorCluster.Client.Topics;
 
 /// <summary>
 /// The header that names the class of an object's event. It tells two classes with one name apart, and tells an older instance of the
-/// application that an unknown type is a newer class and no foreign event.
+/// application that an unknown type is a newer class and no foreign event. Readers of declared events ignore it.
 /// <code>
 /// event-class: Shop.Orders.Created, Shop.Contracts
 /// event-class: order.created, Shop.Contracts         with [EventType("order.created")]
@@ -21,6 +21,9 @@ internal static class ClassHeader
 
     public static IReadOnlyDictionary<string, string> HeadersOf(Type type) =>
         s_headers.GetValue(type, static type => new Dictionary<string, string> { [Name] = ValueOf(type) }.AsReadOnly());
+
+    public static IReadOnlyDictionary<string, string> AddTo(IReadOnlyDictionary<string, string>? headers, Type type) =>
+        headers is null ? HeadersOf(type) : new Dictionary<string, string>(headers) { [Name] = ValueOf(type) };
 
     public static string ValueOf(Type type) =>
         $"{type.GetCustomAttribute<EventTypeAttribute>()?.Type ?? type.FullName}{Separator}{type.Assembly.GetName().Name}";

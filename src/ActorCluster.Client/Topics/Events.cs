@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
@@ -30,7 +31,11 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
     public string? MessageId { get; init; }
 
     /// <summary>Texts of your own.</summary>
-    public IReadOnlyDictionary<string, string>? Headers { get; init; }
+    public IReadOnlyDictionary<string, string>? Headers
+    {
+        get;
+        init => field = Class.Value is { } type ? ClassHeader.AddTo(value, type) : value;
+    }
 
     /// <summary>The data is not JSON. Readers find it in <see cref="Event.RawData"/>.</summary>
     public bool IsBinary { get; init; }
@@ -39,6 +44,9 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
     public TimeSpan? ExpiresAfter { get; init; }
 
     private Attached<CapturedValue> Source { get; init; }
+
+    /// <summary>The class that has named the event. Its header stays when the application sets its own.</summary>
+    private Attached<Type> Class { get; init; }
 
     /// <summary>
     /// An event with an object as its data, written with the JSON options of the client that publishes it. If a member would be lost,
@@ -73,7 +81,7 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
 
     /// <summary>As <see cref="For"/>, for any class that has a name.</summary>
     internal static NewEvent OfClass(string key, object data) =>
-        Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Headers = ClassHeader.HeadersOf(data.GetType()) };
+        Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Class = new(data.GetType()), Headers = null };
 
     /// <summary>This event with its object written by a client's serializer.</summary>
     internal NewEvent With(ValueSerializer values) => Source.Value is { } source ? this with { Data = source.WriteWith(values) } : this;
@@ -102,6 +110,20 @@ public class Event
             var state = wire.Tracestate.Length > 0 ? wire.Tracestate : null;
             TraceContext = ActivityContext.TryParse(wire.Traceparent, state, isRemote: true, out var context) ? context : default;
         }
+    }
+
+    private protected Event(Event other)
+    {
+        _isBinary = other._isBinary;
+        Offset = other.Offset;
+        At = other.At;
+        Type = other.Type;
+        Key = other.Key;
+        RawData = other.RawData;
+        MessageId = other.MessageId;
+        Headers = other.Headers;
+        TraceContext = other.TraceContext;
+        Values = other.Values;
     }
 
     /// <summary>Its place in the topic: 1, 2, 3, …</summary>
@@ -139,10 +161,32 @@ public class Event
     [JsonIgnore]
     public ActivityContext TraceContext { get; }
 
+    /// <summary>Whether it has a key, and its data is <c>null</c> or empty. In a compacted topic, such an event deletes its key.</summary>
+    [JsonIgnore]
+    public bool IsTombstone => Key.Length > 0 && (RawData.Span.IsEmpty || (!_isBinary && RawData.Span.SequenceEqual("null"u8)));
+
     internal ValueSerializer Values { get; set; } = ValueSerializer.Default;
 
-    /// <summary>The data as an object.</summary>
+    /// <summary>
+    /// The data as an object. If a <see cref="TopicAttribute"/> declares <typeparamref name="T"/>, the event's type picks the class,
+    /// upcasts apply, and a tombstone gives null.
+    /// </summary>
     /// <exception cref="JsonException">The data are no such object.</exception>
     /// <exception cref="NotSupportedException">The type has no way to take one of the members.</exception>
-    public T? DataAs<T>() => Values.Read<T>(Data);
+    public T? DataAs<T>()
+    {
+        if (EventReaders<T>.Strict is not { } reader)
+        {
+            return Values.Read<T>(Data);
+        }
+
+        if (IsTombstone && default(T) is null)
+        {
+            return default;
+        }
+
+        var read = reader.Read(this) ?? throw new JsonException(
+            $"the event '{Type}' at offset {Offset} is not a {typeof(T).Name}: read it as {reader.Topic!.Root.Name}");
+        return (T)read.Data;
+    }
 }

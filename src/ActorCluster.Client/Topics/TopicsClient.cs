@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
@@ -28,6 +29,7 @@ public sealed partial class TopicsClient : ITopicsClient
     {
         // A collection that changes between two looks would move the offsets of other callers.
         events = Written(events);
+        HandlerLoads.In(_calls.Space)?.Forget([new EventBatch(topic, events)]);
 
         // A request belongs to one trace, and to one run of a test's fault mode.
         var isAlone = events.Count == 0 || (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity))
@@ -109,8 +111,12 @@ public sealed partial class TopicsClient : ITopicsClient
 
     private NewEvent[] Written(IEnumerable<NewEvent> events) => [.. events.Select(each => each.With(_calls.Values))];
 
-    private EventBatch[] Written(IEnumerable<EventBatch> batches) =>
-        [.. batches.Select(each => each with { Events = Written(each.Events) })];
+    private EventBatch[] Written(IEnumerable<EventBatch> batches)
+    {
+        EventBatch[] written = [.. batches.Select(each => each with { Events = Written(each.Events) })];
+        HandlerLoads.In(_calls.Space)?.Forget(written);
+        return written;
+    }
 
     internal static string PathOf(string topic) => $"/v1/topics/{ApiRequest.Escape("topic", topic)}";
 }

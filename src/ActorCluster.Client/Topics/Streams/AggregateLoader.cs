@@ -4,7 +4,7 @@ namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>Folds one stream into an aggregate, from its snapshot if it has a usable one.</summary>
 internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, string key)
-    where T : class, new()
+    where T : class
 {
     private readonly AggregateType<T> _type = AggregateType<T>.Instance;
     private readonly StreamPages _pages = new(calls);
@@ -19,18 +19,27 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     /// <summary>The latest time to fold; null for all.</summary>
     public DateTimeOffset? ThroughTime { get; init; }
 
-    public async Task<LoadedStream<T>> LoadAsync(CancellationToken cancellation)
+    public async Task<LoadedStream<T?>> LoadAsync(CancellationToken cancellation) =>
+        ResultOf(await FoldAsync(hasTwin: false, cancellation).ConfigureAwait(false));
+
+    /// <summary>An application's load of the latest state. A handler's load stores snapshots, and protects the handler's commit.</summary>
+    public async Task<LoadedStream<T?>> LoadCurrentAsync(CancellationToken cancellation)
     {
-        var fold = await FoldAsync(hasTwin: false, cancellation).ConfigureAwait(false);
-        return new(topic, key, fold.Version, fold.State) { Origin = calls.Origin };
+        if (HandlerLoads.In(calls.Space) is not { } loads)
+        {
+            return await LoadAsync(cancellation).ConfigureAwait(false);
+        }
+
+        var fold = await FoldAndSnapshotAsync(cancellation).ConfigureAwait(false);
+        loads.Loaded(topic, key, fold.Version);
+        return ResultOf(fold);
     }
 
     /// <summary>Folds the state and its twin, and stores a snapshot if one is due.</summary>
     public async Task<Fold<T>> LoadForUpdateAsync(CancellationToken cancellation)
     {
         var fold = await FoldAsync(hasTwin: true, cancellation).ConfigureAwait(false);
-        var isDue = _type.SnapshotEvery > 0 && fold.Count >= _type.SnapshotEvery;
-        var isIntact = !isDue || await _snapshots.SaveAsync(topic, key, fold, cancellation).ConfigureAwait(false);
+        var isIntact = !IsSnapshotDue(fold) || await _snapshots.SaveAsync(topic, key, fold, cancellation).ConfigureAwait(false);
         return isIntact ? fold : await FoldAsync(hasTwin: true, cancellation).ConfigureAwait(false);
     }
 
@@ -38,7 +47,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     /// Applies events before they are appended, read as later loads will read them. An event that fails here would make the stream
     /// unloadable. Their offsets are 0 and their times are estimates.
     /// </summary>
-    public T ApplyNew(T state, long version, IEnumerable<NewEvent> events)
+    public T? ApplyNew(T? state, long version, IEnumerable<NewEvent> events)
     {
         foreach (var each in events)
         {
@@ -59,13 +68,24 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
         }
 
         // The caller's own object cannot serve: it may have been changed, and must not be.
-        var fold = version == 0 ? Fold<T>.Empty(hasTwin: false) : await FoldAsync(hasTwin: false, cancellation).ConfigureAwait(false);
+        var fold = version == 0 ? Fold<T>.Empty(hasTwin: false) : await FoldAndSnapshotAsync(cancellation).ConfigureAwait(false);
 
         // At another version, the cluster refuses the append or recognizes it as a repeat.
         if (fold.Version == version)
         {
             ApplyNew(fold.State, version, events);
         }
+    }
+
+    private LoadedStream<T?> ResultOf(Fold<T> fold) => new(topic, key, fold.Version, fold.State) { Origin = calls.Origin };
+
+    private bool IsSnapshotDue(Fold<T> fold) => _type.SnapshotEvery > 0 && fold.Count >= _type.SnapshotEvery && fold.State is not null;
+
+    /// <summary>Only a snapshot needs the twin, so most calls fold each event once.</summary>
+    private async Task<Fold<T>> FoldAndSnapshotAsync(CancellationToken cancellation)
+    {
+        var fold = await FoldAsync(hasTwin: false, cancellation).ConfigureAwait(false);
+        return IsSnapshotDue(fold) ? await LoadForUpdateAsync(cancellation).ConfigureAwait(false) : fold;
     }
 
     private async Task<Fold<T>> FoldAsync(bool hasTwin, CancellationToken cancellation)

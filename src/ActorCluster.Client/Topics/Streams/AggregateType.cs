@@ -1,34 +1,69 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Client.Topics.Declarations;
 
 namespace ActorCluster.Client.Topics.Streams;
 
-/// <summary>Chooses the class that reads each stored type of event, and the <c>Apply</c> method of an aggregate that takes it.</summary>
+/// <summary>Folds one event into an aggregate: reads it as its class, and calls the method that takes that class.</summary>
 internal sealed class AggregateType<T>
-    where T : class, new()
+    where T : class
 {
     private static AggregateType<T>? s_instance;
 
     private readonly AggregateAttribute _options = typeof(T).GetCustomAttribute<AggregateAttribute>() ?? new();
-    private readonly List<ApplyMethod<T>> _methods = ApplyMethod<T>.FindAll();
-    private readonly ConcurrentDictionary<string, Route?> _routes = new();
+    private readonly AggregateFactory<T> _factory = new();
+    private readonly ConcurrentDictionary<Type, Route> _routes = new();
+    private readonly List<string> _mistakes = [];
+    private readonly List<ApplyMethod<T>> _methods;
+    private readonly AggregateIdentity? _identity;
+    private readonly UndeclaredEvents<T>? _undeclared;
     private readonly Lazy<string> _codeFingerprint;
 
     private AggregateType()
     {
-        if (_methods.Count == 0)
+        _methods = ApplyMethod<T>.FindAll(_mistakes);
+        var applied = _methods.ConvertAll(method => method.EventType);
+        var firstEvents = _factory.EventTypes.ToList();
+        if (EventReader.TopicsOf([.. applied, .. firstEvents]).Count > 0)
         {
-            throw new InvalidOperationException($"{typeof(T).Name} needs a method Apply for each class of event");
+            firstEvents.RemoveAll(type => DeclaredTopic.Of(type) is null);
+            var reader = new EventReader(typeof(T), [.. applied, .. firstEvents]);
+            Declaration = reader.Topic;
+            _mistakes.AddRange(reader.Mistakes);
+        }
+        else
+        {
+            _undeclared = SearchUndeclared();
         }
 
-        _methods.ForEach(AddRoutes);
-        NeedsMetadata = _methods.Exists(method => method.TakesMetadata);
-        _codeFingerprint = new(() => ApplicationCode.Around(
-            _methods.Select(method => method.EventType).Append(typeof(T)).SelectMany(AssembliesOf)).Fingerprint);
+        CheckMethods(hasCreate: firstEvents.Count > 0);
+        _identity = BeginsEmpty ? null : new(typeof(T));
+        NeedsMetadata = _factory.TakesMetadata || _methods.Exists(method => method.TakesMetadata);
+        _codeFingerprint = new(() => ApplicationCode.Around(applied.Append(typeof(T)).SelectMany(AssembliesOf)).Fingerprint);
     }
 
-    /// <exception cref="InvalidOperationException">The class is no aggregate, or one of its methods would never be called.</exception>
-    public static AggregateType<T> Instance => s_instance ??= new();
+    /// <summary>For the check at startup, which collects the <see cref="Mistakes"/> of all classes.</summary>
+    public static AggregateType<T> Unchecked => s_instance ??= new();
+
+    /// <exception cref="InvalidOperationException">The class has <see cref="Mistakes"/>.</exception>
+    public static AggregateType<T> Instance
+    {
+        get
+        {
+            Unchecked.Mistakes.ThrowIfAny();
+            return Unchecked;
+        }
+    }
+
+    public static string NoTopic =>
+        $"{typeof(T).Name} has no topic: let its events implement an interface that has [Topic(\"name\")]";
+
+    public IReadOnlyList<string> Mistakes => _mistakes;
+
+    /// <summary>Null if the aggregate's events are not declared.</summary>
+    public DeclaredTopic? Declaration { get; }
+
+    public string? Topic => Declaration?.Name;
 
     public int SnapshotEvery => _options.SnapshotEvery;
 
@@ -38,23 +73,30 @@ internal sealed class AggregateType<T>
     /// <summary>Changes with any code that folding may run.</summary>
     public string CodeFingerprint => _codeFingerprint.Value;
 
-    public T Apply(T state, StreamEvent stored)
-    {
-        if (RouteOf(stored.Type) is { } route)
-        {
-            if (route.Class.NamesakeOf(stored) is { } writer)
-            {
-                throw new InvalidOperationException(
-                    $"there are two classes for events of type '{stored.Type}': version {stored.Version} is a {writer}, and "
-                    + $"{typeof(T).Name} would read it as a {route.Class.Type}. If that is right, give the latter "
-                    + $"[EventType(\"{stored.Type}\")]; otherwise read both with an [Upcast(\"{stored.Type}\")]");
-            }
+    /// <summary>
+    /// Whether release 0.7 could load the class. Its results must not change, so an <c>Apply</c> goes before a <c>Create</c>, and
+    /// <c>Id</c> and <c>Version</c> are the class's own.
+    /// </summary>
+    private bool BeginsEmpty => Declaration is null && _factory.HasPublicConstructor;
 
-            return route.Method.Apply(state, route.Class.Read(stored), stored);
+    /// <param name="state">Null before the first event.</param>
+    /// <param name="stored">The next event.</param>
+    /// <returns>Null only while all events were skipped.</returns>
+    public T? Apply(T? state, StreamEvent stored)
+    {
+        var next = TryApply(state, stored);
+        if (next is null && !_options.SkipOtherTypes)
+        {
+            throw Missing(stored.Type, stored.Offset > 0 ? $"at offset {stored.Offset}" : "and nothing was appended");
         }
 
-        var place = stored.Offset > 0 ? $"at offset {stored.Offset}" : "and nothing was appended";
-        return _options.SkipOtherTypes ? state : throw Missing(stored.Type, place);
+        next ??= state;
+        if (next is not null)
+        {
+            _identity?.Set(next, stored.Key, stored.Version);
+        }
+
+        return next;
     }
 
     /// <summary>Refuses an event that the aggregate could not fold, or would read as another class.</summary>
@@ -63,7 +105,12 @@ internal sealed class AggregateType<T>
         foreach (var each in events)
         {
             var storedType = (each as NewEvent)?.Type ?? StreamEvents.TypeOf(each.GetType());
-            var reader = RouteOf(storedType)?.Class;
+            var reader = ClassOf(storedType);
+            if (reader is null && Declaration is not null && each is not NewEvent)
+            {
+                throw new InvalidOperationException(Declaration.WhyNoEventIs(each.GetType()));
+            }
+
             if (reader is null && !_options.SkipOtherTypes)
             {
                 throw Missing(storedType, "and nothing was appended");
@@ -82,56 +129,90 @@ internal sealed class AggregateType<T>
     private static InvalidOperationException Missing(string type, string where) =>
         new($"{typeof(T).Name} has no Apply for events of type '{type}' {where}: add one, or [Aggregate(SkipOtherTypes = true)]");
 
-    private void AddRoutes(ApplyMethod<T> method)
-    {
-        var own = EventClass.Of(method.EventType);
-        var isAbstract = method.EventType.IsAbstract;
-        var subclasses = isAbstract ? EventClasses.Under(method.EventType, typeof(T).Assembly) : [];
-        if (isAbstract ? subclasses.Count == 0 : own.Name is null)
-        {
-            var cause = isAbstract ? $"no class of the application is a {own.Type.Name}" : $"a {own.Type.Name} needs an [EventType]";
-            throw new InvalidOperationException($"{method} can never be called: {cause}");
-        }
-
-        // An abstract class keeps its own name too: with [JsonDerivedType], events may be stored under it.
-        foreach (var reader in subclasses.Append(own))
-        {
-            var route = new Route(reader.Checked(), MethodFor(reader.Type));
-            foreach (var storedType in reader.StoredTypes)
-            {
-                if (_routes.GetOrAdd(storedType, route)!.Class is var first && first.Type != reader.Type)
-                {
-                    throw StreamEvents.TwoClasses(storedType, first.Type, reader.Type);
-                }
-            }
-        }
-    }
-
-    private Route? RouteOf(string storedType) => _routes.TryGetValue(storedType, out var known) ? known : Search(storedType);
-
-    /// <summary>Subclasses of concrete classes are rare, so the application is searched for them only when a type is unknown.</summary>
-    private Route? Search(string storedType)
-    {
-        const int maxRememberedTypes = 10_000;
-        var readers = _methods.Select(method => method.EventType).Where(type => type is { IsSealed: false, IsAbstract: false })
-            .SelectMany(type => EventClasses.Find(storedType, type, typeof(T).Assembly)).DistinctBy(reader => reader.Type).ToList();
-        var route = readers switch
+    private static Type? Closest(IEnumerable<Type> parameterTypes, Type eventClass, string method) =>
+        parameterTypes.ClosestTo(eventClass) switch
         {
             [] => null,
-            [var only] => new Route(only.Checked(), MethodFor(only.Type)),
-            [var one, var other, ..] => throw StreamEvents.TwoClasses(storedType, one.Type, other.Type),
+            [var only] => only,
+            [var one, var other, ..] => throw new InvalidOperationException(
+                $"a {eventClass.Name} fits {typeof(T).Name}.{method}({one.Name}) and {method}({other.Name}): "
+                + $"add {method}({eventClass.Name})"),
         };
-        return _routes.Count < maxRememberedTypes ? _routes.GetOrAdd(storedType, route) : route;
-    }
 
-    /// <summary>The most specific method, as C# would choose it.</summary>
-    private ApplyMethod<T> MethodFor(Type eventClass)
+    /// <returns>Null if no method takes the event.</returns>
+    private T? TryApply(T? state, StreamEvent stored)
     {
-        var fitting = _methods.FindAll(method => method.EventType.IsAssignableFrom(eventClass));
-        return fitting.Find(method => fitting.TrueForAll(other => other.EventType.IsAssignableFrom(method.EventType)))
-            ?? throw new InvalidOperationException(
-                $"a {eventClass.Name} fits {string.Join(" and ", fitting)}: add an Apply({eventClass.Name})");
+        if (ClassOf(stored.Type) is not { } reader)
+        {
+            return null;
+        }
+
+        if (Declaration is null)
+        {
+            UndeclaredEvents<T>.RequireNoNamesake(reader, stored);
+        }
+
+        var route = RouteOf(reader.Type);
+        if (state is null && route.CreateFrom is { } parameterType)
+        {
+            return _factory.Make(parameterType, reader.Read(stored), stored);
+        }
+
+        return route.Method?.Apply(state ?? EmptyBefore(stored), reader.Read(stored), stored);
     }
 
-    private sealed record Route(EventClass Class, ApplyMethod<T> Method);
+    private T EmptyBefore(StreamEvent first)
+    {
+        var empty = _factory.MakeEmpty() ?? throw new InvalidOperationException(
+            $"{typeof(T).Name} '{first.Key}' cannot begin with the event '{first.Type}': no static Create or constructor takes it");
+        _identity?.Set(empty, first.Key, first.Version - 1);
+        return empty;
+    }
+
+    private EventClass? ClassOf(string storedType) => Declaration?.ClassOf(storedType) ?? _undeclared?.ClassOf(storedType);
+
+    private Route RouteOf(Type eventClass) => _routes.GetOrAdd(eventClass, static (type, self) => self.FindRoute(type), this);
+
+    private Route FindRoute(Type eventClass)
+    {
+        var applied = Closest(_methods.Select(method => method.EventType), eventClass, "Apply");
+        var createFrom = BeginsEmpty && applied is not null ? null : Closest(_factory.EventTypes, eventClass, "Create");
+        return new(createFrom, _methods.Find(method => method.EventType == applied));
+    }
+
+    private UndeclaredEvents<T>? SearchUndeclared()
+    {
+        try
+        {
+            var found = new UndeclaredEvents<T>(_methods, _factory.EventTypes);
+            foreach (var each in found.Classes)
+            {
+                RouteOf(each.Type);
+            }
+
+            return found;
+        }
+        catch (InvalidOperationException mistake)
+        {
+            _mistakes.Add(mistake.Message);
+            return null;
+        }
+    }
+
+    private void CheckMethods(bool hasCreate)
+    {
+        if (!hasCreate && _methods.Count == 0)
+        {
+            _mistakes.Add($"{typeof(T).Name} needs a method Apply for each class of event");
+        }
+
+        if (!hasCreate && !_factory.CanMakeEmpty)
+        {
+            _mistakes.Add($"{typeof(T).Name} needs a static Create that takes its first event, or a parameterless constructor");
+        }
+    }
+
+    /// <param name="CreateFrom">The parameter type of the <c>Create</c> or constructor that takes the event if it is the first.</param>
+    /// <param name="Method">The method that takes it otherwise.</param>
+    private sealed record Route(Type? CreateFrom, ApplyMethod<T>? Method);
 }

@@ -1,5 +1,7 @@
 using System.Linq.Expressions;
 using System.Reflection;
+using System.Runtime.CompilerServices;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client.Topics.Streams;
@@ -12,7 +14,7 @@ internal sealed class ApplyMethod<T>
 
     private readonly MethodInfo _method;
     private readonly Func<T, object, StreamEvent, T?> _apply;
-    private bool _mayDispatch;
+    private ApplyRole _role;
 
     private ApplyMethod(MethodInfo method, ParameterInfo eventParameter)
     {
@@ -35,8 +37,8 @@ internal sealed class ApplyMethod<T>
     public bool TakesMetadata { get; }
 
     /// <summary>The methods to fold with. One of a subclass replaces that of its base class for the same events.</summary>
-    /// <exception cref="InvalidOperationException">A method would never be called.</exception>
-    public static List<ApplyMethod<T>> FindAll()
+    /// <param name="mistakes">Gets a line for each method that would never be called.</param>
+    public static List<ApplyMethod<T>> FindAll(List<string> mistakes)
     {
         List<ApplyMethod<T>> found = [];
         foreach (var method in Candidates())
@@ -49,22 +51,22 @@ internal sealed class ApplyMethod<T>
             }
             else if (made is null && !IsHelper(method))
             {
-                throw new InvalidOperationException($"{Describe(method)} can never be called: it must not be generic, must take one event "
+                mistakes.Add($"{Describe(method)} can never be called: it must not be generic, must take one event "
                     + $"(also a {typeof(T).Name} if static, and optionally a StreamEvent), and return nothing or a {typeof(T).Name}");
             }
             else if (rival is not null && !rival.Overrides(method) && !method.IsStatic && !IsOfInterface(method))
             {
-                throw new InvalidOperationException($"{Describe(method)} can never be called: {rival} takes the same events");
+                mistakes.Add($"{Describe(method)} can never be called: {rival} takes the same events");
             }
         }
 
-        found.ForEach(method => method._mayDispatch = method.MayDispatchTo(found));
-        return found.FindAll(method => !method._mayDispatch || DynamicCalls.HasOtherCandidate(method._method));
+        found.ForEach(method => method._role = method.RoleAmong(found));
+        return found.FindAll(method => method._role != ApplyRole.Dispatcher);
     }
 
     public T Apply(T state, object data, StreamEvent stored)
     {
-        if (_mayDispatch)
+        if (_role == ApplyRole.Unknown)
         {
             throw new InvalidOperationException(
                 $"only {this} takes a {data.GetType().Name}, and it may call itself without end, because its class uses 'dynamic'. "
@@ -76,27 +78,25 @@ internal sealed class ApplyMethod<T>
 
     public override string ToString() => Describe(_method);
 
-    /// <summary><c>Apply(object e) => Apply((dynamic)e)</c> would call itself without end for an event that no other takes.</summary>
-    private bool MayDispatchTo(List<ApplyMethod<T>> methods) =>
-        methods.Exists(other => other != this && EventType.IsAssignableFrom(other.EventType)) && DynamicCalls.MayReach(_method);
+    private ApplyRole RoleAmong(List<ApplyMethod<T>> methods)
+    {
+        var narrower = methods.Where(other => other != this).Select(other => other.EventType).Where(EventType.IsAssignableFrom).ToList();
+        return DynamicCalls.RoleOf(_method, EventType, narrower, standIn =>
+        {
+            var scratch = new AggregateFactory<T>().MakeEmpty() ?? (T)RuntimeHelpers.GetUninitializedObject(typeof(T));
+            _apply(scratch, standIn!, new StreamEvent(new Wire.Topics.Event(), version: 1));
+        });
+    }
 
     private bool Overrides(MethodInfo other) => _method.DeclaringType != other.DeclaringType && _method.IsStatic == other.IsStatic;
 
     private static string Describe(MethodInfo method) =>
         $"{typeof(T).Name}.Apply({string.Join(", ", method.GetParameters().Select(parameter => parameter.ParameterType.Name))})";
 
-    private static IEnumerable<Type> Hierarchy()
-    {
-        for (var type = typeof(T); type is not null; type = type.BaseType)
-        {
-            yield return type;
-        }
-    }
-
     /// <summary>In the order of precedence: instance methods, static ones, explicit implementations and interfaces' defaults.</summary>
     private static IEnumerable<MethodInfo> Candidates()
     {
-        var declared = Hierarchy().SelectMany(type => type.GetMethods(AllDeclared)).ToList();
+        var declared = typeof(T).WithBaseClasses().SelectMany(type => type.GetMethods(AllDeclared)).ToList();
         var defaults = typeof(T).GetInterfaces().SelectMany(type => type.GetMethods(TypeFields.Declared));
         return declared.Where(method => method.Name == "Apply").OrderBy(method => method.IsStatic)
             .Concat(declared.Where(method => method.Name.EndsWith(".Apply", StringComparison.Ordinal)))
@@ -116,14 +116,15 @@ internal sealed class ApplyMethod<T>
         bool IsState(Type type) => type == typeof(T) || type == method.DeclaringType;
     }
 
-    private static bool IsMetadata(ParameterInfo parameter) =>
+    public static bool IsMetadata(ParameterInfo parameter) =>
         parameter.ParameterType == typeof(StreamEvent) || parameter.ParameterType == typeof(Event);
 
     private static bool IsOfInterface(MethodInfo method) => method.Name != "Apply" || method.DeclaringType!.IsInterface;
 
     /// <summary>
     /// A static or generic method with another signature counts as a helper: an event that was meant for it fails the load anyway. An
-    /// aggregate that skips other types would hide that mistake, so there a helper must not look like a handler.
+    /// aggregate that skips other types would hide that mistake. There, a method that looks like a handler is refused if the events are
+    /// declared, or if the class has no other method that could call it.
     /// </summary>
     private static bool IsHelper(MethodInfo method)
     {
@@ -131,6 +132,14 @@ internal sealed class ApplyMethod<T>
         var looksLikeHandler = (method.IsPublic || !method.IsGenericMethod)
             && (method.ReturnType == typeof(void) || method.ReturnType == typeof(T))
             && method.GetParameters().Count(parameter => !IsMetadata(parameter) && parameter.ParameterType != typeof(T)) == 1;
-        return IsOfInterface(method) || ((method.IsStatic || method.IsGenericMethod) && !(skipsEvents && looksLikeHandler));
+        var isMistake = skipsEvents && looksLikeHandler && (HasDeclaredEvents() || !MayHaveCaller(method));
+        return IsOfInterface(method) || ((method.IsStatic || method.IsGenericMethod) && !isMistake);
     }
+
+    private static bool HasDeclaredEvents() =>
+        Candidates().SelectMany(method => method.GetParameters()).Any(parameter => DeclaredTopic.Of(parameter.ParameterType) is not null);
+
+    private static bool MayHaveCaller(MethodInfo method) => typeof(T).WithBaseClasses().Where(method.DeclaringType!.IsAssignableFrom)
+        .SelectMany(type => type.GetMethods(AllDeclared))
+        .Any(other => other != method && !TypeFields.IsGenerated(other));
 }

@@ -20,7 +20,6 @@ internal sealed class EventClass
     private readonly string? _header;
 
     private readonly bool _readsNameDirectly;
-    private string? _problem;
 
     /// <param name="type">The class.</param>
     /// <param name="newer">The classes that upcast this one, to find a cycle.</param>
@@ -32,7 +31,7 @@ internal sealed class EventClass
         {
             if (AddUpcast(method, newer) is { } problem)
             {
-                _problem = $"[Upcast] {type.Name}.{method.Name} {problem}";
+                Problem = $"[Upcast] {type.Name}.{method.Name} {problem}";
             }
         }
 
@@ -46,6 +45,9 @@ internal sealed class EventClass
     /// <summary>The type under which its events are stored; null if the class cannot name one.</summary>
     public string? Name { get; }
 
+    /// <summary>What is wrong with one of its upcasts; null if nothing is.</summary>
+    public string? Problem { get; }
+
     public IReadOnlyCollection<string> StoredTypes => _readers.Keys;
 
     /// <exception cref="InvalidOperationException">One of the class's upcasts is malformed.</exception>
@@ -55,7 +57,7 @@ internal sealed class EventClass
     public static EventClass Unchecked(Type type) => s_known.GetOrAdd(type, static type => new(type, []));
 
     /// <inheritdoc cref="Of"/>
-    public EventClass Checked() => _problem is null ? this : throw new InvalidOperationException(_problem);
+    public EventClass Checked() => Problem is null ? this : throw new InvalidOperationException(Problem);
 
     /// <summary>Whether the events of an older class become this one, in one step or several.</summary>
     public bool Upcasts(Type older) => _olderClasses.Contains(older);
@@ -127,7 +129,7 @@ internal sealed class EventClass
         }
 
         _olderClasses.UnionWith(source._olderClasses);
-        return source._problem ?? source.StoredTypes.Select(type => AddReader(type, method, source.Read)).OfType<string>().FirstOrDefault();
+        return source.Problem ?? source.StoredTypes.Select(type => AddReader(type, method, source.Read)).OfType<string>().FirstOrDefault();
     }
 
     private string? AddReader(string storedType, MethodInfo upcast, Func<Event, object> readOld)

@@ -1,12 +1,14 @@
 namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>An aggregate while its stream is folded into it.</summary>
-/// <param name="state">A new object, or one from a snapshot.</param>
+/// <param name="state">The state of a snapshot; null before the first event.</param>
 /// <param name="twin">A second such object, if the caller needs one.</param>
-internal sealed class Fold<T>(T state, T? twin)
-    where T : class, new()
+internal sealed class Fold<T>(T? state, T? twin)
+    where T : class
 {
-    public T State { get; private set; } = state;
+    private bool _hasTwin = twin is not null;
+
+    public T? State { get; private set; } = state;
 
     /// <summary>The same state, folded separately. A decision gets it, so that its changes cannot reach the result.</summary>
     public T? Twin { get; private set; } = twin;
@@ -23,12 +25,12 @@ internal sealed class Fold<T>(T state, T? twin)
 
     public StreamEvent? Last { get; private set; }
 
-    public static Fold<T> Empty(bool hasTwin) => new(new(), hasTwin ? new() : null);
+    public static Fold<T> Empty(bool hasTwin) => new(null, null) { _hasTwin = hasTwin };
 
     public void Apply(StreamEvent stored)
     {
         State = AggregateType<T>.Instance.Apply(State, stored);
-        Twin = Twin is null ? null : AggregateType<T>.Instance.Apply(Twin, stored);
+        Twin = _hasTwin ? AggregateType<T>.Instance.Apply(Twin, stored) : null;
         Requests.Note(stored);
         LatestAt = stored.At > LatestAt ? stored.At : LatestAt;
         Version = stored.Version;

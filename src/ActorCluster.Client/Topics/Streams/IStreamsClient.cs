@@ -10,6 +10,12 @@ namespace ActorCluster.Client;
 /// </remarks>
 public interface IStreamsClient
 {
+    /// <summary>The aggregates of one class. Unlike the other methods, this needs no public parameterless constructor.</summary>
+    /// <param name="topic">The topic; null: the one that declares the aggregate's events.</param>
+    /// <exception cref="InvalidOperationException">No topic is given, and the class has mistakes or no declared events.</exception>
+    IAggregateStore<T> Of<T>(string? topic = null)
+        where T : class => throw new NotSupportedException($"{GetType().Name} does not implement {nameof(Of)}");
+
     /// <summary>Appends events to a stream: all or none. After a lost response it is retried, and takes effect once.</summary>
     /// <param name="topic">The topic.</param>
     /// <param name="key">The key.</param>

@@ -15,8 +15,13 @@ public sealed class StreamEvent : Event
     internal StreamEvent(Wire.Topics.Event wire, long version)
         : base(wire) => Version = version;
 
+    private StreamEvent(Event stored, long version)
+        : base(stored) => Version = version;
+
     /// <summary>Its place in its key's stream: 1, 2, 3, …</summary>
     public long Version { get; }
+
+    internal static StreamEvent Of(Event stored, long version) => new(stored, version);
 }
 
 /// <summary>Names the type under which a class of events is stored, so that the class can be renamed.</summary>
@@ -47,8 +52,8 @@ public sealed class UpcastAttribute(string? storedType = null) : Attribute
 public sealed class AggregateAttribute : Attribute
 {
     /// <summary>
-    /// An update that has folded so many events stores a snapshot; 0: never. Only the same build of the application uses it. A state
-    /// that would not come back exactly is not stored, and a warning names the member.
+    /// An update, a commit or a handler that has folded so many events stores a snapshot; 0: never. Only the same build of the application
+    /// uses it. A state that would not come back exactly is not stored, and a warning names the member.
     /// </summary>
     public int SnapshotEvery { get; set; }
 

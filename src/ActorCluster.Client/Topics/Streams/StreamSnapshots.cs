@@ -12,7 +12,7 @@ namespace ActorCluster.Client.Topics.Streams;
 /// aggregate is folded from its events. The data is the latest event's time, the <see cref="RecentRequests"/>, and the state's JSON.
 /// </summary>
 internal sealed class StreamSnapshots<T>(ClusterCalls calls)
-    where T : class, new()
+    where T : class
 {
     /// <summary>Each program has its own, so that two services that update one stream do not replace each other's.</summary>
     private static readonly string s_name = $"{typeof(T)} in {Assembly.GetEntryAssembly()?.GetName().Name}";
@@ -89,12 +89,12 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
             json = calls.Values.WriteUnverified(fold.Twin, typeof(T));
             return null;
         });
-        var twinProblem = ProblemOf(() => comparison.OfTwins(fold.State, fold.Twin!));
+        var twinProblem = ProblemOf(() => comparison.OfTwins(fold.State!, fold.Twin!));
         isTwinIntact = twinProblem is null;
         problem = writeProblem ?? twinProblem ?? ProblemOf(() =>
         {
             var copy = Read(json);
-            return comparison.OfTwins(copy, Read(json)) ?? comparison.OfCopy(fold.State, copy);
+            return comparison.OfTwins(copy, Read(json)) ?? comparison.OfCopy(fold.State!, copy);
         });
         return json;
 

@@ -57,45 +57,56 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         }
     }
 
+    public IAggregateStore<T> Of<T>(string? topic = null)
+        where T : class
+    {
+        topic ??= AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        return new AggregateStore<T>(calls, this, topic);
+    }
+
     public async Task<LoadedStream<T>> LoadAsync<T>(
         string topic, string key, ReadLevel? level = null, CancellationToken cancellationToken = default)
-        where T : class, new() =>
-        await new AggregateLoader<T>(calls.Bound(), topic, key) { Level = level }.LoadAsync(cancellationToken).ConfigureAwait(false);
-
-    public async Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, long version, CancellationToken cancellationToken = default)
         where T : class, new()
     {
-        ArgumentOutOfRangeException.ThrowIfNegative(version);
-        var loader = new AggregateLoader<T>(calls.Bound(), topic, key) { ThroughVersion = version };
-        return await loader.LoadAsync(cancellationToken).ConfigureAwait(false);
+        var loader = new AggregateLoader<T>(calls.Bound(), topic, key) { Level = level };
+        return OrNew(await loader.LoadCurrentAsync(cancellationToken).ConfigureAwait(false));
     }
+
+    public async Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, long version, CancellationToken cancellationToken = default)
+        where T : class, new() => OrNew(await Of<T>(topic).LoadAtAsync(key, version, cancellationToken).ConfigureAwait(false));
 
     public async Task<LoadedStream<T>> LoadAtAsync<T>(
         string topic, string key, DateTimeOffset time, CancellationToken cancellationToken = default)
-        where T : class, new() =>
-        await new AggregateLoader<T>(calls.Bound(), topic, key) { ThroughTime = time }.LoadAsync(cancellationToken).ConfigureAwait(false);
+        where T : class, new() => OrNew(await Of<T>(topic).LoadAtAsync(key, time, cancellationToken).ConfigureAwait(false));
 
-    public Task<LoadedStream<T>> UpdateAsync<T>(
+    public async Task<LoadedStream<T>> UpdateAsync<T>(
         string topic, string key, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
-        where T : class, new() => Bound().DecideAsync(topic, key, requestId: null, decide, cancellationToken);
+        where T : class, new()
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        var updating = Of<T>(topic).UpdateAsync(key, state => decide(state ?? new()), cancellationToken);
+        return OrNew(await updating.ConfigureAwait(false));
+    }
 
     public async Task<LoadedStream<T>> UpdateAsync<T>(
         string topic, string key, string requestId, Func<T, IEnumerable<object>> decide, CancellationToken cancellationToken = default)
         where T : class, new()
     {
-        ArgumentException.ThrowIfNullOrEmpty(requestId);
-        return await Bound().DecideAsync(topic, key, requestId, decide, cancellationToken).ConfigureAwait(false);
+        ArgumentNullException.ThrowIfNull(decide);
+        var updating = Of<T>(topic).UpdateAsync(key, requestId, state => decide(state ?? new()), cancellationToken);
+        return OrNew(await updating.ConfigureAwait(false));
     }
 
     public async Task<long> EraseAsync(string topic, string key, CancellationToken cancellationToken = default)
     {
+        HandlerLoads.In(calls.Space)?.Forget(topic, key);
         var request = new ApiRequest(HttpMethod.Delete, StreamPages.PathOf(topic, key));
         var response = await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false);
         return response.GetProperty("erased").GetInt64();
     }
 
     /// <summary>A client whose append cannot reach another incarnation of the space than its load.</summary>
-    private StreamsClient Bound()
+    public StreamsClient Bound()
     {
         if (calls.IsSurelyDefault)
         {
@@ -106,16 +117,17 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         return new(bound, new(bound));
     }
 
-    private async Task<LoadedStream<T>> DecideAsync<T>(
-        string topic, string key, string? requestId, Func<T, IEnumerable<object>> decide, CancellationToken cancellation)
-        where T : class, new()
+    public async Task<LoadedStream<T?>> DecideAsync<T>(
+        string topic, string key, string? requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellation)
+        where T : class
     {
         ArgumentNullException.ThrowIfNull(decide);
         var loader = new AggregateLoader<T>(calls, topic, key);
         for (var decisions = 1; ; decisions++)
         {
             var fold = await loader.LoadForUpdateAsync(cancellation).ConfigureAwait(false);
-            object[] decided = requestId is not null && fold.Requests.Contains(requestId) ? [] : [.. decide(fold.Twin!)];
+            var isRepeat = requestId is not null && fold.Requests.Contains(requestId);
+            object[] decided = isRepeat ? [] : [.. await decide(fold.Twin).ConfigureAwait(false)];
             if (decided.Length == 0)
             {
                 return new(topic, key, fold.Version, fold.State) { Origin = calls.Origin };
@@ -128,7 +140,7 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
             switch (await TryAppendAsync(batch, key, fold.Version, decisions == MaxDecisions, cancellation).ConfigureAwait(false))
             {
                 case AppendOutcome.Appended when AggregateType<T>.Instance.NeedsMetadata:
-                    return await LoadAtAsync<T>(topic, key, version, cancellation).ConfigureAwait(false);
+                    return await Of<T>(topic).LoadAtAsync(key, version, cancellation).ConfigureAwait(false);
                 case AppendOutcome.Appended:
                     return new(topic, key, version, state) { Origin = calls.Origin };
                 case AppendOutcome.Repeated:
@@ -139,6 +151,9 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
             await Task.Delay(pauseMs, cancellation).ConfigureAwait(false);
         }
     }
+
+    private static LoadedStream<T> OrNew<T>(LoadedStream<T?> loaded)
+        where T : class, new() => new(loaded.Topic, loaded.Key, loaded.Version, loaded.State ?? new()) { Origin = loaded.Origin };
 
     private EventBatch Written(EventBatch batch, string? requestId)
     {

@@ -1,0 +1,33 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Topics.Declarations;
+using ActorCluster.Client.Topics.Streams;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace ActorCluster.Hosting;
+
+/// <summary>Registers declared events and aggregates. The host's start fails with one message that lists all their mistakes.</summary>
+public static class ActorClusterEventServices
+{
+    /// <summary>Checks a topic's events at startup. A host that has a consumer or an aggregate of the topic does that anyway.</summary>
+    /// <typeparam name="TEvents">The type that has the <see cref="TopicAttribute"/>.</typeparam>
+    public static IServiceCollection AddEvents<TEvents>(this IServiceCollection services)
+    {
+        var topic = DeclaredTopic.Of(typeof(TEvents));
+        DeclarationChecks.Add(services, topic, topic?.Mistakes ?? [DeclaredTopic.NotDeclared(typeof(TEvents))]);
+        return services;
+    }
+
+    /// <summary>Provides an <see cref="IAggregateStore{T}"/>, and checks the aggregate and its declared events at startup.</summary>
+    /// <typeparam name="T">The aggregate.</typeparam>
+    public static IServiceCollection AddAggregate<T>(this IServiceCollection services)
+        where T : class
+    {
+        var type = AggregateType<T>.Unchecked;
+        var mistakes = type.Topic is null ? [.. type.Mistakes, AggregateType<T>.NoTopic] : type.Mistakes;
+        DeclarationChecks.Add(services, type.Declaration, mistakes);
+        services.TryAddSingleton(provider => provider.GetRequiredService<IActorCluster>().Streams.Of<T>());
+        return services;
+    }
+}

@@ -1,0 +1,56 @@
+using System.Text.Json;
+using ActorCluster.Client.Topics.Declarations;
+using ActorCluster.Client.Values.Serialization;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+
+namespace ActorCluster.Client.Hosting;
+
+/// <summary>Fails a host's start, before any hosted service runs, with all mistakes in its events and their readers.</summary>
+internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLifecycleService
+{
+    public static void Add(IServiceCollection services, DeclaredTopic? topic, IEnumerable<string> mistakes) =>
+        services.AddSingleton(new Registration(topic, [.. mistakes])).AddHostedService<DeclarationChecks>();
+
+    public Task StartingAsync(CancellationToken cancellationToken)
+    {
+        var registrations = services.GetServices<Registration>().ToList();
+        var mistakes = registrations.SelectMany(each => each.Mistakes).ToList();
+
+        // A mock or a decorator does not tell its JSON options, whose converters may read any class.
+        if (services.GetService<IActorCluster>() is ActorClusterClient client)
+        {
+            var classes = registrations.SelectMany(each => each.Topic?.Classes ?? []).Select(each => each.Type).Distinct();
+            mistakes.AddRange(classes.Where(type => !type.IsGenericType).Select(type => Check(type, client.Calls.Values)).OfType<string>());
+        }
+
+        mistakes.ThrowIfAny();
+        return Task.CompletedTask;
+    }
+
+    public Task StartAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StartedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppingAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public Task StoppedAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    /// <returns>Why no event of the class can be read; null if one can.</returns>
+    private static string? Check(Type eventClass, ValueSerializer values)
+    {
+        try
+        {
+            values.Check(eventClass);
+            return null;
+        }
+        catch (JsonException mistake)
+        {
+            return mistake.Message;
+        }
+    }
+
+    private sealed record Registration(DeclaredTopic? Topic, IReadOnlyList<string> Mistakes);
+}

@@ -1,0 +1,49 @@
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client.Topics.Streams;
+
+/// <inheritdoc cref="IAggregateStore{T}" />
+internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient streams, string topic) : IAggregateStore<T>
+    where T : class
+{
+    public async Task<LoadedStream<T?>> LoadAsync(string key, CancellationToken cancellationToken = default) =>
+        await new AggregateLoader<T>(calls.Bound(), topic, key).LoadCurrentAsync(cancellationToken).ConfigureAwait(false);
+
+    public async Task<LoadedStream<T?>> LoadAtAsync(string key, long version, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(version);
+        var loader = new AggregateLoader<T>(calls.Bound(), topic, key) { ThroughVersion = version };
+        return await loader.LoadAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task<LoadedStream<T?>> LoadAtAsync(string key, DateTimeOffset time, CancellationToken cancellationToken = default) =>
+        await new AggregateLoader<T>(calls.Bound(), topic, key) { ThroughTime = time }.LoadAsync(cancellationToken).ConfigureAwait(false);
+
+    public Task<LoadedStream<T?>> UpdateAsync(
+        string key, Func<T?, IEnumerable<object>> decide, CancellationToken cancellationToken = default) =>
+        UpdateAsync(key, AsAsync(decide), cancellationToken);
+
+    public Task<LoadedStream<T?>> UpdateAsync(
+        string key, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellationToken = default) =>
+        streams.Bound().DecideAsync(topic, key, requestId: null, decide, cancellationToken);
+
+    public Task<LoadedStream<T?>> UpdateAsync(
+        string key, string requestId, Func<T?, IEnumerable<object>> decide, CancellationToken cancellationToken = default) =>
+        UpdateAsync(key, requestId, AsAsync(decide), cancellationToken);
+
+    public Task<LoadedStream<T?>> UpdateAsync(
+        string key, string requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellationToken = default)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(requestId);
+        return streams.Bound().DecideAsync(topic, key, requestId, decide, cancellationToken);
+    }
+
+    public Task<long> EraseAsync(string key, CancellationToken cancellationToken = default) =>
+        streams.EraseAsync(topic, key, cancellationToken);
+
+    private static Func<T?, Task<IEnumerable<object>>> AsAsync(Func<T?, IEnumerable<object>> decide)
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return state => Task.FromResult(decide(state));
+    }
+}

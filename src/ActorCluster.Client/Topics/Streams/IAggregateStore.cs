@@ -1,0 +1,52 @@
+namespace ActorCluster.Client;
+
+/// <summary>
+/// Loads and changes the aggregates of one class. Each key of the topic has a stream. The state of a stream without events is null.
+/// <c>AddAggregate</c> registers it, and <see cref="IStreamsClient.Of{T}"/> returns it.
+/// </summary>
+/// <typeparam name="T">
+/// A class or record. The first event goes to a static <c>Create</c> or a constructor that takes it, and the others to <c>Apply</c>
+/// methods. With a parameterless constructor, which may be private, the first event can go to an <c>Apply</c> too.
+/// </typeparam>
+public interface IAggregateStore<T>
+    where T : class
+{
+    /// <summary>Folds a key's events.</summary>
+    /// <exception cref="InvalidOperationException">The aggregate has no method for the type of an event.</exception>
+    /// <exception cref="System.Text.Json.JsonException">An event does not fit its class.</exception>
+    Task<LoadedStream<T?>> LoadAsync(string key, CancellationToken cancellationToken = default);
+
+    /// <summary>Folds a key's events up to and including a version.</summary>
+    /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.NotFound"/>: the stream has a lower version.</exception>
+    Task<LoadedStream<T?>> LoadAtAsync(string key, long version, CancellationToken cancellationToken = default);
+
+    /// <summary>Folds a key's events up to and including a time, by their <see cref="Event.At"/>.</summary>
+    Task<LoadedStream<T?>> LoadAtAsync(string key, DateTimeOffset time, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Loads an aggregate, and appends the events that <paramref name="decide"/> returns. If another writer came first, it loads and
+    /// decides again, up to 100 times. An exception of <paramref name="decide"/> ends the call, and nothing is appended.
+    /// </summary>
+    /// <returns>The aggregate with the new events.</returns>
+    /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: other writers came first every time.</exception>
+    Task<LoadedStream<T?>> UpdateAsync(string key, Func<T?, IEnumerable<object>> decide, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="UpdateAsync(string, Func{T, IEnumerable{object}}, CancellationToken)"/>
+    Task<LoadedStream<T?>> UpdateAsync(
+        string key, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellationToken = default);
+
+    /// <summary>
+    /// Updates an aggregate once for each <paramref name="requestId"/>. A repeat is not decided again, and returns the current aggregate.
+    /// A stream remembers the last 1,000 requests that appended events.
+    /// </summary>
+    /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: other writers came first every time.</exception>
+    Task<LoadedStream<T?>> UpdateAsync(
+        string key, string requestId, Func<T?, IEnumerable<object>> decide, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="UpdateAsync(string, string, Func{T, IEnumerable{object}}, CancellationToken)"/>
+    Task<LoadedStream<T?>> UpdateAsync(
+        string key, string requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellationToken = default);
+
+    /// <inheritdoc cref="IStreamsClient.EraseAsync"/>
+    Task<long> EraseAsync(string key, CancellationToken cancellationToken = default);
+}
