@@ -13,6 +13,9 @@ public struct CompactReader(ReadOnlyMemory<byte> bytes)
     /// <summary>Whether all bytes are read.</summary>
     public readonly bool IsAtEnd => _position == bytes.Length;
 
+    /// <summary>The bytes that are not read yet.</summary>
+    internal readonly ReadOnlyMemory<byte> Rest => bytes[_position..];
+
     /// <summary>Reads one byte.</summary>
     public byte Octet() => _position < bytes.Length ? bytes.Span[_position++] : throw TooShort();
 

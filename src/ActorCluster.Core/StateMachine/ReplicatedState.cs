@@ -2,6 +2,7 @@ using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Kafka.Transactions;
@@ -143,6 +144,17 @@ public sealed partial class ReplicatedState
 
     /// <summary>As <see cref="BeginSnapshot()"/>, but the stream refers to the archive's files instead of copying their events.</summary>
     public StateCursor BeginSnapshotBeside(IReadOnlyList<IEventFile> eventFiles) => BeginSnapshot(StateFormat.BlockSize, eventFiles);
+
+    /// <summary>As <see cref="BeginSnapshot()"/>, but batches stay as they are stored.</summary>
+    /// <param name="detach">If set, it takes the batches, and the stream only names them.</param>
+    internal StateCursor BeginBackup(Action<DetachedBatch>? detach = null)
+    {
+        var cursor = BeginSnapshot();
+        cursor.Events!.Copier = detach is null
+            ? (block, _, chunk) => ChunkRecords.WriteStored(block, chunk)
+            : (block, topic, chunk) => ChunkRecords.WriteDetached(block, topic, chunk, detach);
+        return cursor;
+    }
 
     /// <summary>The size of the caches of keys, events and sagas.</summary>
     internal long CacheBytes => _kv.CacheBytes + _sagas.Table.CacheBytes + _events.Archive.CacheBytes;

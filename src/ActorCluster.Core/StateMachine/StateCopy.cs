@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Machine;
@@ -14,22 +15,34 @@ public sealed record StateCopy : Query
 
     /// <summary>A call may give up while the piece of a call that has timed out is still being read.</summary>
     private readonly Lock _gate = new();
+    private readonly List<DetachedBatch> _detached = [];
     private StateCursor? _cursor;
+
+    /// <summary>Detached batches are read after the cursor has passed them.</summary>
+    private FileHolds? _files;
     private bool _isAborted;
 
     public bool IsGivenUp { get; set; }
+
+    internal CopiedBatches Batches { get; init; }
 
     /// <summary>Releases the files when the replica stops. A further piece fails, because an empty one would mean success.</summary>
     internal void Abort()
     {
         using var reading = _gate.EnterScope();
         _isAborted = true;
-        _cursor?.Dispose();
+        Close();
     }
 
     internal DeferredResult Begin(ReplicatedState state)
     {
-        _cursor ??= IsGivenUp ? null : state.BeginSnapshot();
+        if (_cursor is null && !IsGivenUp)
+        {
+            var detaches = Batches == CopiedBatches.Detached;
+            _cursor = Batches == CopiedBatches.Recoded ? state.BeginSnapshot() : state.BeginBackup(detaches ? _detached.Add : null);
+            _files = detaches ? new(state.EventArchive.Files) : null;
+        }
+
         return new(Next);
     }
 
@@ -38,6 +51,7 @@ public sealed record StateCopy : Query
         using var reading = _gate.EnterScope();
         ObjectDisposedException.ThrowIf(_isAborted, this);
         List<ReadOnlyMemory<byte>> blocks = [];
+        _detached.Clear();
         for (var bytes = 0; !IsGivenUp && bytes < PieceBytes && _cursor?.Next() is { } block;)
         {
             blocks.Add(block);
@@ -46,13 +60,31 @@ public sealed record StateCopy : Query
 
         if (blocks.Count == 0)
         {
-            _cursor?.Dispose();
+            Close();
         }
 
-        return new StatePiece(blocks);
+        return new StatePiece(blocks) { Detached = [.. _detached] };
     }
+
+    private void Close()
+    {
+        _cursor?.Dispose();
+        _files?.Dispose();
+    }
+}
+
+/// <summary>How a <see cref="StateCopy"/> holds the batches of events.</summary>
+internal enum CopiedBatches
+{
+    Recoded,
+    Stored,
+    Detached,
 }
 
 /// <param name="Blocks">The next bytes of the stream; empty at its end.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StatePiece(IReadOnlyList<ReadOnlyMemory<byte>> Blocks) : QueryResult;
+public sealed record StatePiece(IReadOnlyList<ReadOnlyMemory<byte>> Blocks) : QueryResult
+{
+    /// <summary>The batches that the blocks only name. They can be read until the next piece is asked for.</summary>
+    internal IReadOnlyList<DetachedBatch> Detached { get; init; } = [];
+}

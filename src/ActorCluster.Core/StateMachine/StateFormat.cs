@@ -45,6 +45,9 @@ internal static class StateFormat
 
     public static ReadOnlySpan<byte> Magic => "ACSTATE"u8;
 
+    /// <summary>The kind of a block as <see cref="StateCursor.Next"/> returns it. The first one includes the preamble.</summary>
+    public static Block KindOf(ReadOnlyMemory<byte> block) => block.Span.StartsWith(Magic) ? Block.Head : (Block)block.Span[0];
+
     internal enum Block : byte
     {
         None = 0,

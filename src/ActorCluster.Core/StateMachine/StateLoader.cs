@@ -4,6 +4,8 @@ using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Keys.Portable;
 using ActorCluster.Core.Sagas;
@@ -77,6 +79,14 @@ public sealed class StateLoader
     /// <summary>The state; null before it is complete.</summary>
     public ReplicatedState? State { get; private set; }
 
+    /// <inheritdoc cref="ChunkSource.Unpack"/>
+    internal Unpacker? Unpack { get; init; }
+
+    /// <inheritdoc cref="ChunkSource.ReadBatch"/>
+    internal Func<BatchId, ReadOnlyMemory<byte>>? ReadBatch { get; init; }
+
+    private ChunkSource Chunks => field ??= new(EventFiles, Unpack, ReadBatch);
+
     /// <summary>Has no effect, because the store holds all sagas.</summary>
     public void Use(ISagaArchive archive) => ArgumentNullException.ThrowIfNull(archive);
 
@@ -107,6 +117,17 @@ public sealed class StateLoader
             default:
                 TakeContent(bytes);
                 break;
+        }
+    }
+
+    /// <summary>Takes a whole block, as <see cref="StateCursor.Next"/> returns it.</summary>
+    internal void TakeBlock(ReadOnlyMemory<byte> block)
+    {
+        while (!block.IsEmpty)
+        {
+            var length = Needed;
+            Take(block[..length]);
+            block = block[length..];
         }
     }
 
@@ -198,7 +219,7 @@ public sealed class StateLoader
                 _keys!.ReadVersion(ref reader);
                 break;
             case Block.Events:
-                EventCursor.Read(ref reader, _events, EventFiles, ref _lastTopic);
+                EventCursor.Read(ref reader, _events, Chunks, ref _lastTopic);
                 break;
             case Block.Sagas:
                 _sagas.Restore(SagaCursor.Read(ref reader));

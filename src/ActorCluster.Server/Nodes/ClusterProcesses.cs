@@ -130,9 +130,7 @@ public sealed class ClusterProcesses : IAsyncDisposable
         }
 
         folders.ForEach(folder => DiskNames.DeleteFolder(folder.Path));
-        var backup = Path.Combine(layout.DataDirectory, Backups.BackupFile.RestoreName);
-        DiskNames.Delete(backup);
-        DiskNames.Delete(backup + Backups.BackupFile.PartSuffix);
+        Backups.RestoreFolder.Delete(Path.Combine(layout.DataDirectory, Backups.BackupFile.RestoreName));
     }
 
     private NodeChild StartChild(RunningNode node)

@@ -74,7 +74,7 @@ spec:
             - |
               cd /var/lib/actorcluster
               [ ! -e "$ACTORCLUSTER_NAME" ] || exit 0
-              rm -f restore.backup*
+              rm -rf restore.backup*
               exec actorcluster snapshot restore "$0" --data /var/lib/actorcluster
             - {{ printf "/mnt/backups/%s" .Values.backups.restore | quote }}
           {{- include "actorcluster.container" . | nindent 10 }}

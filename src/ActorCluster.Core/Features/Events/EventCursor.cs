@@ -13,7 +13,7 @@ namespace ActorCluster.Core.Events;
 /// <code>
 /// record := 1 topic plain-event     the first event of the next topic, in the order of their names
 ///         | 3 topic exists generation first stored removed-bytes options     the next topic
-///         | 4, 5, 12, 15, 16                                                 its next chunk: see <see cref="ChunkRecords"/>
+///         | 4, 5, 12, 15, 16, 19, 20                                         its next chunk: see <see cref="ChunkRecords"/>
 ///         | 0 plain-event | 6 event | 18                                     its next event, or a gap
 ///         | 7 message-id offset at | 9 message-id offset at content-hash command-hash
 ///         | 11 is-indexed indexed-through delayed next-number due            its index and delayed events
@@ -29,6 +29,7 @@ internal sealed class EventCursor : IRecordSource
     private readonly Dictionary<string, ImmutableList<EventChunk>> _chunks = [];
     private readonly List<IDisposable> _holds = [];
     private readonly Queue<(int Count, Action<RecordWriter, int> Write)> _runs = [];
+    private readonly bool _keepsBatches;
     private Dictionary<IEventFile, int>? _fileNumbers;
     private int _written;
 
@@ -36,20 +37,9 @@ internal sealed class EventCursor : IRecordSource
         TraceRecords traces, IReadOnlyList<Topic> topics, EventStore store, IReadOnlyList<IEventFile>? files, bool isCheckpoint)
     {
         _traces = traces;
+        _keepsBatches = store.Archive.KeepsBatches;
         _fileNumbers = files?.Index().ToDictionary(file => file.Item, file => file.Index);
-        try
-        {
-            foreach (var file in files is null ? store.Archive.Files : [])
-            {
-                _holds.Add(file.Hold());
-            }
-        }
-        catch
-        {
-            Dispose();
-            throw;
-        }
-
+        _holds.Add(new FileHolds(files is null ? store.Archive.Files : []));
         var rows = store.Rows.Snapshot();
         _holds.Add(rows);
         foreach (var topic in topics)
@@ -78,6 +68,9 @@ internal sealed class EventCursor : IRecordSource
         ReportProjections[] reports = [.. store.Projections.Reports];
         _runs.Enqueue((reports.Length, (block, i) => ProjectionPositions.Write(block, reports[i])));
     }
+
+    /// <summary>Writes the chunks of a backup. If it is null, their events are encoded anew.</summary>
+    public ChunkWriter? Copier { get; set; }
 
     /// <summary>Makes it refer to the places that chunks have got since it was made. Nothing may be written yet.</summary>
     /// <param name="places">The chunks that were planned just before it was made.</param>
@@ -125,9 +118,9 @@ internal sealed class EventCursor : IRecordSource
     /// <summary>Reads one record.</summary>
     /// <param name="reader">Stands before it.</param>
     /// <param name="store">Takes it.</param>
-    /// <param name="files">The files that the snapshot refers to.</param>
+    /// <param name="source">Has the bytes that chunks refer to.</param>
     /// <param name="topic">The topic of the record before.</param>
-    internal static void Read(ref CompactReader reader, EventStore store, IReadOnlyList<IEventFile> files, ref Topic? topic)
+    internal static void Read(ref CompactReader reader, EventStore store, ChunkSource source, ref Topic? topic)
     {
         var kind = (EventRecord)reader.Octet();
         switch (kind)
@@ -140,9 +133,11 @@ internal sealed class EventCursor : IRecordSource
                 topic = NewTopic(store, reader.Text());
                 ReadHead(ref reader, topic);
                 break;
-            case EventRecord.Chunk or EventRecord.FiledChunk or EventRecord.SparseChunk or EventRecord.DescribedChunk
-                when topic is { Log.Tail.Count: 0 }:
-                topic.Log.Restore(ChunkRecords.Read(ref reader, kind, topic.Log.Last + 1, files));
+            case var _ when ChunkRecords.IsChunk(kind) && topic is { Log.Tail.Count: 0 }:
+                topic.Log.Restore(ChunkRecords.Read(ref reader, kind, topic.Name, topic.Log.Last + 1, source));
+
+                // The agreed format comes later in the stream, and chunks may move to files before then.
+                store.Archive.KeepsBatches |= kind == EventRecord.StoredChunk;
                 break;
             case EventRecord.Cleanup when topic is not null:
                 topic.Log.Gaps = reader.Number();
@@ -156,9 +151,6 @@ internal sealed class EventCursor : IRecordSource
                 topic.Options = topic.Options with { IndexByKey = reader.Flag() };
                 topic.Keys.IndexedThrough = reader.Number();
                 topic.Delayed.Totals = new(reader.Number(), reader.Number(), reader.Number());
-                break;
-            case EventRecord.Erased when topic is not null:
-                topic.Log.Erase(reader.NumberList());
                 break;
             case EventRecord.Interests:
                 GroupRecords.ReadInterests(ref reader, store);
@@ -202,7 +194,7 @@ internal sealed class EventCursor : IRecordSource
         reader.Number(),
         (int)reader.Number());
 
-    private static void ReadHead(ref CompactReader reader, Topic topic)
+    internal static void ReadHead(ref CompactReader reader, Topic topic)
     {
         (topic.Exists, topic.Generation) = (reader.Flag(), reader.Number());
         topic.Log.Restore(reader.Number(), reader.Number(), reader.Number());
@@ -240,7 +232,7 @@ internal sealed class EventCursor : IRecordSource
             _runs.Enqueue((1, (block, _) => block.Numbers(cleanup)));
         }
 
-        _runs.Enqueue((chunks.Count, (block, i) => WriteChunk(block, _chunks[topic.Name], i)));
+        _runs.Enqueue((chunks.Count, (block, i) => WriteChunk(block, topic.Name, i)));
         _runs.Enqueue((tail.Length, (block, i) => WriteEvent(block, topic.Name, tail[i], beginsTopic: isPlain && i == 0)));
     }
 
@@ -266,11 +258,24 @@ internal sealed class EventCursor : IRecordSource
     }
 
     /// <summary>A move may have joined chunks since they were counted.</summary>
-    private void WriteChunk(RecordWriter block, ImmutableList<EventChunk> chunks, int index)
+    private void WriteChunk(RecordWriter block, string topic, int index)
     {
-        if (index < chunks.Count)
+        if (_chunks[topic].ElementAtOrDefault(index) is not { } chunk)
         {
-            ChunkRecords.Write(block, chunks[index], _fileNumbers);
+            return;
+        }
+
+        if (_fileNumbers is not null && chunk.Place is { } place)
+        {
+            ChunkRecords.WritePlace(block, chunk, _fileNumbers[place.File], place.Position, place.Checksum);
+        }
+        else if (Copier is not null && (_keepsBatches || chunk.Batch is null))
+        {
+            Copier(block, topic, chunk);
+        }
+        else
+        {
+            ChunkRecords.WriteEvents(block, chunk);
         }
     }
 
@@ -324,4 +329,6 @@ internal enum EventRecord : byte
     DescribedChunk = 16,
     Cleanup = 17,
     Gap = 18,
+    StoredChunk = 19,
+    DetachedChunk = 20,
 }

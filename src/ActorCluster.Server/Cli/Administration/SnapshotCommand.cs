@@ -157,9 +157,14 @@ internal static class SnapshotCommand
         var source = OpenSource(parsed, scratch);
         var blocks = source.BumpedBy(bumpRevisions);
         OwnerOnly.CreateFolder(folder.FullName);
-        var target = Path.Combine(folder.FullName, BackupFile.RestoreName);
-        var restored = await Interruption.AllowCleanupAsync(
-            stop => WriteAsync(target, file => BackupWriter.WriteAsync(blocks, bytes => file.WriteAsync(bytes, stop).AsTask())));
+        if (!source.IsFromEtcd && bumpRevisions == 0 && DiskSpace.Of(folder.FullName)?.FreeBytes is { } free && free < source.Bytes)
+        {
+            throw new IOException($"the restore needs {(source.Bytes >> 20) + 1} MiB in {folder}, but {free >> 20} MiB are free");
+        }
+
+        var progress = new ProgressLines("restored");
+        var restored = RestoreSource.Of(await Interruption.AllowCleanupAsync(
+            stop => RestoreFolder.WriteAsync(folder.FullName, blocks, done => progress.Show(done, source.Bytes), stop)));
         PrintoutOf(restored with { IsFromEtcd = source.IsFromEtcd }).Print();
         Stdio.Out.WriteLine((source.IsFromEtcd ? "The etcd snapshot is converted. " : "")
             + $"On several machines, restore this same file on each{(bumpRevisions == 0 ? "" : ", with the same --bump-revision")}.");
@@ -177,7 +182,8 @@ internal static class SnapshotCommand
 
     private static RestoreSource OpenSource(ParseResult parsed, StoreFolder? scratch)
     {
-        var source = RestoreSource.Open(parsed.GetValue(Source)!.FullName, parsed.GetValue(SkipHashCheck), scratch);
+        var progress = new ProgressLines("checked");
+        var source = RestoreSource.Open(parsed.GetValue(Source)!.FullName, parsed.GetValue(SkipHashCheck), scratch, progress.Show);
         foreach (var warning in source.Warnings.Concat(source.Spaces.Missing.Select(space => $"{space}")))
         {
             Stdio.Error.WriteLine($"warning: {PlainText.OneLine(warning)}");

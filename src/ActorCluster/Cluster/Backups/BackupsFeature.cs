@@ -7,6 +7,11 @@ internal sealed class BackupsFeature : Feature
 {
     public override void Start(Replica replica)
     {
+        if (replica.IsDefault && new RestoredEvents(BackupRestore.PathOf(replica.Settings)) is { Exist: true } restored)
+        {
+            replica.Background.Add(restored.Declaration);
+        }
+
         if (replica is { IsDefault: true, Settings.Backups: { } settings })
         {
             replica.Background.Add(replica.Services.Add(new ScheduledBackups(replica, replica.SideData, settings)).Declaration);

@@ -17,6 +17,12 @@ internal static class HardLink
             return;
         }
 
+        Copy(existing, name);
+    }
+
+    /// <summary>Makes a flushed copy, which gets its name only when it is whole.</summary>
+    public static void Copy(string existing, string name)
+    {
         var part = $"{name}.part";
         try
         {

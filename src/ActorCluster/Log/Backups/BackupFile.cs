@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using ActorCluster.Backups.Etcd;
 using ActorCluster.Core.Machine;
+using ActorCluster.Snapshots;
 
 namespace ActorCluster.Backups;
 
@@ -23,11 +24,19 @@ public sealed class BackupFile
     private const int ChecksumBytes = SHA256.HashSizeInBytes;
 
     private readonly string _path;
+    private readonly Lazy<SideRecord?> _unpacked;
 
     /// <summary>Reads and checks a whole file.</summary>
     /// <exception cref="FormatException">It is no backup, or damaged.</exception>
     /// <exception cref="IOException">It cannot be read.</exception>
     public BackupFile(string path)
+        : this(path, progress: null)
+    {
+    }
+
+    /// <param name="path">The file.</param>
+    /// <param name="progress">Is told how many bytes are checked, and the file's size.</param>
+    internal BackupFile(string path, Action<long, long>? progress)
     {
         using var file = Open(path);
         (_path, Bytes) = (path, file.Length);
@@ -50,9 +59,12 @@ public sealed class BackupFile
         }
 
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var checkedBytes = 0L;
         foreach (var piece in Read(0, Bytes - ChecksumBytes))
         {
             hash.AppendData(piece.Span);
+            checkedBytes += piece.Length;
+            progress?.Invoke(checkedBytes, Bytes);
         }
 
         var end = Read(Bytes - ChecksumBytes - sizeof(long), Bytes).Single().Span;
@@ -60,6 +72,8 @@ public sealed class BackupFile
             ? Convert.ToHexStringLower(end[sizeof(long)..])
             : throw new FormatException($"{path} is damaged: its checksum is wrong");
         (StateBytes, Beginning) = (BinaryPrimitives.ReadInt64LittleEndian(end), new StateBeginning(first));
+        _unpacked = new(() =>
+            SideBlocks().Where(block => block.Span[0] == (byte)SideKind.EventFiles).Select(SideRecord.Decode).FirstOrDefault());
     }
 
     /// <summary>The size of the file.</summary>
@@ -75,6 +89,11 @@ public sealed class BackupFile
     public DateTimeOffset? LastWrite => Beginning.NowUnixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(Beginning.NowUnixMs);
 
     internal StateBeginning Beginning { get; }
+
+    /// <summary>The checksum before a restore unpacked the events.</summary>
+    internal string OriginalChecksum => _unpacked.Value?.Name ?? Checksum;
+
+    internal long OriginalBytes => _unpacked.Value?.Version ?? Bytes;
 
     /// <summary>Where the side records begin.</summary>
     internal long StateBytes { get; }
@@ -102,8 +121,14 @@ public sealed class BackupFile
         return end;
     }
 
-    /// <summary>The state after its <see cref="Beginning"/>. Each piece is good until the next is read.</summary>
-    internal IEnumerable<ReadOnlyMemory<byte>> Rest() => Read(Beginning.Length, StateBytes);
+    /// <exception cref="FormatException">A restore has unpacked the events.</exception>
+    internal BackupFile RequireEvents() => _unpacked.Value is null
+        ? this
+        : throw new FormatException($"{_path} was unpacked by a restore, and lacks its events: use the original backup");
+
+    /// <summary>The files that the state refers to, once a restore has unpacked its events.</summary>
+    internal IReadOnlyList<EventFile> EventFilesIn(ISnapshotFolder folder) =>
+        _unpacked.Value is { } record ? EventManifest.Read(new MemoryStream(record.Data.ToArray()), folder)! : [];
 
     /// <summary>The state's blocks, and then the side records. The checksum is verified again at the end.</summary>
     /// <exception cref="FormatException">The file has changed since it was checked.</exception>

@@ -9,9 +9,9 @@ namespace ActorCluster.Backups;
 internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
 {
     /// <summary>The cluster's ID is made of this. A founder with another backup, or none, gets another ID and is refused.</summary>
-    public string ClusterName => $"{settings.ClusterName}/{backup.Checksum}";
+    public string ClusterName => $"{settings.ClusterName}/{Checksum}";
 
-    public string Checksum => backup.Checksum;
+    public string Checksum => backup.OriginalChecksum;
 
     public SnapshotId SnapshotId => new(backup.Beginning.Applied);
 
@@ -58,9 +58,14 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
     /// <summary>Writes the snapshot and the data beside the log.</summary>
     /// <param name="founding">The first events of a journal without a backup.</param>
     /// <param name="restoreSideData">Stores the data beside the log.</param>
+    /// <param name="snapshots">Takes the snapshot.</param>
+    /// <param name="progress">Is told now and then how many bytes are loaded, and the state's size.</param>
     /// <returns>The first events of this journal; null if the others have founded the cluster without this backup.</returns>
     public IReadOnlyList<JournalEvent>? Install(
-        IReadOnlyList<JournalEvent> founding, Action<IEnumerable<SideRecord>, Configuration>? restoreSideData)
+        IReadOnlyList<JournalEvent> founding,
+        Action<IEnumerable<SideRecord>, Configuration>? restoreSideData,
+        ISnapshotFolder snapshots,
+        Action<long, long> progress)
     {
         var state = PersistedState.Of(founding);
         var members = ClusterBootstrap.FirstOf(state.Log);
@@ -80,14 +85,14 @@ internal sealed class BackupRestore(NodeSettings settings, BackupFile backup)
             restoreSideData?.Invoke(backup.SideBlocks().Select(SideRecord.Decode), members);
         }
 
-        var id = SnapshotId;
-        using var part = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(settings))).Restore(id);
-        foreach (var piece in backup.Rest().Prepend(backup.Beginning.For(members)))
+        // The snapshots' actor may only now be starting. It deletes unfinished files under the same lock.
+        lock (snapshots)
         {
-            part.Append(piece.Span);
+            RestoreFolder.LinkEvents(PathOf(settings), backup, snapshots);
+            FirstSnapshot.Write(backup, members, snapshots, progress);
         }
 
-        part.Complete(id, members);
+        var id = SnapshotId;
         return [.. founding, new HardStateChanged(new HardState(id.Last.Term, null)), new SnapshotInstalled(id, members)];
     }
 

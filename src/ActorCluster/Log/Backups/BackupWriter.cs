@@ -1,4 +1,4 @@
-using System.Security.Cryptography;
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Machine;
 
 namespace ActorCluster.Backups;
@@ -6,13 +6,20 @@ namespace ActorCluster.Backups;
 /// <summary>Makes the bytes of a <see cref="BackupFile"/> from a node's state, while the node goes on.</summary>
 internal static class BackupWriter
 {
+    /// <param name="replica">Has the state.</param>
+    /// <param name="write">Takes each block and side record, then the padding, and then the checksum.</param>
+    /// <param name="side">The data beside the log.</param>
+    /// <param name="detach">If set, the blocks only name their batches. This takes each batch before its block, and may read it.</param>
     public static async Task WriteAsync(
-        IReplica replica, Func<ReadOnlyMemory<byte>, Task> write, IAsyncEnumerable<SideRecord>? side = null)
+        IReplica replica,
+        Func<ReadOnlyMemory<byte>, Task> write,
+        IAsyncEnumerable<SideRecord>? side = null,
+        Func<DetachedBatch, Task>? detach = null)
     {
-        var copy = new StateCopy();
+        var copy = new StateCopy { Batches = detach is null ? CopiedBatches.Stored : CopiedBatches.Detached };
         try
         {
-            await WriteAsync(NextAsync, write, side);
+            await WriteAsync(NextAsync, write, side, detach);
         }
         finally
         {
@@ -20,27 +27,39 @@ internal static class BackupWriter
             await NextAsync();
         }
 
-        async Task<IReadOnlyList<ReadOnlyMemory<byte>>> NextAsync() =>
-            ((StatePiece)(await replica.ReadAsync(copy, Consistency.Local, CancellationToken.None)).Result!).Blocks;
+        async Task<StatePiece> NextAsync() =>
+            (StatePiece)(await replica.ReadAsync(copy, Consistency.Local, CancellationToken.None)).Result!;
     }
 
     /// <summary>The same for a state that no node has.</summary>
-    public static Task WriteAsync(
-        ReplicatedState state, Func<ReadOnlyMemory<byte>, Task> write, IAsyncEnumerable<SideRecord>? side = null) =>
-        WriteAsync(BlocksOf(state), write, side);
+    public static async Task WriteAsync(
+        ReplicatedState state,
+        Func<ReadOnlyMemory<byte>, Task> write,
+        IAsyncEnumerable<SideRecord>? side = null,
+        Func<DetachedBatch, Task>? detach = null)
+    {
+        var copy = new StateCopy { Batches = detach is null ? CopiedBatches.Stored : CopiedBatches.Detached };
+        try
+        {
+            await WriteAsync(() => Task.FromResult((StatePiece)state.Ask(copy).Result!), write, side, detach);
+        }
+        finally
+        {
+            copy.Abort();
+        }
+    }
 
     /// <summary>The same for a serialized state, which side records may follow.</summary>
     public static async Task WriteAsync(
         IEnumerable<ReadOnlyMemory<byte>> blocks, Func<ReadOnlyMemory<byte>, Task> write, IAsyncEnumerable<SideRecord>? side = null)
     {
         using var source = blocks.GetEnumerator();
-        await WriteAsync(
-            () => Task.FromResult<IReadOnlyList<ReadOnlyMemory<byte>>>(source.MoveNext() ? [source.Current] : []), write, side);
+        await WriteAsync(() => Task.FromResult(new StatePiece(source.MoveNext() ? [source.Current] : [])), write, side, detach: null);
     }
 
     public static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(ReplicatedState state)
     {
-        using var cursor = state.BeginSnapshot();
+        using var cursor = state.BeginBackup();
         while (cursor.Next() is { } block)
         {
             yield return block;
@@ -48,32 +67,32 @@ internal static class BackupWriter
     }
 
     private static async Task WriteAsync(
-        Func<Task<IReadOnlyList<ReadOnlyMemory<byte>>>> next, Func<ReadOnlyMemory<byte>, Task> write, IAsyncEnumerable<SideRecord>? side)
+        Func<Task<StatePiece>> next,
+        Func<ReadOnlyMemory<byte>, Task> write,
+        IAsyncEnumerable<SideRecord>? side,
+        Func<DetachedBatch, Task>? detach)
     {
-        var (length, stateLength) = (0L, 0L);
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        while (await next() is { Count: > 0 } blocks)
+        using var end = new BackupEnd();
+        while (await next() is { Blocks.Count: > 0 } piece)
         {
-            foreach (var block in blocks)
+            foreach (var batch in piece.Detached)
             {
-                stateLength += SideRecord.IsOne(block) ? 0 : block.Length;
-                await AppendAsync(block);
+                await detach!(batch);
+            }
+
+            foreach (var block in piece.Blocks)
+            {
+                await write(end.Add(block));
             }
         }
 
         await foreach (var record in side ?? AsyncEnumerable.Empty<SideRecord>())
         {
-            await AppendAsync(record.Encode());
+            await write(end.Add(record.Encode()));
         }
 
-        await AppendAsync(BackupFile.EndAfter(stateLength, length));
-        await write(hash.GetCurrentHash());
-
-        Task AppendAsync(ReadOnlyMemory<byte> bytes)
-        {
-            hash.AppendData(bytes.Span);
-            length += bytes.Length;
-            return write(bytes);
-        }
+        var (padding, checksum) = end.Complete();
+        await write(padding);
+        await write(checksum);
     }
 }

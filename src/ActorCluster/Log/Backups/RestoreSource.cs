@@ -25,7 +25,7 @@ internal sealed record RestoreSource(
 
     /// <summary>Reads and checks a whole file.</summary>
     /// <exception cref="FormatException">It is truncated, damaged, or of another kind.</exception>
-    public static RestoreSource Open(string path, bool mayLackChecksum, StoreFolder? scratch = null)
+    public static RestoreSource Open(string path, bool mayLackChecksum, StoreFolder? scratch = null, Action<long, long>? progress = null)
     {
         using var file = BackupFile.Open(path);
         if (BackupManifest.Recognizes(file))
@@ -35,7 +35,7 @@ internal sealed record RestoreSource(
 
         if (!EtcdSnapshot.Recognizes(file))
         {
-            return Of(new BackupFile(path));
+            return Of(new BackupFile(path, progress).RequireEvents());
         }
 
         try
@@ -55,7 +55,7 @@ internal sealed record RestoreSource(
     }
 
     public static RestoreSource Of(BackupFile backup) =>
-        new(backup.Revision, backup.LastWrite, backup.Bytes, backup.Checksum, backup.Blocks())
+        new(backup.Revision, backup.LastWrite, backup.OriginalBytes, backup.OriginalChecksum, backup.Blocks())
         {
             Spaces = BackupSpaces.In(backup.SideBlocks()),
         };

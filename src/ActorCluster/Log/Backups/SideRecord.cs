@@ -20,6 +20,12 @@ internal enum SideKind : byte
 
     /// <summary>A space could not be saved, so any pieces of it are void. The version is its ID, and the data is the reason.</summary>
     MissingSpace = 0x86,
+
+    /// <summary>
+    /// A restore has moved the events into files, which the data lists. The name and the version are the checksum and the size that the
+    /// backup had before.
+    /// </summary>
+    EventFiles = 0x8A,
 }
 
 /// <summary>A backup's record of data beside the log. It is framed like a block of the state, with a kind that no block has.</summary>

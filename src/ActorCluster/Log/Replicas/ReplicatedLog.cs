@@ -152,6 +152,7 @@ internal sealed class ReplicatedLog : IReplica
         scope.OnStop(stopping.Cancel);
         var bootstrap = new BootstrapParts(settings, _fault, peers.Resolve, _setup.Lookup, stopping.Token)
         {
+            Snapshots = snapshots,
             ShowObstacle = text => _bootstrapObstacle = text,
             RestoreSideData = (records, founders) => besideLog.ForEach(feature => feature.Restore(replica, records, founders)),
         };

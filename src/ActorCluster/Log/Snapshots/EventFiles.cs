@@ -11,6 +11,12 @@ internal sealed class EventFiles(ISnapshotFolder folder)
 
     public SegmentLinks Segments => field ??= new(folder, _inUse);
 
+    /// <summary>
+    /// The size at which the next file of a restore or a transfer ends. Files grow with the data, because an erasure rewrites whole files:
+    /// one must fit in the free space of a small disk.
+    /// </summary>
+    public static long FullBytesAfter(int files) => Math.Min((4 << 20) + (files * (128L << 10)), FullBytes);
+
     /// <summary>Writes the chunks that have no place yet, and adds their places. If it throws, the others stay where they are.</summary>
     public void Write(IReadOnlyList<EventChunk> chunks, Dictionary<EventChunk, ChunkPlace> places)
     {

@@ -42,9 +42,6 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     /// <summary>Begins to write this member's own snapshot.</summary>
     public SnapshotPart Write(SnapshotId id) => new(folder, $"{NameOf(id)}{PartSuffix}", NameOf(id));
 
-    /// <summary>Begins to write the snapshot of a backup. It is no part by name: <see cref="ForgetParts"/> may run meanwhile.</summary>
-    public SnapshotPart Restore(SnapshotId id) => new(folder, "restoring", NameOf(id));
-
     /// <summary>Begins to write a snapshot that comes from another member.</summary>
     public SnapshotPart Receive(SnapshotId id, string purpose = "received") => new(folder, $"{NameOf(id)}.{purpose}{PartSuffix}", NameOf(id));
 
@@ -154,8 +151,14 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
         }
     }
 
-    /// <summary>Deletes the parts that an earlier process has left.</summary>
-    public void ForgetParts() => folder.DeleteAll(folder.Names().Where(name => name.EndsWith(PartSuffix, StringComparison.Ordinal)));
+    /// <summary>Deletes the parts that an earlier process has left. A restore holds the same lock while it writes.</summary>
+    public void ForgetParts()
+    {
+        lock (folder)
+        {
+            folder.DeleteAll(folder.Names().Where(name => name.EndsWith(PartSuffix, StringComparison.Ordinal)));
+        }
+    }
 
     private static string NameOf(SnapshotId id) => $"{id.Last.Index}-{id.Last.Term}{Suffix}";
 

@@ -54,7 +54,7 @@ internal sealed class RestartingReplica(EventBug? bug)
         Topic? last = null;
         for (var reader = new CompactReader(_snapshot); !reader.IsAtEnd;)
         {
-            EventCursor.Read(ref reader, Store, _files ?? [], ref last);
+            EventCursor.Read(ref reader, Store, new(_files ?? []), ref last);
         }
 
         bug?.AfterLoad?.Invoke(Store.TopicOf("t"));

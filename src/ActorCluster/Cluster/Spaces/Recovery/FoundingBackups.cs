@@ -1,5 +1,7 @@
 using ActorCluster.Backups;
 using ActorCluster.Core.Spaces;
+using ActorCluster.Settings;
+using ActorCluster.Snapshots;
 
 namespace ActorCluster.Spaces.Recovery;
 
@@ -42,10 +44,13 @@ internal sealed class FoundingBackups(string clusterBackupPath, SeedFiles seeds)
             file.FlushToDisk();
         }
 
+        var extracted = new BackupFile(plain);
+        var snapshots = new DiskFolder(DataDirectory.SnapshotsFolder(Path.GetDirectoryName(path)!));
+        RestoreFolder.LinkEvents(clusterBackupPath, extracted, snapshots);
         if (bump > 0)
         {
             await using var file = OwnerOnly.OpenFile(bumped, FileMode.Create);
-            await BackupWriter.WriteAsync(RestoreSource.Of(new(plain)).BumpedBy(bump), bytes => file.WriteAsync(bytes).AsTask());
+            await BackupWriter.WriteAsync(RestoreSource.Of(extracted).BumpedBy(bump), bytes => file.WriteAsync(bytes).AsTask());
             file.FlushToDisk();
         }
 

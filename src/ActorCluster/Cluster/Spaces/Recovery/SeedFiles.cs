@@ -41,6 +41,13 @@ internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, 
     /// <exception cref="IOException">That node is down or has lost the seed, or this disk is full.</exception>
     public async Task FetchAsync(SpaceSeed seed, string path)
     {
+        var own = Path.Combine(FolderOf(seed.Id), FileName);
+        if (seed.Node == self && File.Exists(own))
+        {
+            HardLink.CreateOrCopy(own, path);
+            return;
+        }
+
         var part = path + ".fetching";
         try
         {

@@ -53,7 +53,7 @@ internal sealed class SpaceRestorer(
                     await write(buffer.AsMemory(0, count));
                 }
             });
-            var source = RestoreSource.Of(new BackupFile(draft.FilePath));
+            var source = RestoreSource.Of(new BackupFile(draft.FilePath).RequireEvents());
             var chosen = SpaceExtract.Choose(source.Spaces, options.FromSpace, name, options.Replace);
             await draft.ReplaceAsync(write => SpaceExtract.WriteAsync(source, chosen, write));
             var lastWrite = await draft.CompleteAsync(options.BumpRevision);

@@ -23,6 +23,9 @@ internal sealed record BootstrapParts(
     public Action<string?> ShowObstacle { get; init; } = _ => { };
 
     public Action<IEnumerable<SideRecord>, Configuration>? RestoreSideData { get; init; }
+
+    /// <summary>Takes the snapshot of a restored backup.</summary>
+    public ISnapshotFolder Snapshots { get; init; } = new DiskFolder(DataDirectory.SnapshotsFolder(Settings));
 }
 
 /// <summary>
@@ -59,8 +62,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         }
         catch (Exception cause) when (cause is FormatException or IOException or UnauthorizedAccessException)
         {
-            var advice = $"{cause.Message.TrimEnd('.')}. Restore it again into an empty data directory, as the user who runs the node";
-            Take(new BootstrapOutcome.Refused(settings.Name, $"the backup cannot be used: {advice}"));
+            RefuseBackup(cause);
         }
 
         _bootstrap = new ClusterBootstrap(
@@ -237,13 +239,11 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         {
             case BootstrapOutcome.Waiting:
                 break;
-            case BootstrapOutcome.Begun begun
-                when (_restore is null ? begun.Events : _restore.Install(begun.Events, _parts.RestoreSideData)) is { } events:
-                Begin(new JournalBegun(events));
+            case BootstrapOutcome.Begun begun when _restore is not null:
+                Restore(_restore, begun.Events);
                 break;
-            case BootstrapOutcome.Begun:
-                Take(new BootstrapOutcome.Refused(
-                    _parts.Settings.Name, $"another member has founded the cluster without this backup. {DataErrorMessages.AfterRestore}"));
+            case BootstrapOutcome.Begun begun:
+                Begin(new JournalBegun(begun.Events));
                 break;
             case BootstrapOutcome.Exists exists:
                 if (_restore is not null)
@@ -263,6 +263,40 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
             default:
                 throw new ArgumentOutOfRangeException(nameof(outcome), outcome, "an outcome that no founding has");
         }
+    }
+
+    private void Restore(BackupRestore restore, IReadOnlyList<JournalEvent> founding)
+    {
+        try
+        {
+            if (restore.Install(founding, _parts.RestoreSideData, _parts.Snapshots, ShowProgress) is { } events)
+            {
+                Begin(new JournalBegun(events));
+                return;
+            }
+
+            Take(new BootstrapOutcome.Refused(
+                _parts.Settings.Name, $"another member has founded the cluster without this backup. {DataErrorMessages.AfterRestore}"));
+        }
+        catch (Exception cause) when (
+            _parts.Settings.Replica is null && cause is FormatException or IOException or UnauthorizedAccessException)
+        {
+            // A space's replica fails instead, and is started again.
+            RefuseBackup(cause);
+        }
+    }
+
+    private void ShowProgress(long loadedBytes, long totalBytes)
+    {
+        var progress = $"{_parts.Settings.Name} is restoring the backup: {loadedBytes >> 20} of {totalBytes >> 20} MiB";
+        _log.Info("{0}", progress);
+        _parts.ShowObstacle(progress);
+    }
+
+    private void RefuseBackup(Exception cause)
+    {
+        var advice = $"{cause.Message.TrimEnd('.')}. Restore it again into an empty data directory, as the user who runs the node";
+        Take(new BootstrapOutcome.Refused(_parts.Settings.Name, $"the backup cannot be used: {advice}"));
     }
 
     /// <summary>

@@ -1,0 +1,29 @@
+namespace ActorCluster.Core.Events.Chunks;
+
+/// <summary>Keeps files readable until it is disposed, even if they are deleted.</summary>
+internal sealed class FileHolds : IDisposable
+{
+    private readonly List<IDisposable> _holds = [];
+
+    public FileHolds(IEnumerable<IEventFile> files)
+    {
+        try
+        {
+            foreach (var file in files)
+            {
+                _holds.Add(file.Hold());
+            }
+        }
+        catch
+        {
+            Dispose();
+            throw;
+        }
+    }
+
+    public void Dispose()
+    {
+        _holds.ForEach(hold => hold.Dispose());
+        _holds.Clear();
+    }
+}

@@ -1,0 +1,20 @@
+using ActorCluster.Server.Terminal;
+
+namespace ActorCluster.Server.Cli.Administration;
+
+/// <summary>Prints a line for each twentieth of a long task. A small task prints nothing.</summary>
+internal sealed class ProgressLines(string verb)
+{
+    private const long SmallestStepBytes = 16 << 20;
+
+    private long _shownBytes;
+
+    public void Show(long doneBytes, long totalBytes)
+    {
+        if (doneBytes - _shownBytes >= Math.Max(SmallestStepBytes, totalBytes / 20))
+        {
+            _shownBytes = doneBytes;
+            Stdio.Error.WriteLine($"{verb} {doneBytes >> 20} of {Math.Max(doneBytes, totalBytes) >> 20} MiB");
+        }
+    }
+}
