@@ -92,7 +92,11 @@ public abstract record Input
     /// Whether its length and checksum are correct and it is on disk, with file and directory flushed, under the name that a restart looks
     /// for.
     /// </param>
-    public sealed record SnapshotReceived(SnapshotInfo Snapshot, bool IsWhole) : Input;
+    public sealed record SnapshotReceived(SnapshotInfo Snapshot, bool IsWhole) : Input
+    {
+        /// <summary>The file as this member has stored it, if that differs from the leader's.</summary>
+        internal SnapshotInfo? Stored { get; init; }
+    }
 
     /// <summary>The caller already has the next bytes of the incoming snapshot, so the leader need not send them.</summary>
     /// <param name="Snapshot">The incoming snapshot.</param>

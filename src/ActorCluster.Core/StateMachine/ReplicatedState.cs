@@ -174,6 +174,7 @@ public sealed partial class ReplicatedState
     /// <param name="isCheckpoint">Whether the stream leaves out the store's rows, because it is loaded over a copy of the store.</param>
     internal StateCursor BeginSnapshot(int blockSize, IReadOnlyList<IEventFile>? eventFiles = null, bool isCheckpoint = false)
     {
+        long? lastErasure = eventFiles is [_, ..] ? Erasures.LastIndex(Context.Store) : null;
         var traces = new TraceRecords();
 
         // This cursor comes first because it opens files. If that fails, no other cursor is left open.
@@ -194,6 +195,7 @@ public sealed partial class ReplicatedState
         {
             ChangeOrder = keyCursor?.Order,
             Events = eventCursor,
+            LastErasure = lastErasure,
         };
     }
 

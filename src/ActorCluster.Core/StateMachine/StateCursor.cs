@@ -51,6 +51,9 @@ public sealed class StateCursor : IDisposable
 
     internal Events.EventCursor? Events { get; init; }
 
+    /// <summary>The content of <see cref="Addition.LastErasure"/>; null unless the stream refers to event files.</summary>
+    internal long? LastErasure { get; init; }
+
     /// <summary>The next bytes of the stream, which the caller then owns; null at the end of the stream.</summary>
     public ReadOnlyMemory<byte>? Next()
     {
@@ -79,6 +82,13 @@ public sealed class StateCursor : IDisposable
         _block.Number(_blocks);
         WriteAddition(Addition.Traces, _traces.Take());
         WriteAddition(Addition.ChangeOrder, ChangeOrder?.Written ?? default);
+        if (LastErasure is { } index)
+        {
+            var number = new RecordWriter();
+            number.Number(index);
+            WriteAddition(Addition.LastErasure, number.Written);
+        }
+
         return FinishBlock(Block.End);
     }
 

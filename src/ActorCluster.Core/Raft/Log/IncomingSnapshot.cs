@@ -2,7 +2,7 @@ namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>
 /// Tracks a snapshot that this member is receiving chunk by chunk. It survives changes of role and term, so a new leader with the same file
-/// can resume the transfer. After a process restart the transfer starts over.
+/// can resume the transfer. After a process restart the transfer starts over, and skips the batches that have arrived.
 /// </summary>
 /// <param name="snapshot">The snapshot being received.</param>
 internal sealed class IncomingSnapshot(SnapshotInfo snapshot)

@@ -14,6 +14,12 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
 
     private const int MaxPauseElectionTimeouts = 16;
     private const int MaxRestartPauseElectionTimeouts = 8;
+
+    /// <summary>After a skip, the member may need only one batch. The chunks then grow again from this size.</summary>
+    private const int BytesAfterSkip = 80 << 10;
+
+    private long _maxBytes = int.MaxValue;
+    private long _sentEnd;
     private int _restarts;
     private int _waitedTicks;
     private int _pauseTicks;
@@ -59,7 +65,8 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
             : options.MinElectionTimeoutTicks;
         _isInFlight = true;
         _waitedTicks = 0;
-        var length = (int)Math.Min(bytes, snapshot.Size - Offset);
+        var length = (int)Math.Min(Math.Min(bytes, _maxBytes), snapshot.Size - Offset);
+        _sentEnd = Offset + length;
         return new SnapshotChunk(term, snapshot, Offset, length, ReadOnlyMemory<byte>.Empty);
     }
 
@@ -77,6 +84,7 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
             return;
         }
 
+        _maxBytes = next - _sentEnd > BytesAfterSkip / 2 ? BytesAfterSkip : Math.Min(2 * _maxBytes, int.MaxValue);
         Offset = next;
         _retries = 0;
 

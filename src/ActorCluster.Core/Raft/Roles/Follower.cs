@@ -163,9 +163,9 @@ public sealed class Follower : Role
         return this;
     }
 
-    private protected override Role SnapshotReceived(SnapshotInfo snapshot, bool isWhole)
+    private protected override Role SnapshotReceived(SnapshotInfo snapshot, SnapshotInfo? stored)
     {
-        base.SnapshotReceived(snapshot, isWhole);
+        base.SnapshotReceived(snapshot, stored);
         if (_leader is { } known)
         {
             ReplyToSnapshot(known, snapshot);

@@ -211,14 +211,14 @@ public sealed partial class Leader : Role
         return this;
     }
 
-    private protected override Role SnapshotReceived(SnapshotInfo snapshot, bool isWhole)
+    private protected override Role SnapshotReceived(SnapshotInfo snapshot, SnapshotInfo? stored)
     {
-        if (isWhole && snapshot.Last.Index > Member.Commit && !Log.Holds(snapshot.Last))
+        if (stored is not null && snapshot.Last.Index > Member.Commit && !Log.Holds(snapshot.Last))
         {
             throw Member.Violation(3, $"a leader lacks {snapshot}, which is committed");
         }
 
-        return base.SnapshotReceived(snapshot, isWhole);
+        return base.SnapshotReceived(snapshot, stored);
     }
 
     private protected override void Leave()

@@ -88,7 +88,8 @@ public abstract partial class Role
             Input.ConfigurationProposed change => Change(change),
             Input.PeerLost lost => PeerLost(lost.Peer),
             Input.SnapshotTaken taken => SnapshotTaken(taken),
-            Input.SnapshotReceived received => SnapshotReceived(received.Snapshot, received.IsWhole),
+            Input.SnapshotReceived received =>
+                SnapshotReceived(received.Snapshot, received.IsWhole ? received.Stored ?? received.Snapshot : null),
             Input.SnapshotSkipped skipped => SnapshotSkipped(skipped),
             _ => throw new ArgumentOutOfRangeException(nameof(input), input, "an input that no role knows"),
         };
@@ -129,7 +130,7 @@ public abstract partial class Role
     /// Handles a leader's snapshot once its last chunk is stored, whatever this member's role is by now. A snapshot covers only committed
     /// entries, so it may at any time replace a log that lacks its last entry. A leader's log never lacks that entry (leader completeness).
     /// </summary>
-    private protected virtual Role SnapshotReceived(SnapshotInfo snapshot, bool isWhole)
+    private protected virtual Role SnapshotReceived(SnapshotInfo snapshot, SnapshotInfo? stored)
     {
         // Ignored: another transfer has started since, of this snapshot or a different one.
         if (Member.Incoming is not { IsComplete: true } incoming || !incoming.Snapshot.IsSameFile(snapshot))
@@ -138,18 +139,18 @@ public abstract partial class Role
         }
 
         Member.Incoming = null;
-        if (!isWhole)
+        if (stored is null)
         {
             return this;
         }
 
         if (snapshot.Last.Index <= Member.Commit)
         {
-            Member.Compact(snapshot);
+            Member.Compact(stored);
         }
         else if (!Log.Holds(snapshot.Last))
         {
-            Member.Install(snapshot);
+            Member.Install(stored);
         }
 
         // Entries that this step commits still have to be applied, so the same step must not compact them.

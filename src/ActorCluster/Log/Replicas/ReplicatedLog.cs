@@ -164,6 +164,7 @@ internal sealed class ReplicatedLog : IReplica
         return new(settings, View, _fault, Requests, platform.Random, Journal, StateMachine, snapshots, peers.Resolve, peers.Watcher)
         {
             Peers = replica.Peers,
+            FreeBytes = () => Disk.FreeBytes,
             Lookup = _setup.Lookup is { } lookup ? asked => lookup(asked, stopping.Token) : null,
             RepairJournal = (damaged, journal) => _repair.RunAsync(damaged, journal, stopping.Token).Observe("a repair", scope.Log),
             Mark = new AppliedMark(settings.DataDirectory, disk.OpenNote, View, scope.System.Log),

@@ -61,6 +61,7 @@ internal sealed class EventFiles(ISnapshotFolder folder)
     {
         var unused = Names(EventFile.Suffix).Concat(Names(EventFile.TableSuffix)).Except(_inUse.Keys).ToHashSet();
         unused.ExceptWith(receiving.Select(file => file.Name));
+        unused.ExceptWith(ReceivedBatches.FileNames(folder));
         var snapshots = new SnapshotFiles(folder);
         foreach (var id in snapshots.List().TakeWhile(_ => unused.Count > 0))
         {

@@ -27,6 +27,8 @@ internal sealed class PartFile(ISnapshotFolder folder, string partName) : IDispo
         }
     }
 
+    public Stream Open() => folder.Open(partName);
+
     /// <summary>The file is on the disk under this name when this returns.</summary>
     public void Publish(string name)
     {

@@ -10,27 +10,31 @@ namespace ActorCluster.Snapshots;
 /// /user/raft/snapshots: writes and reads the snapshots of this member, on a dispatcher whose threads may block. A snapshot that cannot be written is given up and its part deleted; the
 /// next one is tried in its own time.
 /// </summary>
-internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
+internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeBytes) : UntypedActor
 {
+    /// <summary>A transfer leaves this much of the disk to the journal and the other spaces.</summary>
+    private const long SpareBytes = 4 << 20;
+
     private readonly SnapshotFiles _files = new(folder);
     private readonly EventFiles _events = new(folder);
     private readonly List<SnapshotId> _whole = [];
-
-    // Since this member's own last snapshot. If each transfer read all files again, it might never catch up with a large store.
-    private readonly HashSet<string> _checked = [];
     private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private (SnapshotId Id, Configuration At, long EventBytes, SnapshotPart Part)? _writing;
     private (SnapshotInfo Info, SnapshotReceiver Part)? _receiving;
     private SnapshotReceiver? _fetching;
+    private HeldFiles _held = new(folder);
+    private HeldFiles? _heldInRepair;
+    private string? _shortage;
 
-    public static Props Props(ISnapshotFolder folder) =>
-        Akka.Actor.Props.Create(() => new SnapshotActor(folder)).WithDispatcher(BlockingThreads.Dispatcher);
+    public static Props Props(ISnapshotFolder folder, Func<long>? freeBytes = null) =>
+        Akka.Actor.Props.Create(() => new SnapshotActor(folder, freeBytes)).WithDispatcher(BlockingThreads.Dispatcher);
 
     protected override void PreStart() => Try("parts of snapshots could not be deleted", _files.ForgetParts);
 
     protected override void PostStop() => Try("a part of a snapshot could not be deleted", () =>
     {
         _writing?.Part.Dispose();
+        Try("received batches could not be kept", () => _receiving?.Part.Flush());
         _receiving?.Part.Dispose();
         _fetching?.Dispose();
     });
@@ -64,7 +68,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 break;
             case SnapshotMessage.Store store:
                 Store(store.Chunk);
-                Sender.Tell(new SnapshotMessage.Stored(store.Then, SkippedAfter(store.Chunk)));
+                Sender.Tell(ReplyTo(store));
                 break;
             case SnapshotMessage.Fetched fetched:
                 Sender.Tell(Take(fetched));
@@ -72,6 +76,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             case SnapshotMessage.FetchEnded:
                 Try("a part of a snapshot could not be deleted", () => _fetching?.Dispose());
                 _fetching = null;
+                _heldInRepair = null;
                 break;
             case SnapshotMessage.Prune(var held):
                 if (_receiving?.Info.Id.Last.Index <= held.Last.Index)
@@ -81,7 +86,12 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
                 }
 
                 Try("snapshots that are not needed any more could not be deleted", () => _files.Prune(_whole, held));
-                PruneEvents(_receiving?.Part.EventFiles ?? []);
+                if (_fetching is null)
+                {
+                    Try("the lists of a transfer could not be deleted", () => ReceivedBatches.ForgetThrough(folder, held.Last.Index.Value));
+                }
+
+                PruneEvents();
                 break;
             default:
                 Unhandled(message);
@@ -200,7 +210,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         if (Try($"{writing.Id} cannot be written", () => written = writing.Part.Complete(writing.Id, writing.At)))
         {
             _writing = null;
-            _checked.Clear();
+            _held = new(folder);
             NowWhole(written!.Id);
             Context.Parent.Tell(new SnapshotMessage.Written(written with { Size = written.Size + writing.EventBytes }));
         }
@@ -214,29 +224,83 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
 
     private void Store(StoreChunk chunk)
     {
-        var isStored = Try($"{chunk.Snapshot} cannot be stored", () =>
+        if (chunk.Offset == 0)
         {
-            if (chunk.Offset == 0)
-            {
-                GiveUpReceiving();
+            Try("received batches could not be kept", () => _receiving?.Part.Flush());
+            GiveUpReceiving();
+            _shortage = null;
+        }
 
-                // An abandoned transfer from another leader has left other event files, which may fill the disk.
-                _receiving = (chunk.Snapshot, new SnapshotReceiver(folder, chunk.Snapshot) { OnManifest = PruneEvents, Checked = _checked });
-            }
-
-            if (_receiving is { } receiving && receiving.Info.IsSameFile(chunk.Snapshot))
-            {
-                receiving.Part.Take(chunk.Offset, chunk.Data.Span);
-            }
-        });
-        if (!isStored)
+        SnapshotInfo? stored = null;
+        if (!Try($"{chunk.Snapshot} cannot be stored", () => stored = Receive(chunk)) || chunk.IsLast)
         {
             GiveUpReceiving();
         }
 
-        if (chunk.IsLast)
+        if (stored is not null)
         {
-            Context.Parent.Tell(new SnapshotMessage.Received(chunk.Snapshot, CompleteReceived(chunk.Snapshot)));
+            NowWhole(stored.Id);
+            Context.Parent.Tell(new SnapshotMessage.Received(chunk.Snapshot, IsWhole: true) { OnDisk = stored });
+        }
+        else if (chunk.IsLast)
+        {
+            _log.Warning("{0} did not arrive whole; the leader sends it again", chunk.Snapshot);
+            Context.Parent.Tell(new SnapshotMessage.Received(chunk.Snapshot, IsWhole: false) { Shortage = _shortage });
+        }
+    }
+
+    /// <returns>The stored snapshot, after its last piece.</returns>
+    private SnapshotInfo? Receive(StoreChunk chunk)
+    {
+        if (chunk.Offset == 0)
+        {
+            _receiving = (chunk.Snapshot, new SnapshotReceiver(folder, chunk.Snapshot, _held) { OnPlanned = MakeRoom });
+        }
+
+        if (_receiving is not var (info, part) || !info.IsSameFile(chunk.Snapshot))
+        {
+            return null;
+        }
+
+        try
+        {
+            part.Take(chunk.Offset, chunk.Data.Span);
+            return chunk.IsLast ? Complete(part) : null;
+        }
+        catch (DamagedFileException)
+        {
+            // The next attempt does without this member's damaged files.
+            _held = new(folder) { IsSuspect = true };
+            throw;
+        }
+    }
+
+    private SnapshotInfo? Complete(SnapshotReceiver receiver)
+    {
+        var stored = receiver.Complete();
+        if (stored is not null)
+        {
+            _log.Info("The transfer of {0} has carried {1} of its {2} bytes", stored.Id, receiver.ReceivedBytes, receiver.Length);
+        }
+
+        return stored;
+    }
+
+    /// <summary>First deletes the files of abandoned transfers that this one cannot use.</summary>
+    private void MakeRoom(IReadOnlyList<EventFile> kept, long bytes)
+    {
+        Try("the lists of an earlier transfer could not be deleted", () => ReceivedBatches.KeepOnly(folder, kept));
+        PruneEvents();
+        RequireRoom(bytes);
+    }
+
+    private void RequireRoom(long bytes)
+    {
+        if (bytes > 0 && freeBytes?.Invoke() is { } free && free < bytes + SpareBytes)
+        {
+            _shortage = $"this member needs {((bytes + SpareBytes) >> 20) + 1} MiB of free disk space to catch up, and has {free >> 20} MiB: "
+                + "add space, or replace the member with an empty one";
+            throw new IOException(_shortage);
         }
     }
 
@@ -249,11 +313,12 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
             if (offset == 0)
             {
                 _fetching?.Dispose();
-                _fetching = new SnapshotReceiver(folder, info, "fetched") { Checked = _fetching?.Checked ?? [] };
+                _heldInRepair ??= new(folder) { IsSuspect = true };
+                _fetching = new SnapshotReceiver(folder, info, _heldInRepair, "fetched") { OnPlanned = (_, needed) => RequireRoom(needed) };
             }
 
             _fetching!.Take(offset, bytes.Span);
-            isWhole = !fetched.IsFinal || _fetching.Length < info.Size || _fetching.Complete();
+            isWhole = !fetched.IsFinal || _fetching.Length < info.Size || Complete(_fetching) is not null;
         });
         if (!isStored || !isWhole)
         {
@@ -272,8 +337,23 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         return reply;
     }
 
-    private void PruneEvents(IReadOnlyList<EventFile> receiving) =>
-        Try("files of removed events could not be deleted", () => _events.Prune([.. receiving, .. _fetching?.EventFiles ?? []]));
+    private void PruneEvents() => Try(
+        "files of removed events could not be deleted",
+        () => _events.Prune([.. _receiving?.Part.EventFiles ?? [], .. _fetching?.EventFiles ?? []]));
+
+    /// <summary>The reply names the offset after a skip. Otherwise the leader would first send a piece that is not needed.</summary>
+    private SnapshotMessage.Stored ReplyTo(SnapshotMessage.Store store)
+    {
+        if (SkippedAfter(store.Chunk) is not { } skipped)
+        {
+            return new(store.Then, null);
+        }
+
+        var next = Math.Min(skipped.Next, skipped.Snapshot.Size - 1);
+        var replies = store.Then.Select(
+            each => each.Message is SnapshotReply { IsComplete: false } reply ? each with { Message = reply with { Next = next } } : each);
+        return new([.. replies], skipped);
+    }
 
     /// <summary>A transfer that has failed skips to its last piece, which ends it.</summary>
     private Input.SnapshotSkipped? SkippedAfter(StoreChunk chunk) => _receiving switch
@@ -281,28 +361,6 @@ internal sealed class SnapshotActor(ISnapshotFolder folder) : UntypedActor
         null => chunk.IsLast ? null : new(chunk.Snapshot, chunk.Snapshot.Size),
         var (info, part) => part.Length > chunk.Offset + chunk.Data.Length ? new(info, part.Length) : null,
     };
-
-    private bool CompleteReceived(SnapshotInfo info)
-    {
-        var isWhole = false;
-        if (_receiving is { } receiving && receiving.Info.IsSameFile(info))
-        {
-            Try($"{info} cannot be stored", () => isWhole = receiving.Part.Complete());
-        }
-
-        if (isWhole)
-        {
-            _receiving = null;
-            NowWhole(info.Id);
-        }
-        else
-        {
-            _log.Warning("{0} did not arrive whole; the leader sends it again", info);
-            GiveUpReceiving();
-        }
-
-        return isWhole;
-    }
 
     private void NowWhole(SnapshotId id)
     {

@@ -88,7 +88,14 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
     public sealed record Stored(IReadOnlyList<Envelope> Then, Input.SnapshotSkipped? Skipped) : SnapshotMessage;
 
     /// <summary>All pieces of a leader's snapshot have come; or one could not be written, so that they shall come anew.</summary>
-    public sealed record Received(SnapshotInfo Info, bool IsWhole) : SnapshotMessage;
+    public sealed record Received(SnapshotInfo Info, bool IsWhole) : SnapshotMessage
+    {
+        /// <summary>The snapshot as this member has stored it, with its own event files.</summary>
+        public SnapshotInfo OnDisk { get; init; } = Info;
+
+        /// <summary>Says how much room the transfer needs, if it was refused for that.</summary>
+        public string? Shortage { get; init; }
+    }
 
     /// <summary>
     /// Write a piece of the snapshot that repairs this node. The reply is the next offset, <see cref="NotLoaded"/>, or at the end

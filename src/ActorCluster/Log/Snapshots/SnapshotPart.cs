@@ -42,17 +42,14 @@ internal sealed class SnapshotPart(ISnapshotFolder folder, string partName, stri
         }
     }
 
-    /// <summary>Gives a file that came from another member its name, if it is whole; it is on the disk when this returns true.</summary>
-    public bool Complete(SnapshotInfo info)
-    {
-        if (Length != info.Size || _crc != info.Checksum || _lastBytes != info.Checksum)
-        {
-            return false;
-        }
+    /// <summary>Whether all of another member's file has arrived, with the right checksum.</summary>
+    public bool IsWhole(SnapshotInfo info) => Length == info.Size && _crc == info.Checksum && _lastBytes == info.Checksum;
 
-        _file.Publish(name);
-        return true;
-    }
+    /// <summary>Opens the bytes that are written so far.</summary>
+    public Stream Open() => _file.Open();
+
+    /// <summary>Gives a file that came from another member its name; it is on the disk when this returns.</summary>
+    public void Publish() => _file.Publish(name);
 
     public void Dispose() => _file.Dispose();
 }

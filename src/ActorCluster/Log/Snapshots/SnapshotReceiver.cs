@@ -1,136 +1,260 @@
+using System.Buffers.Binary;
+using ActorCluster.Core.Events.Transfer;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.StateMachine;
 
 namespace ActorCluster.Snapshots;
 
 /// <summary>
-/// Splits what a leader sends into the snapshot's file and its event files. The snapshot gets its name last, when all are on the disk.
+/// Takes another member's <see cref="SnapshotSource"/>. The snapshot's own file comes first, and says where each batch is in the rest. The
+/// receiver then skips to the batches and tables that it lacks. The snapshot gets its name last, when all are on the disk.
 /// </summary>
-internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info, string purpose = "received") : IDisposable
+internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info, HeldFiles held, string purpose = "received") : IDisposable
 {
-    /// <summary>Skipped files are read for their hash, and the leader waits for the answer meanwhile.</summary>
-    private const long MaxSkippedAtOnce = 256 << 20;
-
     private readonly SnapshotPart _part = new SnapshotFiles(folder).Receive(info.Id, purpose);
-    private MemoryStream? _beginning = new();
-    private SnapshotInfo _ownFile = info;
-    private EventFilePart? _events;
-    private int _completed;
-    private int _lacking = -1;
+    private readonly MemoryStream _buffer = new();
+    private long _sentFileBytes;
+    private IReadOnlyList<EventFile>? _sentFiles;
+    private Queue<Wanted>? _wanted;
+    private BatchReceiver? _batches;
+    private EventFilePart? _file;
+    private EventFile? _damaged;
 
     /// <summary>Bytes received or skipped.</summary>
     public long Length { get; private set; }
 
-    /// <summary>Empty until the manifest has come.</summary>
-    public IReadOnlyList<EventFile> EventFiles { get; private set; } = [];
+    /// <summary>Bytes received, needed or not.</summary>
+    public long ReceivedBytes { get; private set; }
 
-    /// <summary>Is told the event files once the manifest has come, before anything is written.</summary>
-    public Action<IReadOnlyList<EventFile>>? OnManifest { get; init; }
+    /// <summary>The files that must not be deleted meanwhile.</summary>
+    public IReadOnlyList<EventFile> EventFiles => [.. _sentFiles ?? [], .. _batches?.Files ?? []];
 
-    /// <summary>The names of event files whose hashes earlier transfers have checked. This one adds to them.</summary>
-    public HashSet<string> Checked { get; init; } = [];
+    /// <summary>Is told the files to keep, and the bytes to write, before the first batch is received. It throws to refuse.</summary>
+    public Action<IReadOnlyList<EventFile>, long>? OnPlanned { get; init; }
 
-    /// <summary>Stores what is new of a piece, and skips the next event files if they are here. It ignores a piece after a gap.</summary>
+    private SnapshotInfo OwnFile => info with { Size = info.Size - _sentFileBytes };
+
+    /// <summary>Stores what is needed of a piece, and skips to the next needed byte. It ignores a piece after a gap.</summary>
     /// <exception cref="IOException">The disk fails, or the bytes are damaged.</exception>
     public void Take(long offset, ReadOnlySpan<byte> bytes)
     {
-        if (offset <= Length && Length < offset + bytes.Length)
+        ReceivedBytes += bytes.Length;
+        while (offset <= Length && Length < Math.Min(info.Size, offset + bytes.Length))
         {
-            Append(bytes[(int)(Length - offset)..]);
-            SkipKnownFiles();
+            var next = bytes[(int)(Length - offset)..];
+            if (_damaged is not null)
+            {
+                throw DamagedAtSender(_damaged);
+            }
+
+            if (_sentFiles is null)
+            {
+                TakeManifest(next);
+            }
+            else if (_wanted is null)
+            {
+                TakeOwnFile(next);
+            }
+            else
+            {
+                TakeWanted(_wanted.Peek(), next);
+            }
         }
     }
 
-    /// <summary>Whether all is whole; then it is on the disk.</summary>
-    public bool Complete() => _completed == EventFiles.Count && _part.Complete(_ownFile);
+    /// <summary>Keeps the batches that have arrived for the next transfer.</summary>
+    public void Flush() => _batches?.Flush();
+
+    /// <summary>The snapshot as it is on this member's disk now; null if a part of it has not arrived.</summary>
+    public SnapshotInfo? Complete()
+    {
+        if (_wanted is not { Count: 0 })
+        {
+            return null;
+        }
+
+        if (_batches is null)
+        {
+            _part.Publish();
+            return info;
+        }
+
+        using var received = _part.Open();
+        using var own = new SnapshotFiles(folder).Receive(info.Id, "rewritten");
+        var files = _batches.Rewrite(received, own);
+        var stored = own.Complete(info.Id, info.At);
+        return stored with { Size = stored.Size + files.Sum(file => file.Length) };
+    }
 
     public void Dispose()
     {
         using (_part)
+        using (_batches)
         {
-            _events?.Dispose();
+            _file?.Dispose();
         }
     }
 
-    private void Append(ReadOnlySpan<byte> bytes)
+    private static IOException DamagedAtSender(EventFile file) => new($"{file.Name} is damaged at the member that sends it");
+
+    private void TakeManifest(ReadOnlySpan<byte> bytes)
     {
-        Length += bytes.Length;
-        if (_beginning is not null)
+        _buffer.Position = _buffer.Length;
+        _buffer.Write(bytes);
+        if (EventManifest.Read(_buffer, folder) is not { } files)
         {
-            _beginning.Position = _beginning.Length;
-            _beginning.Write(bytes);
-            if (EventManifest.Read(_beginning, folder) is not { } files)
-            {
-                return;
-            }
-
-            foreach (var file in files)
-            {
-                var fits = file.Length > 0 && file.Length < _ownFile.Size;
-                _ownFile = fits ? _ownFile with { Size = _ownFile.Size - file.Length } : throw new IOException("its manifest is damaged");
-            }
-
-            bytes = _beginning.ToArray();
-            (EventFiles, _beginning) = (files, null);
-            OnManifest?.Invoke(files);
+            Length += bytes.Length;
+            return;
         }
 
-        var own = (int)Math.Min(bytes.Length, _ownFile.Size - _part.Length);
-        _part.Append(bytes[..own], _ownFile);
-        AppendEvents(bytes[own..]);
-    }
-
-    private void SkipKnownFiles()
-    {
-        var end = Length + MaxSkippedAtOnce;
-        while (_part.Length == _ownFile.Size && _completed < EventFiles.Count && _completed != _lacking && Length < end)
+        foreach (var file in files)
         {
-            if (!IsHere(EventFiles[_completed]))
+            if (file.Length <= 0 || file.Length >= OwnFile.Size - Length)
             {
-                _lacking = _completed;
-                return;
+                throw new IOException("its manifest is damaged");
             }
 
-            using var begun = _events;
-            _events = null;
-            Length += EventFiles[_completed++].Length - (begun?.Length ?? 0);
+            _sentFileBytes += file.Length;
         }
+
+        // Only the earlier pieces: this one is taken again, as a part of the snapshot's own file.
+        _part.Append(_buffer.GetBuffer().AsSpan(0, (int)Length), OwnFile);
+        _buffer.SetLength(0);
+        _sentFiles = files;
     }
 
-    private bool IsHere(EventFile file)
+    private void TakeOwnFile(ReadOnlySpan<byte> bytes)
     {
+        _part.Append(bytes[..(int)Math.Min(bytes.Length, OwnFile.Size - Length)], OwnFile);
+        Length = _part.Length;
+        if (Length < OwnFile.Size)
+        {
+            return;
+        }
+
+        if (!_part.IsWhole(OwnFile))
+        {
+            throw new IOException("its checksum is wrong");
+        }
+
+        _batches = ReadIndex() is { } offer ? new(folder, purpose, offer, held) : null;
+        _wanted = new(ListWanted());
+        var fileBytes = _wanted.Where(each => each.Batch is null).Sum(each => each.File.Length);
+        OnPlanned?.Invoke(EventFiles, fileBytes + (_batches is null ? 0 : _batches.Plan.NewBytes + OwnFile.Size));
+        SkipToWanted();
+    }
+
+    /// <summary>Null if all files are taken whole.</summary>
+    private BatchIndex? ReadIndex()
+    {
+        EventFile[] events = [.. _sentFiles!.Where(file => file.StoreName is null)];
+        using var received = _part.Open();
+        EventManifest.Read(received, folder);
         try
         {
-            using var content = folder.Open(file.Name);
-            return Checked.Contains(file.Name) ? content.Length == file.Length : file.Matches(content) && Checked.Add(file.Name);
+            return events.Length == 0 ? null : BatchIndexReader.Read(StateBlocks.Read(received), events);
         }
-        catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)
+        catch (FormatException cause)
         {
-            // Missing or unreadable: the leader's copy takes its place.
-            return false;
+            throw new IOException($"this release cannot read it: {cause.Message}", cause);
         }
     }
 
-    private void AppendEvents(ReadOnlySpan<byte> bytes)
+    private IEnumerable<Wanted> ListWanted()
     {
-        while (!bytes.IsEmpty)
+        var missing = (_batches?.Plan.Missing ?? []).ToLookup(batch => batch.Chunk.Place!.Value.File);
+        var fileStart = OwnFile.Size;
+        foreach (var file in _sentFiles!)
         {
-            var expected = EventFiles[_completed];
-            _events ??= new EventFilePart(folder, purpose, ContentHash.Like(expected));
-            var taken = (int)Math.Min(bytes.Length, expected.Length - _events.Length);
-            _events.Append(bytes[..taken]);
-            bytes = bytes[taken..];
-            if (_events.Length == expected.Length)
+            if ((_batches is null || file.StoreName is not null) && !held.HasIntact(file))
             {
-                using var whole = _events;
-                _events = null;
-                if (whole.Complete(expected.StoreName).Name != expected.Name)
-                {
-                    throw new IOException($"{expected.Name} is damaged at the member that sends it");
-                }
-
-                Checked.Add(expected.Name);
-                _completed++;
+                yield return new(file, fileStart, Batch: null);
             }
+
+            foreach (var batch in missing[file].OrderBy(batch => batch.Chunk.Place!.Value.Position))
+            {
+                yield return new(file, fileStart, batch);
+            }
+
+            fileStart += file.Length;
         }
+    }
+
+    private void TakeWanted(Wanted wanted, ReadOnlySpan<byte> bytes)
+    {
+        bytes = bytes[..(int)Math.Min(bytes.Length, wanted.End - Length)];
+        Length += bytes.Length;
+        if (wanted.Batch is null)
+        {
+            _file ??= new(folder, purpose, ContentHash.Like(wanted.File));
+            _file.Append(bytes);
+        }
+        else
+        {
+            _buffer.Write(bytes);
+        }
+
+        if (Length < wanted.End)
+        {
+            return;
+        }
+
+        if (wanted.Batch is null ? TryStoreFile(wanted.File) : TryStoreBatch(wanted.Batch))
+        {
+            _wanted!.Dequeue();
+            SkipToWanted();
+            return;
+        }
+
+        // The sender checks a file when it reads the last byte. The transfer fails only there, so that the sender learns of its damage.
+        Flush();
+        _damaged = wanted.File;
+        Length = wanted.FileStart + wanted.File.Length - 1;
+    }
+
+    private bool TryStoreFile(EventFile expected)
+    {
+        using var whole = _file!;
+        _file = null;
+        var stored = whole.Complete(expected.StoreName);
+        held.AddIntact(stored);
+        return stored.Name == expected.Name;
+    }
+
+    private bool TryStoreBatch(ListedBatch batch)
+    {
+        var place = batch.Chunk.Place!.Value;
+        var bytes = _buffer.GetBuffer().AsSpan();
+        var checksum = place.Checksum ?? BinaryPrimitives.ReadUInt32LittleEndian(bytes[place.Length..]);
+        if (Crc32C.Of(bytes[..place.Length]) != checksum)
+        {
+            return false;
+        }
+
+        _batches!.Store(batch, bytes[..place.Length]);
+        _buffer.SetLength(0);
+        return true;
+    }
+
+    private void SkipToWanted()
+    {
+        Length = _wanted!.TryPeek(out var next) ? next.Start : info.Size;
+        if (next?.Batch is null)
+        {
+            Flush();
+        }
+    }
+
+    /// <summary>A part of the sender's stream: one batch of a file, or the whole file.</summary>
+    private sealed record Wanted(EventFile File, long FileStart, ListedBatch? Batch)
+    {
+        public long Start => FileStart + (Batch?.Chunk.Place?.Position ?? 0);
+
+        public long End => Start + Batch?.Chunk.Place switch
+        {
+            null => File.Length,
+            { Checksum: null } place => place.Length + SnapshotFiles.ChecksumSize,
+            { } inSegment => inSegment.Length,
+        };
     }
 }

@@ -220,7 +220,7 @@ public sealed class EventFilesTests
     {
         var info = new SnapshotFiles(_folder).Load(id).Info;
         using var source = new SnapshotSource(_folder, id, _damaged.Add);
-        using var receipt = new SnapshotReceiver(_other, info);
+        using var receipt = new SnapshotReceiver(_other, info, new(_other) { IsSuspect = true });
         while (receipt.Length < info.Size)
         {
             // Each piece overlaps what is there, as one does that was on its way during a skip.
@@ -230,8 +230,7 @@ public sealed class EventFilesTests
             _sentBytes += piece.Length;
         }
 
-        Assert.True(receipt.Complete());
         Assert.Empty(_damaged);
-        return info;
+        return Assert.IsType<SnapshotInfo>(receipt.Complete());
     }
 }

@@ -193,13 +193,12 @@ public sealed class SnapshotActorSpec : FolderTestKit
     }
 
     [Fact]
-    public void A_transfer_frees_the_event_files_of_an_abandoned_one_that_it_cannot_use()
+    public void A_transfer_frees_the_files_of_an_abandoned_one_that_it_cannot_use()
     {
         var info = Write(State(3), 9);
         var (stale, wanted) = (Received(1), Received(2));
-        var next = info with { Id = new SnapshotId(Id(2, 10)) };
 
-        _files.Tell(new SnapshotMessage.Store(new StoreChunk(next, 0, EventManifest.Encode([wanted])), []), TestActor);
+        _files.Tell(new SnapshotMessage.Store(FirstPiece(info, wanted), []), TestActor);
 
         ExpectMsg<SnapshotMessage.Stored>();
         Assert.Contains(wanted.Name, Names());
@@ -209,7 +208,7 @@ public sealed class SnapshotActorSpec : FolderTestKit
         {
             using var part = new EventFilePart(new DiskFolder(_path), "received");
             part.Append([content]);
-            return part.Complete();
+            return part.Complete("1.sst");
         }
     }
 
@@ -248,14 +247,13 @@ public sealed class SnapshotActorSpec : FolderTestKit
     }
 
     [Fact]
-    public void A_member_that_catches_up_reads_each_of_its_event_files_once_until_its_own_next_snapshot()
+    public void A_member_that_catches_up_reads_each_of_its_tables_once_until_its_own_next_snapshot()
     {
         var info = Write(State(3), 9);
         using var part = new EventFilePart(new DiskFolder(_path), "received");
         part.Append(new byte[100]);
-        var file = part.Complete();
-        var manifest = EventManifest.Encode([file]);
-        var piece = new StoreChunk(info with { Id = new SnapshotId(Id(2, 20)), Size = manifest.Length + file.Length }, 0, manifest);
+        var file = part.Complete("1.sst");
+        var piece = FirstPiece(info, file);
 
         Assert.True(IsSkipped());
         File.WriteAllText(Path.Combine(_path, file.Name), new string('x', (int)file.Length));
@@ -282,6 +280,15 @@ public sealed class SnapshotActorSpec : FolderTestKit
         Assert.Empty(folder.Names());
         Write(State(3), 8);
         Assert.Equal(["8-2.snapshot"], folder.Names());
+    }
+
+    /// <summary>The own file of a later snapshot, which has nothing but one table.</summary>
+    private static StoreChunk FirstPiece(SnapshotInfo like, EventFile table)
+    {
+        var manifest = EventManifest.Encode([table]);
+        var checksum = Crc32C.Of(manifest);
+        byte[] bytes = [.. manifest, .. BitConverter.GetBytes(checksum)];
+        return new(like with { Id = new SnapshotId(Id(2, 20)), Size = bytes.Length + table.Length, Checksum = checksum }, 0, bytes);
     }
 
     private static ReplicatedState State(int keys)

@@ -154,6 +154,13 @@ public sealed class EventChunk
 
     internal ReadOnlyMemory<byte> Stored() => Place?.Read() ?? _content;
 
+    /// <summary>This chunk with a copy of its stored bytes at another place.</summary>
+    internal EventChunk At(ChunkPlace place)
+    {
+        var moved = new EventChunk(Range, LastAtUnixMs, Original.Kept, default, place) { Batch = Batch };
+        return Edits is null ? moved : moved.Edited(Edits.Erased, Edits.Dropped, Kept);
+    }
+
     /// <summary>A chunk that keeps no event needs no bytes, and lets go of its file.</summary>
     internal EventChunk Edited(IEnumerable<long> erased, IEnumerable<OffsetRange> dropped, EventTally kept) => kept.Count == 0
         ? new(Range, LastAtUnixMs, kept, default) { Edits = new(Original, [], [Range]) }

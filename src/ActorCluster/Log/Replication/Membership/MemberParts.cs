@@ -43,6 +43,9 @@ internal sealed record MemberParts(
     /// <summary>How far the node had applied its log.</summary>
     public required AppliedMark Mark { get; init; }
 
+    /// <summary>Measures the disk's free space; null if it is unknown.</summary>
+    public Func<long>? FreeBytes { get; init; }
+
     public required RoleLimits Limits { get; init; }
 
     /// <summary>Keeps a copy of the snapshots, if the newest is ahead of the journal.</summary>

@@ -142,13 +142,13 @@ internal sealed class RuleRunner(RoleParts parts)
                 Prune();
                 TellOfSnapshots();
                 break;
-            case SnapshotMessage.Received(var info, var isWhole):
+            case SnapshotMessage.Received(var info, var isWhole) received:
                 if (isWhole)
                 {
-                    _ledger.Received(info);
+                    _ledger.Received(received.OnDisk);
                 }
 
-                _inputs.Enqueue(new Input.SnapshotReceived(info, isWhole));
+                _inputs.Enqueue(new Input.SnapshotReceived(info, isWhole) { Stored = received.OnDisk });
                 break;
             default:
                 throw new ArgumentOutOfRangeException(nameof(message), message, "nothing that the files' actor says to a role");
