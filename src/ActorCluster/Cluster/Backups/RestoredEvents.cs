@@ -2,10 +2,10 @@ using ActorCluster.Background;
 
 namespace ActorCluster.Backups;
 
-/// <summary>Deletes the event files of a <see cref="RestoreFolder"/> once the operator has deleted their backup.</summary>
+/// <summary>Deletes the event files of a <see cref="RestoreFolder"/> that are dropped, and all once their backup is deleted.</summary>
 internal sealed class RestoredEvents(string backupPath)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(5);
 
     public bool Exist => Directory.Exists(RestoreFolder.EventsBeside(backupPath));
 
@@ -16,6 +16,7 @@ internal sealed class RestoredEvents(string backupPath)
     {
         if (DiskPath.Exists(backupPath))
         {
+            RestoreFolder.DeleteDroppedEvents(backupPath);
             return Task.FromResult(NextRun.After(Pause));
         }
 

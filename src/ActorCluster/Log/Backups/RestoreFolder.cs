@@ -8,6 +8,9 @@ namespace ActorCluster.Backups;
 /// </summary>
 internal static class RestoreFolder
 {
+    /// <summary>A file with this suffix holds the path under which a member has linked an event file.</summary>
+    private const string ClaimSuffix = ".claim";
+
     public static string EventsBeside(string backupPath) => backupPath + EventFile.Suffix;
 
     /// <summary>Fills a data directory. After a failure it has none of the files.</summary>
@@ -76,6 +79,23 @@ internal static class RestoreFolder
         }
     }
 
+    /// <summary>Deletes the files that their founded replica has dropped. Otherwise retention and erasure would free nothing.</summary>
+    public static void DeleteDroppedEvents(string backupPath)
+    {
+        var events = new DiskFolder(EventsBeside(backupPath));
+        foreach (var claim in events.Names().Where(name => name.EndsWith(ClaimSuffix, StringComparison.Ordinal)))
+        {
+            var linked = ReadClaim(Path.Combine(events.Path, claim));
+            var isDropped = Path.GetDirectoryName(linked) is { } snapshots && !DiskPath.Exists(linked)
+                && new SnapshotFiles(new DiskFolder(snapshots)).List().Count > 0;
+            if (isDropped)
+            {
+                events.Delete(claim[..^ClaimSuffix.Length]);
+                events.Delete(claim);
+            }
+        }
+    }
+
     /// <summary>Deletes a restored backup, whole or not, and its events.</summary>
     public static void Delete(string backupPath)
     {
@@ -91,7 +111,7 @@ internal static class RestoreFolder
     /// <summary>Members can share a data directory. Only one links a file, or a single bad sector would damage all their copies.</summary>
     private static bool TryClaim(string source, string target)
     {
-        var claim = source + ".claim";
+        var claim = source + ClaimSuffix;
         try
         {
             using var writer = new StreamWriter(OwnerOnly.OpenFile(claim, FileMode.CreateNew, FileShare.ReadWrite));
@@ -100,8 +120,13 @@ internal static class RestoreFolder
         }
         catch (IOException) when (File.Exists(claim))
         {
-            using var reader = new StreamReader(File.Open(claim, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
-            return reader.ReadToEnd() == target;
+            return ReadClaim(claim) == target;
         }
+    }
+
+    private static string ReadClaim(string path)
+    {
+        using var reader = new StreamReader(File.Open(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+        return reader.ReadToEnd();
     }
 }

@@ -71,7 +71,7 @@ public sealed class NodeCapacityTests
         await node.Keys.PutAsync("a", new byte[600_000]);
         var revision = await node.Keys.PutAsync("a", new byte[600_000]);
         TaskCompletionSource begun = new(), resumed = new();
-        var backup = Backups.BackupWriter.WriteAsync(node, _ =>
+        var backup = ActorCluster.Backups.BackupWriter.WriteAsync(node, _ =>
         {
             begun.TrySetResult();
             return resumed.Task;

@@ -235,6 +235,21 @@ public sealed class SnapshotActorSpec : FolderTestKit
     }
 
     [Fact]
+    public void A_transfer_that_cannot_fit_says_how_much_room_it_needs_and_skips_to_its_end()
+    {
+        var table = new EventFile(new DiskFolder(_path), new byte[EventFile.HashSize], 100 << 20, "1.sst");
+        var piece = FirstPiece(Write(State(3), 9), table);
+        var reply = new SnapshotReply(new(2), piece.Snapshot.Id, piece.Data.Length, IsComplete: false);
+        var files = _member.ChildActorOf(SnapshotActor.Props(new DiskFolder(_path), freeBytes: () => 60 << 20));
+
+        files.Tell(new SnapshotMessage.Store(piece, [new(N1, reply)]), TestActor);
+        files.Tell(new SnapshotMessage.Store(new(piece.Snapshot, piece.Snapshot.Size - 1, new byte[1]), []), TestActor);
+
+        Assert.Equal(reply with { Next = piece.Snapshot.Size - 1 }, ExpectMsg<SnapshotMessage.Stored>().Then[0].Message);
+        Assert.Contains("needs 105 MiB of free disk space to catch up, and has 60", _member.ExpectMsg<SnapshotMessage.Received>().Shortage);
+    }
+
+    [Fact]
     public void The_rest_of_a_transfer_that_cannot_be_stored_is_not_asked_for()
     {
         var info = Write(State(3), 9);
