@@ -1,5 +1,4 @@
 using ActorCluster.Client;
-using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -26,11 +25,11 @@ internal sealed class ClusterChannel : IDisposable
             "http://actorcluster.invalid", new() { HttpHandler = new FailoverHandler(cluster.Calls), MaxReceiveMessageSize = null });
         Invoker = _channel.CreateCallInvoker();
         Calls = cluster.Calls;
-        Values = ConverterOf(services, cluster.Calls.Values);
+        Values = ConverterOf(services, new ClusterDataConverter(cluster.Calls.Values));
     }
 
     /// <summary>A channel whose calls reach no cluster, for a replay.</summary>
-    internal ClusterChannel(IServiceProvider services, CallInvoker invoker, ValueSerializer values)
+    internal ClusterChannel(IServiceProvider services, CallInvoker invoker, DataConverter values)
     {
         Invoker = invoker;
         Values = ConverterOf(services, values);
@@ -48,6 +47,6 @@ internal sealed class ClusterChannel : IDisposable
     private static ActorClusterClient ClusterOf(IServiceProvider services) => services.GetService<IActorCluster>() as ActorClusterClient
         ?? throw new InvalidOperationException("workflows need a cluster: call AddActorCluster() or AddActorClusterClient()");
 
-    private static DataConverter ConverterOf(IServiceProvider services, ValueSerializer values) =>
-        services.GetService<DataConverter>() ?? new ClusterDataConverter(values);
+    private static DataConverter ConverterOf(IServiceProvider services, DataConverter fallback) =>
+        services.GetService<DataConverter>() ?? fallback;
 }

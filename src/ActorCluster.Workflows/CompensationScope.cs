@@ -1,4 +1,5 @@
 using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Canceling;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -8,10 +9,6 @@ public sealed class CompensationScope
 {
     /// <summary>The cluster parks this activity, and completes it with the operator's decision.</summary>
     private const string StuckActivity = "actorcluster.stuck";
-
-    /// <summary>The cluster does not end a canceled instance between these two events.</summary>
-    private const string CompensatingEvent = "actorcluster.compensating";
-    private const string CompensatedEvent = "actorcluster.compensated";
     private const string Skip = "skip";
     private const int MaxReasonLength = 500;
 
@@ -26,9 +23,6 @@ public sealed class CompensationScope
     private readonly CompensationScope? _outer;
     private readonly HashSet<Task> _innerEnds = [];
     private readonly TaskCompletionSource _ended = new();
-
-    /// <summary>A scope that cleans up, within a compensation or after the cancellation, runs to its end.</summary>
-    private readonly bool _cleansUp;
     private bool _isInterrupted;
     private bool _isCompensating;
 
@@ -40,12 +34,18 @@ public sealed class CompensationScope
         _maxAttempts = maxAttempts;
         _canceled = state.Canceled;
         _outer = part is { IsCompensation: false } ? part.Scope : null;
-        _cleansUp = _canceled.IsCompleted || part is { IsCompensation: true } || _outer is { _cleansUp: true };
+        IsWithinCompensation = part is { IsUndoing: true };
+        CleansUp = _canceled.IsCompleted || IsWithinCompensation || _outer is { CleansUp: true };
         Path = _outer is null ? $"{state.NextScope()}" : $"{_outer.Path}/{state.NextScope()}";
     }
 
     /// <summary>The same in each replay. It begins with the path of the outer scope.</summary>
     internal string Path { get; }
+
+    internal bool IsWithinCompensation { get; }
+
+    /// <summary>A scope that cleans up, within a compensation or after the cancellation, runs to its end.</summary>
+    internal bool CleansUp { get; }
 
     internal bool IsCanceled => _isInterrupted || _outer is { IsCanceled: true };
 
@@ -59,6 +59,7 @@ public sealed class CompensationScope
     /// <param name="name">What an operator sees if the compensation is stuck, such as "refund order 17".</param>
     /// <param name="undo">Orchestrator code that undoes the step. It runs again from its start if it throws.</param>
     /// <exception cref="InvalidOperationException">The scope has ended, so the compensation could never run.</exception>
+    /// <exception cref="WorkflowCanceledException">The instance is canceled. The compensation is registered all the same.</exception>
     public void Add(string name, Func<Task> undo)
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
@@ -69,6 +70,7 @@ public sealed class CompensationScope
         }
 
         _compensations.Push((name, undo));
+        ThrowIfStepsGoOn();
     }
 
     internal async Task<T> RunAsync<T>(Func<CompensationScope, Task<T>> steps)
@@ -78,26 +80,44 @@ public sealed class CompensationScope
         {
             ScopePart.Current = new(this, IsCompensation: false);
             var running = steps(this);
-            if (!_cleansUp && await Task.WhenAny(running, _canceled) != running)
+
+            // In a canceled run, the steps end by an exception and run their finally blocks. Otherwise they are left waiting.
+            if (!CleansUp && await Task.WhenAny(running, CanceledRun.Current?.Stalled ?? _canceled) != running)
             {
                 _isInterrupted = true;
                 await Task.WhenAll([.. _innerEnds]);
                 throw OrchestratorState.CanceledException();
             }
 
-            return await running;
+            var result = await running;
+            ThrowIfStepsGoOn();
+            return result;
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             ScopePart.Current = new(this, IsCompensation: true);
             _isCompensating = _compensations.Count > 0;
             await OutlastCancellationAsync(CompensateAsync());
+            if (!CleansUp && CanceledRun.Current is { HasNotice: true } && failure is not WorkflowCanceledException)
+            {
+                throw new WorkflowCanceledException(); // The caller may tolerate the earlier failure, and would go on.
+            }
+
             throw;
         }
         finally
         {
             _outer?._innerEnds.Remove(_ended.Task);
             _ended.SetResult();
+        }
+    }
+
+    /// <summary>Stops steps that have swallowed the cancellation.</summary>
+    private void ThrowIfStepsGoOn()
+    {
+        if (!CleansUp && !_isCompensating && CanceledRun.Current is { HasNotice: true })
+        {
+            throw new WorkflowCanceledException();
         }
     }
 
@@ -109,9 +129,7 @@ public sealed class CompensationScope
             return;
         }
 
-        _context.SendEvent(_context.InstanceId, CompensatingEvent, Path);
-        await compensating;
-        _context.SendEvent(_context.InstanceId, CompensatedEvent, Path);
+        await OrchestratorState.KeepRunningAsync(_context, compensating, Path);
     }
 
     private async Task CompensateAsync()

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Workflows.Canceling;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -6,13 +7,17 @@ namespace ActorCluster.Workflows;
 /// <summary>What the scopes of one run of an orchestrator share. It takes no action number, so it changes no replay.</summary>
 internal sealed class OrchestratorState
 {
-    private const string CancelEvent = "actorcluster.cancel";
+    public const string CancelEvent = "actorcluster.cancel";
+
+    private const string CompensatingEvent = "actorcluster.compensating";
+    private const string CompensatedEvent = "actorcluster.compensated";
 
     private static readonly ConditionalWeakTable<TaskOrchestrationContext, OrchestratorState> All = [];
 
     private int _scopes;
 
-    private OrchestratorState(TaskOrchestrationContext context) => Canceled = context.WaitForExternalEvent<object?>(CancelEvent);
+    private OrchestratorState(TaskOrchestrationContext context) =>
+        Canceled = CanceledRun.Current?.Canceled ?? context.WaitForExternalEvent<object?>(CancelEvent);
 
     /// <summary>An event wakes only one of its waits, so all share this one.</summary>
     public Task Canceled { get; }
@@ -20,8 +25,20 @@ internal sealed class OrchestratorState
     public static OrchestratorState Of(TaskOrchestrationContext context) => All.GetValue(context, static key => new(key));
 
     /// <summary>Like the failure of an activity that the cancellation has interrupted.</summary>
-    public static TaskFailedException CanceledException() =>
-        new(CancelEvent, taskId: -1, new TaskFailureDetails("Canceled", "the workflow instance was canceled", null, null, null));
+    public static Exception CanceledException()
+    {
+        var canceled = new WorkflowCanceledException();
+        var details = new TaskFailureDetails("Canceled", canceled.Message, null, null, null);
+        return CanceledRun.Current is null ? new TaskFailedException(CancelEvent, taskId: -1, details) : canceled;
+    }
+
+    /// <summary>Sends two events around a task. The cluster does not end a canceled instance between them.</summary>
+    public static async Task KeepRunningAsync(TaskOrchestrationContext context, Task task, string label)
+    {
+        context.SendEvent(context.InstanceId, CompensatingEvent, label);
+        await task;
+        context.SendEvent(context.InstanceId, CompensatedEvent, label);
+    }
 
     public int NextScope() => ++_scopes;
 }

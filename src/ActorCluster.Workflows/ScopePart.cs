@@ -7,6 +7,9 @@ internal sealed record ScopePart(CompensationScope Scope, bool IsCompensation)
 
     public static ScopePart? Current { get => Ambient.Value; set => Ambient.Value = value; }
 
+    /// <summary>Whether this is a compensation, or the steps of a scope inside one.</summary>
+    public bool IsUndoing => IsCompensation || Scope.IsWithinCompensation;
+
     /// <summary>The tag for an activity that this part calls now.</summary>
     public string Tag => IsCompensation ? "actorcluster.undoes" : Scope.HasGivenUpSteps ? "actorcluster.too-late" : "actorcluster.scope";
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Canceling;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -22,13 +23,30 @@ public static class WorkflowExtensions
     /// Nothing was changed. The code is <see cref="ErrorCodes.Conflict"/> if a condition failed, and <see cref="ErrorCodes.Invalid"/> if
     /// a loaded aggregate rejects an appended event.
     /// </exception>
-    public static async Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, AtomicCommit commit)
+    public static Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, AtomicCommit commit) =>
+        CallCommitAsync(context, CommitActivity, commit);
+
+    /// <summary>
+    /// As <see cref="CommitAsync(TaskOrchestrationContext, AtomicCommit)"/>, with a name that each replay compares. An instance then waits
+    /// for matching code if a deployment inserts, removes or swaps commits.
+    /// </summary>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="name">Tells the workflow's commits apart, such as "deposit". Adding or changing it needs a new version.</param>
+    /// <param name="commit">The changes.</param>
+    /// <exception cref="ActorClusterException">Nothing was changed.</exception>
+    public static Task<CommitResult> CommitAsync(this TaskOrchestrationContext context, string name, AtomicCommit commit)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        return CallCommitAsync(context, $"{CommitActivity}:{name}", commit);
+    }
+
+    private static async Task<CommitResult> CallCommitAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)
     {
         ArgumentNullException.ThrowIfNull(context);
         ArgumentNullException.ThrowIfNull(commit);
         try
         {
-            var result = await context.CallActivityAsync<JsonElement>(CommitActivity, new CommitInput(commit));
+            var result = await context.CallActivityAsync<JsonElement>(activity, new CommitInput(commit));
             return result.Read<CommitResult>() with { SagaIds = [] };
         }
         catch (TaskFailedException failure)
@@ -39,7 +57,7 @@ public static class WorkflowExtensions
 
     /// <summary>
     /// Runs steps. If they throw, runs their compensations in reverse order and then rethrows the exception. If the instance is canceled,
-    /// that exception is a <see cref="TaskFailedException"/> with the error type "Canceled".
+    /// that exception is a <see cref="WorkflowCanceledException"/>.
     /// </summary>
     /// <remarks>
     /// On a worker of <see cref="WorkflowServices.AddWorkflows"/>, a compensation's activities wait up to 10 s for activities of the steps
@@ -82,6 +100,7 @@ public static class WorkflowExtensions
     public static Task WaitForCancelAsync(this TaskOrchestrationContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
+        CanceledRun.Current?.IsHandledByCode = true;
         return OrchestratorState.Of(context).Canceled;
     }
 

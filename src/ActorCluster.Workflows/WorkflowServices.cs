@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Values;
+using ActorCluster.Workflows.Canceling;
 using ActorCluster.Workflows.Worker;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -49,10 +50,16 @@ public static class WorkflowServices
         services.AddHostedService<WorkReporter>();
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).Configure<ClusterChannel, IServiceProvider>(
             (options, channel, host) => options.CallInvoker = InvokerOf(host, worker.Name, channel, host.GetRequiredService<HeldWork>()));
+
+        // Without this, the SDK fails an instance whose call has an input of 4 MB. A node fails only that call.
+        services.Configure<GrpcDurableTaskWorkerOptions>(
+            worker.Name, options => options.Capabilities.Add(Microsoft.DurableTask.Protobuf.WorkerCapability.LargePayloads));
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true))
             .PostConfigure(options => options.DataConverter = options.DataConverter as ScopeTags ?? new ScopeTags(options.DataConverter));
-        services.AddOptions<DurableTaskRegistry>(worker.Name).PostConfigure<IServiceProvider>(FaultyActivities.WrapAll);
+        services.AddOptions<DurableTaskRegistry>(worker.Name)
+            .PostConfigure<IServiceProvider>(FaultyActivities.WrapAll)
+            .PostConfigure<IServiceProvider>(CanceledTurns.Register);
         return worker;
     }
 
@@ -115,7 +122,8 @@ public static class WorkflowServices
     internal static CallInvoker InvokerOf(IServiceProvider services, string worker, ClusterChannel channel, HeldWork work)
     {
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
-        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), stopping));
+        var canceled = new CanceledTurns(services, worker);
+        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), canceled, stopping));
     }
 
     /// <summary>

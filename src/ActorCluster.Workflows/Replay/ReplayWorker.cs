@@ -23,14 +23,17 @@ internal sealed class ReplayWorker : CallInvoker, IAsyncDisposable
 
     public ReplayWorker(Action<DurableTaskRegistry> tasks, WorkflowReplayOptions options)
     {
+        Renames = new(ValueSerializer.For(options.Json));
         var services = new ServiceCollection();
-        services.AddSingleton(provider => new ClusterChannel(provider, this, ValueSerializer.For(options.Json)));
+        services.AddSingleton(provider => new ClusterChannel(provider, this, Renames));
         var worker = services.AddWorkflows(tasks);
         options.ConfigureWorker?.Invoke(worker);
         services.TryAddSingleton<ILoggerFactory>(NullLoggerFactory.Instance);
         services.TryAddSingleton(typeof(ILogger<>), typeof(Logger<>));
         _provider = services.BuildServiceProvider();
     }
+
+    public RenameFinder Renames { get; }
 
     public async Task StartAsync(CancellationToken cancellation)
     {

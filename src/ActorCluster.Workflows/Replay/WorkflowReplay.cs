@@ -63,7 +63,8 @@ public static class WorkflowReplay
             }
 
             count++;
-            if (replay.MismatchWith(await worker.RunAsync(replay.Request, cancellation).ConfigureAwait(false)) is { } reason)
+            var actions = await worker.RunAsync(replay.Request, cancellation).ConfigureAwait(false);
+            if ((worker.Renames.Take() ?? replay.MismatchWith(actions)) is { } reason)
             {
                 mismatches.Add(new(history.InstanceId, replay.Workflow, reason));
             }

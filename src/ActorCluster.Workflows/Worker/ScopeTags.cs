@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Workflows.Canceling;
 using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 
@@ -27,6 +28,7 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
 
     public override string? Serialize(object? value)
     {
+        OpenWait.StopInterruptedRetry();
         var text = SerializeInScope(value);
         CommitChecks.Note(value, text);
         return text;

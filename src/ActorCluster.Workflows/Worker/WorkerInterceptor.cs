@@ -1,5 +1,6 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
+using ActorCluster.Workflows.Canceling;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
@@ -11,8 +12,10 @@ namespace ActorCluster.Workflows.Worker;
 /// <param name="channel">The calls to the cluster.</param>
 /// <param name="work">The worker's items.</param>
 /// <param name="newestVersion">The newest version of the tasks that have none of their own; null if the worker serves any.</param>
+/// <param name="canceled">Amends the turns of canceled instances.</param>
 /// <param name="hostStopping">Activities may observe this before the worker begins to stop.</param>
-internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, Func<string?> newestVersion, CancellationToken hostStopping)
+internal sealed class WorkerInterceptor(
+    ClusterChannel channel, HeldWork work, Func<string?> newestVersion, CanceledTurns canceled, CancellationToken hostStopping)
     : Interceptor
 {
     /// <summary>A node reads no larger message, so it could not tell the workflow.</summary>
@@ -34,6 +37,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
             return continuation(request, context);
         }
 
+        CanceledTurns.HideSecondNames(limits.WorkItemFilters);
         Metadata headers = [.. context.Options.Headers ?? [], new(WorkerProtocol.ReportsHeader, "true")];
         headers.Add(WorkerProtocol.TurnNote, "true");
         if (newestVersion() is { } version)
@@ -47,7 +51,7 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
         var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
         _batcher = channel.Calls is null ? null : new(channel.Invoker, TimeProvider.System);
-        object items = new ItemReader(feed, work, GiveBackAsync);
+        object items = new ItemReader(feed, work, canceled, GiveBackAsync);
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
             work.Stream = "";
@@ -188,7 +192,8 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
     }
 
     /// <summary>Passes the stream's items to the SDK, until the worker stops.</summary>
-    private sealed class ItemReader(IAsyncStreamReader<P.WorkItem> items, HeldWork work, Func<P.WorkItem, Task> giveBack)
+    private sealed class ItemReader(
+        IAsyncStreamReader<P.WorkItem> items, HeldWork work, CanceledTurns canceled, Func<P.WorkItem, Task> giveBack)
         : IAsyncStreamReader<P.WorkItem>
     {
         public P.WorkItem Current => items.Current;
@@ -215,6 +220,11 @@ internal sealed class WorkerInterceptor(ClusterChannel channel, HeldWork work, F
                 {
                     work.Stream = Current.CompletionToken;
                     return true;
+                }
+
+                if (Current.OrchestratorRequest is { } turn)
+                {
+                    canceled.Redirect(turn);
                 }
 
                 if (!work.IsStopping)

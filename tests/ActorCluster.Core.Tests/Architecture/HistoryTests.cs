@@ -40,7 +40,7 @@ public sealed partial class HistoryTests
         var historic = Source.Members.Concat(Source.Types).Where(symbol => Historic().IsMatch(symbol.Name))
             .Where(symbol => !IsLegacy(symbol.Locations[0].SourceTree!.FilePath) && symbol.ContainingType?.Name != "LogKind")
             .Where(symbol => symbol is not IMethodSymbol { AssociatedSymbol: not null } && !symbol.IsImplicitlyDeclared);
-        Assert.Equal(["IsFromFormat6"], historic.Select(symbol => symbol.Name));
+        Assert.Equal(["IsFromFormat6", "IsFromFormat7"], historic.Select(symbol => symbol.Name));
     }
 
     [Fact]
@@ -54,6 +54,7 @@ public sealed partial class HistoryTests
             "FiledSegments: ActorLoader",
             "FirstReleaseTables: SqliteDatabase",
             "Format6Workflows: WorkflowStore",
+            "Format7Workflows: WorkflowStore",
             "LeaselessLog: KvStore",
             "RetiredEventKinds: KafkaKinds TopicKinds",
             "RetiredWorkflowKinds: WorkflowKinds",

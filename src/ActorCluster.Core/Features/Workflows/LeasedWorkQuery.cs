@@ -87,7 +87,10 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
     private LeasedItem ReadTurn(IStoreReader rows, WorkItem lease, Instance instance)
     {
         var kept = KeptOf(instance);
-        var isStreamed = StreamsHistory && instance.History.Bytes - (kept?.Bytes ?? 0) > StreamedFromBytes;
+
+        // A worker that keeps histories looks for a cancellation in the history before the SDK gets the turn.
+        var mayStream = StreamsHistory && (Kept is null || instance.Cancel == CancelStage.None);
+        var isStreamed = mayStream && instance.History.Bytes - (kept?.Bytes ?? 0) > StreamedFromBytes;
         List<WorkflowEvent> unread = [Turn.StartOf(lease), .. instance.Inbox.Peek(rows).Take(lease.Messages)];
         return new(lease.Token, WorkKind.Turn, instance.Id, instance.ExecutionId, unread)
         {

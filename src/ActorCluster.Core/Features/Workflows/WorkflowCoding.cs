@@ -105,7 +105,15 @@ internal static class WorkflowCoding
         EventCoding.Write(writer, start.ToEvent());
         writer.Octet((byte)start.Replaces);
         writer.Flag(start.KeepsExisting);
-        WriteHub(writer, start.Hub);
+        if (start.PrefersCurrentVersion)
+        {
+            writer.Text(start.Hub);
+            writer.Flag(true);
+        }
+        else
+        {
+            WriteHub(writer, start.Hub);
+        }
     }
 
     private static StartWorkflow ReadStart(ref CompactReader reader)
@@ -120,6 +128,7 @@ internal static class WorkflowCoding
             Replaces = (WorkflowStatuses)reader.Octet(),
             KeepsExisting = reader.Flag(),
             Hub = ReadHub(ref reader),
+            PrefersCurrentVersion = !reader.IsAtEnd && reader.Flag(),
         };
     }
 

@@ -94,6 +94,9 @@ internal sealed record WorkflowEvent(WorkflowEventKind Kind)
 internal sealed record WorkflowFailure(string Type, string Message)
 {
     public const string LimitType = "LimitExceeded";
+    public const string TakenIdType = "AlreadyExists";
+    public const string OversizedChildType = "InputTooLarge";
+    public const string RewindRefusedType = "RewindRefused";
 
     public string? StackTrace { get; init; }
 

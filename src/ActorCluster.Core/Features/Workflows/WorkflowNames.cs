@@ -14,6 +14,12 @@ internal static class WorkflowNames
     /// <summary>The external event that tells an instance's code that it is canceled.</summary>
     public const string Cancel = "actorcluster.cancel";
 
+    /// <summary>
+    /// The external event that precedes the failures that a cancellation causes. A worker that stops the code at this event sends it back,
+    /// so that later replays stop there too.
+    /// </summary>
+    public const string Canceling = "actorcluster.canceling";
+
     /// <summary>A canceled instance sends itself these two events around its compensations. It is not ended between them.</summary>
     public const string Compensating = "actorcluster.compensating";
 

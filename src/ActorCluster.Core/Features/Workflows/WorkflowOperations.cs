@@ -11,6 +11,7 @@ internal abstract record WorkflowOperation : RuleOperation
     public sealed override OperationResult Apply(RuleContext context)
     {
         var workflows = context.Open<WorkflowStore>();
+        workflows.Outages.ExtendTimeouts();
         var changed = Change(workflows);
         workflows.Flush();
         return new WorkflowOutcome(changed);
@@ -29,7 +30,11 @@ internal sealed record WorkflowOutcome(int Changed) : LocalResult;
 
 internal sealed record StartWorkflow(string Id, string Name, string? Input) : WorkflowOperation
 {
+    /// <summary>Null or empty for the <see cref="CurrentVersion"/>.</summary>
     public string? Version { get; init; }
+
+    /// <summary>Whether <see cref="Version"/> counts only if the workers declare no versions, as for a restart.</summary>
+    public bool PrefersCurrentVersion { get; init; }
 
     public long StartAtUnixMs { get; init; }
 
@@ -64,7 +69,8 @@ internal sealed record StartWorkflow(string Id, string Name, string? Input) : Wo
             ? Conflict(Id, $"exists already, and is {status.Text()}")
             : null);
 
-    protected override int Change(WorkflowStore workflows) => workflows.Lifecycle.Start(Id, ToEvent(), Hub, Replaces) ? 1 : 0;
+    protected override int Change(WorkflowStore workflows) =>
+        workflows.Lifecycle.Start(Id, ToEvent(), Hub, Replaces, PrefersCurrentVersion) ? 1 : 0;
 }
 
 internal sealed record RaiseWorkflowEvent(string Id, string Name, string? Input) : WorkflowOperation

@@ -21,6 +21,8 @@ internal class WorkflowRuleFactory
 
     public virtual Activities Activities(WorkflowStore workflows) => new(workflows);
 
+    public virtual Outages Outages(WorkflowStore workflows) => new(workflows);
+
     public virtual Descendants Descendants(WorkflowStore workflows) => new(workflows);
 
     public virtual Turn Turn(WorkflowStore workflows, Instance instance) => new(workflows, instance);

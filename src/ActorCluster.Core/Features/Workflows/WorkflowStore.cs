@@ -27,6 +27,7 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
         Lifecycle = rules.Lifecycle(this);
         Entities = rules.EntityMail(this);
         Activities = rules.Activities(this);
+        Outages = rules.Outages(this);
         Descendants = rules.Descendants(this);
     }
 
@@ -50,14 +51,20 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
 
     public Descendants Descendants { get; }
 
+    public Outages Outages { get; }
+
     public Inboxes Inboxes { get; }
 
     public Lifecycle Lifecycle { get; }
 
     public EntityMail Entities { get; }
 
-    public static WorkflowStore Open(RuleContext context) =>
-        new(context, context.Earlier.HasFormat6Workflows ? new Format6Workflows() : new WorkflowRuleFactory());
+    public static WorkflowStore Open(RuleContext context) => new(context, context.Earlier switch
+    {
+        { HasFormat6Workflows: true } => new Format6Workflows(),
+        { HasFormat7Workflows: true } => new Format7Workflows(),
+        _ => new WorkflowRuleFactory(),
+    });
 
     public Turn NewTurn(Instance instance) => _rules.Turn(this, instance);
 

@@ -44,7 +44,7 @@ internal sealed class WorkResponses(WorkflowService service)
 
     private async Task SubmitPartsAsync(CompleteWork response, int chunk, bool isLast)
     {
-        var refusal = response.Refusal ?? response.Events.Select(CheckPayload).FirstOrDefault(each => each is not null);
+        var refusal = RefusalOf(response);
         var isAccepted = refusal is null && (response.NextTurn?.Response ?? []).All(each => CheckPayload(each) is null);
         if (isAccepted && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
         {
@@ -61,6 +61,12 @@ internal sealed class WorkResponses(WorkflowService service)
 
         // An ordinary turn can be split, wait for room, or fail its instance.
         response = response with { NextTurn = null };
+        if (response is { Kind: WorkKind.Turn, Refusal: null } && service.AreMembersUpgraded())
+        {
+            response = response with { Events = [.. response.Events.Select(FailIfOversized)] };
+            refusal = RefusalOf(response);
+        }
+
         List<List<WorkflowEvent>> parts = [];
         if ((refusal ?? Split(response.Events, parts)) is { } failure)
         {
@@ -103,6 +109,35 @@ internal sealed class WorkResponses(WorkflowService service)
         }
     }
 
+    private WorkflowFailure? RefusalOf(CompleteWork response) =>
+        response.Refusal ?? response.Events.Select(CheckPayload).FirstOrDefault(each => each is not null);
+
+    /// <summary>A call with an oversized input is recorded without it and fails, so that the workflow's code can compensate.</summary>
+    private WorkflowEvent FailIfOversized(WorkflowEvent action)
+    {
+        if (action.Kind is not (WorkflowEventKind.ActivityScheduled or WorkflowEventKind.ChildStarted)
+            || (CheckPayload(action) ?? CheckFitsCommand(action, EventCoding.Encode(action).Length)) is not { } failure)
+        {
+            return action;
+        }
+
+        // A child that has run can fail by a limit too, and a rewind must tell the two apart.
+        var type = action.Kind == WorkflowEventKind.ChildStarted ? WorkflowFailure.OversizedChildType : failure.Type;
+        return action with { Data = null, Commit = null, Failure = failure with { Type = type } };
+    }
+
+    private WorkflowFailure? CheckFitsCommand(WorkflowEvent item, int bytes)
+    {
+        if (bytes <= MaxPartBytes)
+        {
+            return null;
+        }
+
+        var message = $"bytes in the {NameOf(item)}: {bytes + FramingBytes}; "
+            + $"actorcluster.requests.max-bytes allows {service.MaxCommandBytes}";
+        return WorkflowFailure.Permanent(WorkflowFailure.LimitType, message);
+    }
+
     private WorkflowFailure? CheckPayload(WorkflowEvent item)
     {
         var bytes = InfoReader.SizeOf(item.Data, item.Failure?.Message, item.Failure?.StackTrace) + (item.Failure?.Details.Length ?? 0);
@@ -126,11 +161,9 @@ internal sealed class WorkResponses(WorkflowService service)
         foreach (var item in events)
         {
             var bytes = EventCoding.Encode(item).Length;
-            if (bytes > MaxPartBytes)
+            if (CheckFitsCommand(item, bytes) is { } failure)
             {
-                var message = $"bytes in the {NameOf(item)}: {bytes + FramingBytes}; "
-                    + $"actorcluster.requests.max-bytes allows {service.MaxCommandBytes}";
-                return WorkflowFailure.Permanent(WorkflowFailure.LimitType, message);
+                return failure;
             }
 
             if (bytes > room)

@@ -27,6 +27,9 @@ internal sealed class WorkflowService(
 
     public TimeProvider Time => time;
 
+    /// <summary>Whether all members apply this release's rules. Until then, the node writes only what earlier releases write.</summary>
+    public Func<bool> AreMembersUpgraded { get; init; } = () => true;
+
     public ActivityBreakers Breakers { get; } = new(breakers, time);
 
     /// <summary>Raised by <see cref="WakeWaiters"/>.</summary>
@@ -61,6 +64,27 @@ internal sealed class WorkflowService(
     {
         var answer = await replica.ReadAsync(query, level, cancellation);
         return answer.Rejection is { } rejection ? throw new CommandFailedException(Failures.Of(rejection)) : (T)answer.Result!;
+    }
+
+    /// <summary>Starts an instance again with its latest input and tags, in the current version. Returns its ID.</summary>
+    /// <param name="id">The instance, which must have ended unless it gets a new ID.</param>
+    /// <param name="withNewId">Whether the old instance stays.</param>
+    /// <param name="hub">The task hub for an instance that has none.</param>
+    /// <param name="cancellation">Ends the wait.</param>
+    /// <exception cref="CommandFailedException">The restart was refused, or its outcome is unknown.</exception>
+    public async Task<string> RestartAsync(string id, bool withNewId, string hub, CancellationToken cancellation)
+    {
+        var found = await AskAsync<WorkflowFound>(new WorkflowQuery(id, WithPayloads: true), Consistency.Linearizable, cancellation);
+        var old = found.Workflow ?? throw new CommandFailedException(Failures.Of(WorkflowNames.NotFound(id)));
+        var start = new StartWorkflow(withNewId ? $"{Guid.CreateVersion7():N}" : id, old.Name, old.Input)
+        {
+            Version = old.Version,
+            PrefersCurrentVersion = AreMembersUpgraded(),
+            Tags = old.Tags,
+            Hub = old.Hub != "" ? old.Hub : hub,
+        };
+        await ExecuteAsync(start, cancellation);
+        return start.Id;
     }
 
     public Rejection? CheckPayload(string what, string? payload) =>

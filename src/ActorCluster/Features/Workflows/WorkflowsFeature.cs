@@ -19,7 +19,10 @@ internal sealed class WorkflowsFeature : ServedFeature
     {
         var settings = replica.Settings;
         var workflows = replica.Services.Add(
-            new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers));
+            new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers)
+            {
+                AreMembersUpgraded = () => replica.Formats.IsUpToDate,
+            });
         var health = replica.Services.Add(new WorkflowHealth(
             workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));
         replica.Scope.OnStop(workflows.Changes.Close);

@@ -94,13 +94,23 @@ public sealed class AttemptTests
         Assert.Single(Unwanted(attempt));
     }
 
-    [Fact]
-    public void A_timeout_that_has_passed_during_an_outage_gives_another_attempt()
+    [Theory]
+    [InlineData(WorkflowTags.Timeout, 2, 2900)]
+    [InlineData(WorkflowTags.Timeout, 2, 3100)]
+    [InlineData(WorkflowTags.Timeout, 1, 5000)]
+    [InlineData(WorkflowTags.HeartbeatTimeout, 2, 2900)]
+    [InlineData(WorkflowTags.HeartbeatTimeout, 1, 86_400_000)]
+    public void An_outage_does_not_count_against_a_timeout(string tag, long termAfter, long outageMs)
     {
-        Begin(Activity(0));
-        _rig.Pass(2 * Limits.ActivityTimeoutMs);
+        var attempt = Begin(Tagged(0, "step", tag, "3000"));
+        _rig.Restart();
+        _rig.Term = new(termAfter);
+        _rig.Pass(outageMs);
 
-        Assert.True(_rig.Item("a", 0) is { State: WorkState.Leased, Attempt: 2 });
+        _rig.Pass(Core.Workflows.Rules.Outages.ReconnectMs + 2999);
+        Assert.Equal(attempt.Token, Assert.Single(_rig.Held()).Token);
+        _rig.Pass(1);
+        Assert.Equal("System.TimeoutException", _rig.TurnOf("a").New[^1].Failure?.Type);
     }
 
     [Fact]

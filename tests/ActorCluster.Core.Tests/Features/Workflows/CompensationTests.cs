@@ -77,7 +77,9 @@ public sealed class CompensationTests
         _rig.Turn("a", Activity(0), Timer(1, long.MaxValue / 2));
         Assert.Equal((1, 0), (_rig.Do(new CancelWorkflow("a", "no stock")), _rig.Do(new CancelWorkflow("a", null))));
 
-        Assert.Equal(["Canceled", WorkflowNames.Cancel], _rig.TurnOf("a").New.Skip(1).Select(each => each.Failure?.Type ?? each.Name));
+        Assert.Equal(
+            [WorkflowNames.Canceling, "Canceled", WorkflowNames.Cancel],
+            _rig.TurnOf("a").New.Skip(1).Select(each => each.Failure?.Type ?? each.Name));
         _rig.Turn("a", Activity(2, "release"));
         _rig.Finish("a", 2, Result());
         _rig.Turn("a", Timer(3, _rig.NowUnixMs + 5));
@@ -99,8 +101,22 @@ public sealed class CompensationTests
         _rig.Turn("a", Activity(0), CommitTests.Commit(1, 1), Child(2, "c"));
 
         Assert.Equal(("", 0), (_rig.Running(), _rig.State.Counts.LastOffsetOf("t").Value));
-        Assert.Equal("ActivityFailed 0, ActivityFailed 1, EventRaised", _rig.Turn("a", End(WorkflowStatus.Failed)));
+        Assert.Equal("EventRaised, ActivityFailed 0, ActivityFailed 1, EventRaised", _rig.Turn("a", End(WorkflowStatus.Failed)));
         Assert.Equal((WorkflowStatus.Terminated, WorkflowStatus.Terminated), (_rig.Info("a")!.Status, _rig.Info("c")!.Status));
+    }
+
+    [Fact]
+    public void No_event_from_before_a_cancellation_starts_a_step()
+    {
+        _rig.Turn("a");
+        _rig.Do(new RaiseWorkflowEvent("a", "packed", null));
+        _rig.Do(new RaiseWorkflowEvent("a", "approved", null));
+        _rig.Do(new CancelWorkflow("a", null));
+        _rig.Turn("a", Activity(0, "ship"));
+        _rig.Turn("a", Activity(1, "charge"));
+        _rig.Turn("a", Activity(2, "release"));
+
+        Assert.Equal("release", _rig.Running());
     }
 
     [Fact]
@@ -111,7 +127,8 @@ public sealed class CompensationTests
         _rig.Do(new SuspendWorkflow("c", null));
 
         Assert.Equal((2, "refund"), (_rig.Do(new CancelWorkflow("a", null)), _rig.Running()));
-        Assert.Equal(("EventRaised", "ChildFailed 0", "EventRaised"), (_rig.Turn("c"), _rig.Turn("a"), _rig.Turn("a")));
+        Assert.Equal(("EventRaised", "EventRaised, EventRaised"), (_rig.Turn("a"), _rig.Turn("c")));
+        Assert.Equal(("ChildFailed 0", "EventRaised"), (_rig.Turn("a"), _rig.Turn("a")));
         _rig.Finish("a", 5, Result());
         _rig.Turn("a");
         Assert.Equal(WorkflowStatus.Terminated, _rig.Info("a")!.Status);
@@ -129,7 +146,7 @@ public sealed class CompensationTests
         _rig.Pass(5);
         _rig.Connect();
 
-        Assert.Equal(("EventRaised", WorkflowStatus.Terminated), (_rig.Turn("a"), _rig.Info("a")!.Status));
+        Assert.Equal(("EventRaised, EventRaised", WorkflowStatus.Terminated), (_rig.Turn("a"), _rig.Info("a")!.Status));
     }
 
     [Fact]

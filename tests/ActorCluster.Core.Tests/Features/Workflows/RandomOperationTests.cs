@@ -5,18 +5,25 @@ namespace ActorCluster.Core.Tests.Workflows;
 
 public sealed class RandomOperationTests
 {
-    /// <summary>The hashes are those that release 0.6.0 gives for the entries' bytes, their rejections and the rows.</summary>
+    /// <summary>The hashes are those that releases 0.6.0 and 0.7.0 give for the entries' bytes, their rejections and the rows.</summary>
     [Theory]
-    [InlineData(1, "711e6e17f61d0a34")]
-    [InlineData(3, "328ac7122353b895")]
-    public void Entries_before_the_agreement_leave_the_rows_of_the_earlier_release(int seed, string expected)
+    [InlineData(6, 1, "711e6e17f61d0a34")]
+    [InlineData(6, 3, "328ac7122353b895")]
+    [InlineData(7, 1, "3333386ce9e16cd1")]
+    [InlineData(7, 3, "e1196212adb73098")]
+    public void Entries_before_the_agreement_leave_the_rows_of_the_earlier_release(int format, int seed, string expected)
     {
         var rig = new WorkflowRig(isRevised: false);
         var operations = new RandomOperations(rig, seed);
+        if (format == 7)
+        {
+            rig.Agree(format);
+        }
+
         var hash = 0UL;
         for (var step = 0; step < 4000; step++)
         {
-            var operation = operations.Next();
+            var operation = format == 7 ? operations.NextRevised() : operations.Next();
             var rejection = rig.Apply(operation).Rejection;
             string[] rows = step % 10 == 0 ? [.. rig.Rows()] : [];
             hash = StableId.Of([$"{hash} {rejection?.Message}", Convert.ToHexString(WorkflowCoding.Encode(operation).Span), .. rows]);

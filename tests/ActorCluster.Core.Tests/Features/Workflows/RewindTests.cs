@@ -113,6 +113,59 @@ public sealed class RewindTests
         Assert.Equal("fallback", _rig.Running());
     }
 
+    [Theory]
+    [InlineData("has taken further actions")]
+    [InlineData("is terminated")]
+    [InlineData("was purged")]
+    public void A_rewind_is_refused_if_a_descendant_would_start_from_nothing(string obstacle)
+    {
+        _rig.Turn("a", Child(0, "b"));
+        _rig.Turn("b", Child(0, "c"));
+        _rig.Turn("c", Activity(0, "ship"));
+        _rig.Finish("c", 0, Failure());
+        _rig.Turn("c", Activity(1, "alert"));
+        _rig.Finish("c", 1, Result());
+        var rethrow = new CompleteWork(_rig.TurnOf("c").Token, WorkKind.Turn, [Rethrown]);
+        _rig.Do(obstacle == "is terminated" ? new TerminateWorkflow("c", null) : rethrow);
+        _rig.Turn("b", Rethrown);
+        _rig.Turn("a", Rethrown);
+        if (obstacle == "was purged")
+        {
+            _rig.Do(new PurgeWorkflow("c"));
+        }
+
+        Assert.Contains($"child 'c', which {obstacle}", _rig.Apply(new RewindWorkflow("a", null)).Rejection?.Message);
+        Assert.Empty(_rig.Held());
+    }
+
+    [Fact]
+    public void A_rewind_starts_a_child_whose_ID_was_taken()
+    {
+        _rig.Start("c");
+        _rig.Turn("a", Child(0, "c"));
+        _rig.Turn("a", Rethrown);
+
+        _rig.Do(new RewindWorkflow("a", null));
+        Assert.Equal("Started", Text(_rig.TurnOf("a").Past!));
+    }
+
+    [Fact]
+    public void A_rewind_without_a_step_to_repeat_is_refused_until_the_code_changes()
+    {
+        _rig.Turn("a", Failed("Bug", "no address"));
+        _rig.Do(new RewindWorkflow("a", null));
+        _rig.Turn("a", Failed("Bug", "no address"));
+        Assert.Equal("RewindRefused", _rig.Info("a")!.Failure!.Type);
+        Assert.Contains("no failed step to repeat", _rig.Apply(new RewindWorkflow("a", null)).Rejection?.Message);
+
+        _rig.Do(new StopWorker(1, HasStopped: true));
+        _rig.Pass(1);
+        _rig.Connect();
+        _rig.Do(new RewindWorkflow("a", null));
+        _rig.Turn("a", End());
+        Assert.Equal(WorkflowStatus.Completed, _rig.Info("a")!.Status);
+    }
+
     private void FailUnnoticed()
     {
         _rig.Turn("a", Activity(0), Activity(1, "pack"));

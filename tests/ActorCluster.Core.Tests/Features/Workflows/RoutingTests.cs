@@ -68,6 +68,58 @@ public sealed class RoutingTests
     }
 
     [Fact]
+    public void A_start_without_a_version_waits_for_the_newest_worker_and_follows_a_rollback()
+    {
+        _rig.Do(new ConnectWorker(WorkerOf(1) with { NewestVersion = "9" }));
+        _rig.Do(new ConnectWorker(WorkerOf(2, slots: 1) with { Filters = [new(WorkKind.Turn, "flow", ["10", "9"])] }));
+        _rig.Start("a");
+        _rig.Start("b");
+        Assert.Equal(("10", 0), (Assert.Single(_rig.Held(2)).New[1].Version, _rig.Held().Count));
+
+        _rig.Do(new StopWorker(2, HasStopped: true));
+        Assert.Equal(["9", "9"], _rig.Held().Select(turn => turn.New[1].Version));
+    }
+
+    [Fact]
+    public void An_instance_keeps_its_version_once_it_has_run()
+    {
+        _rig.Connect();
+        _rig.Start("a");
+        _rig.Turn("a", new WorkflowEvent(Kind.Continued));
+        _rig.Do(new StopWorker(1, HasStopped: true));
+        _rig.Do(new ConnectWorker(WorkerOf(1) with { NewestVersion = "2" }));
+
+        Assert.Null(_rig.TurnOf("a").New[1].Version);
+    }
+
+    [Fact]
+    public void An_instance_from_before_the_upgrade_gets_no_version_and_no_notice_of_its_cancellation()
+    {
+        var rig = new WorkflowRig(isRevised: false);
+        rig.Agree(format: 7);
+        rig.Start("a");
+        rig.Agree();
+        rig.Do(new ConnectWorker(WorkerOf(1) with { NewestVersion = "2" }));
+        rig.Turn("a", Activity(0));
+        rig.Do(new CancelWorkflow("a", null));
+
+        Assert.Equal((null, "ActivityFailed 0, EventRaised"), (rig.Info("a")!.Version, rig.Turn("a")));
+    }
+
+    [Fact]
+    public void An_activity_goes_to_an_older_worker_only_if_none_has_its_version()
+    {
+        _rig.Do(new ConnectWorker(WorkerOf(1, slots: 1) with { NewestVersion = "2" }));
+        _rig.Do(new ConnectWorker(WorkerOf(2) with { NewestVersion = "" }));
+        _rig.Start("a");
+        _rig.Turn("a", Activity(0) with { Version = "2" }, Activity(1) with { Version = "2" });
+        Assert.Empty(_rig.Held(2));
+
+        _rig.Do(new StopWorker(1, HasStopped: false));
+        Assert.Equal("step", _rig.Running(2));
+    }
+
+    [Fact]
     public void A_recursive_termination_reaches_descendants_that_no_parent_awaits()
     {
         _rig.Connect();

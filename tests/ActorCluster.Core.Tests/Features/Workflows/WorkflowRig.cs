@@ -27,6 +27,8 @@ internal sealed class WorkflowRig
 
     public ReplicatedState State { get; private set; } = new();
 
+    public Term Term { get; set; } = new(1);
+
     public long NowUnixMs { get; set; } = 1_000_000;
 
     public static Worker WorkerOf(long id, int slots = 100) =>
@@ -65,10 +67,10 @@ internal sealed class WorkflowRig
         var decoded = operations.Select(each => each is WorkflowOperation own && own.GetType().Assembly == typeof(Worker).Assembly
             ? WorkflowCoding.Decode(WorkflowCoding.Encode(own))
             : each);
-        return State.Apply(new EntryId(new Term(1), State.Applied.Index.Next), new Command(NowUnixMs, [.. decoded]));
+        return State.Apply(new EntryId(Term, State.Applied.Index.Next), new Command(NowUnixMs, [.. decoded]));
     }
 
-    public void Agree() => Apply(new AgreeOnFormat(LogFormat.SafeDeployments));
+    public void Agree(int format = LogFormat.Known) => Apply(new AgreeOnFormat(format));
 
     public int Do(WorkflowOperation operation)
     {

@@ -32,6 +32,9 @@ internal class Dispatcher
     private readonly HashSet<WorkerSlots> _reserved = [];
     private long _dueUnixMs = long.MaxValue;
 
+    /// <summary>False only if no worker declares a version.</summary>
+    private bool _hasVersions;
+
     /// <summary>A key that has no row. Several rules look for a new action's key, and each miss searches all levels of the store.</summary>
     private WorkKey? _lastMissing;
 
@@ -51,6 +54,7 @@ internal class Dispatcher
             _workers[item.Worker].Add(item);
         }
 
+        _hasVersions = Workers.Any(each => each.DeclaresVersions);
         Reweigh();
     }
 
@@ -119,6 +123,21 @@ internal class Dispatcher
         _dueUnixMs = Math.Min(_dueUnixMs, dueUnixMs);
     }
 
+    /// <summary>Drops the response to a turn, and gives the turn to the same worker again if that still takes work.</summary>
+    public void LeaseAgain(WorkItem turn, ReplayCheck check)
+    {
+        var worker = _workers[turn.Worker];
+        var ready = Detach(turn);
+        if (worker.CanTake(QueueName.Of(ready)))
+        {
+            Lease(ready, worker, check);
+        }
+        else
+        {
+            Offer(ready);
+        }
+    }
+
     public void AwaitChild(WorkItem item) => Write(item with { State = WorkState.AwaitingChild });
 
     public void Park(WorkItem item, string reason)
@@ -176,6 +195,12 @@ internal class Dispatcher
         worker.Write(writer);
         WorkerRows.Put(_context, WorkflowTables.KeyOf(worker.Id), writer.Written.Span);
         _freed.Add(worker.Id);
+        _hasVersions = Workers.Any(each => each.DeclaresVersions);
+        if (!worker.TakesWork && _queues.Names.Any(queue => queue.VersionRule is VersionRule.Current or VersionRule.Preferred))
+        {
+            _freed.UnionWith(_workers.Keys); // Older workers may have left items to this one.
+        }
+
         if (worker.IsClosed)
         {
             _changed.Add(worker.Id);
@@ -239,9 +264,16 @@ internal class Dispatcher
         }
     }
 
+    private bool CanTake(WorkerSlots worker, QueueName queue)
+    {
+        var versionsMatter = queue.VersionRule == VersionRule.Preferred || (queue.VersionRule == VersionRule.Current && _hasVersions);
+        return worker.CanTake(queue) && !_reserved.Contains(worker)
+            && !(versionsMatter && VersionPreference.LeavesToOther(worker, queue, Serving(queue)));
+    }
+
     private void Fill(WorkerSlots worker)
     {
-        while (!_reserved.Contains(worker) && _queues.NextFor(worker) is { } item)
+        while (_queues.NextFor(worker, CanTake) is { } item)
         {
             Lease(Detach(item), worker);
         }
@@ -274,7 +306,7 @@ internal class Dispatcher
     private void Place(WorkItem item)
     {
         var queue = QueueName.Of(item);
-        List<WorkerSlots> able = [.. Workers.Where(worker => worker.CanTake(queue) && !_reserved.Contains(worker))];
+        List<WorkerSlots> able = [.. Workers.Where(worker => CanTake(worker, queue))];
         if (able.Count == 0)
         {
             Enqueue(item);
@@ -300,10 +332,10 @@ internal class Dispatcher
     /// <summary>The time that an item gets when it is queued or parked.</summary>
     protected virtual long SinceOf(WorkItem item) => _context.NowUnixMs;
 
-    private void Lease(WorkItem item, WorkerSlots worker)
+    private void Lease(WorkItem item, WorkerSlots worker, ReplayCheck check = ReplayCheck.None)
     {
         WorkflowInvariants.CheckLease(item, worker);
-        var leased = (item.Kind == WorkKind.Activity ? item : TakeMessages(item)) with
+        var leased = item with
         {
             State = WorkState.Leased,
             Number = _totals.NextNumber(),
@@ -311,7 +343,10 @@ internal class Dispatcher
             SinceUnixMs = _context.NowUnixMs,
             HeartbeatUnixMs = 0,
             HeldUntilUnixMs = 0,
+            OutageMs = 0,
+            ReplayCheck = check,
         };
+        leased = item.Kind == WorkKind.Activity ? leased : TakeMessages(leased);
         Write(leased);
         _store.Insert(WorkflowTables.Leases, WorkflowTables.KeyOf(leased.Number), item.Key.Encode());
         worker.Add(leased);

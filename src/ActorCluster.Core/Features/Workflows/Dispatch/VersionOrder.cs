@@ -3,6 +3,8 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 /// <summary>Orders versions: numbers by value, other characters without case. So "" &lt; "2" = "2.0" &lt; "2.9" &lt; "2.10".</summary>
 internal static class VersionOrder
 {
+    public static IComparer<string> Comparer { get; } = Comparer<string>.Create((one, other) => Compare(one, other));
+
     public static int Compare(ReadOnlySpan<char> one, ReadOnlySpan<char> other)
     {
         one = WithoutZeroParts(one);

@@ -59,6 +59,24 @@ internal enum VersionRule : byte
 
     /// <summary>The action has named none, as in the JavaScript SDK. It suits workers with the instance's version, or with none.</summary>
     Inherited,
+
+    /// <summary>The first turn of an instance that gets the <see cref="Rules.CurrentVersion"/>.</summary>
+    Current,
+
+    /// <summary>An activity's action has named it. A worker that has the activity without a version serves it too.</summary>
+    Preferred,
+}
+
+/// <summary>A leased turn's part in <see cref="Rules.InsertedCommits"/>. The numbers are stored.</summary>
+internal enum ReplayCheck : byte
+{
+    None,
+
+    /// <summary>The turn only replays the history, and gets no new events.</summary>
+    Running,
+
+    /// <summary>Its worker has just replayed the history without asking for a commit.</summary>
+    Passed,
 }
 
 /// <summary>Something that an instance or an entity waits for.</summary>
@@ -146,6 +164,11 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
 
     /// <summary>Whether it is a compensation that runs again after a late step. No code awaits its result.</summary>
     public bool IsRepeat { get; init; }
+
+    /// <summary>The time by which <see cref="Rules.Outages"/> have extended the current attempt's timeout.</summary>
+    public long OutageMs { get; init; }
+
+    public ReplayCheck ReplayCheck { get; init; }
 
     public bool IsBlocked => BlockedSinceUnixMs != 0;
 

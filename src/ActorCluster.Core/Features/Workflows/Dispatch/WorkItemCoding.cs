@@ -2,7 +2,7 @@ using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Workflows.Dispatch;
 
-/// <summary>The row of a work item. It ends before the optional fields unless one of them is set.</summary>
+/// <summary>The row of a work item. It ends after the last group of optional fields in which one is set.</summary>
 internal static class WorkItemCoding
 {
     public static WorkItem Decode(WorkKey key, byte[] row)
@@ -22,7 +22,8 @@ internal static class WorkItemCoding
             IsSuspect = reader.Flag(),
             Reason = reader.Text(),
         };
-        return reader.IsAtEnd ? item : ReadOptionalFields(item, ref reader);
+        item = reader.IsAtEnd ? item : ReadOptionalFields(item, ref reader);
+        return reader.IsAtEnd ? item : ReadRareFields(item, ref reader);
     }
 
     public static ReadOnlyMemory<byte> Encode(WorkItem item)
@@ -36,11 +37,14 @@ internal static class WorkItemCoding
         writer.Numbers(item.Losses, item.Abandons);
         writer.Flag(item.IsSuspect);
         writer.Text(item.Reason);
-        var length = writer.Length;
+        var optionalFrom = writer.Length;
         WriteOptionalFields(writer, item);
+        var rareFrom = writer.Length;
+        WriteRareFields(writer, item);
 
         // Each unset field is one zero byte.
-        return writer.Written.Span[length..].ContainsAnyExcept((byte)0) ? writer.Written : writer.Written[..length];
+        var lastSet = writer.Written.Span.LastIndexOfAnyExcept((byte)0);
+        return lastSet >= rareFrom ? writer.Written : writer.Written[..(lastSet >= optionalFrom ? rareFrom : optionalFrom)];
     }
 
     private static WorkItem ReadOptionalFields(WorkItem item, ref CompactReader reader) => item with
@@ -78,5 +82,17 @@ internal static class WorkItemCoding
         writer.Numbers(item.TimeoutMs, item.HeartbeatTimeoutMs, item.HeartbeatUnixMs, item.HeldUntilUnixMs);
         writer.List(item.DroppedFrom, static (to, worker) => to.Number(worker));
         writer.List(item.LateAttempts, static (to, token) => to.Numbers(token.Worker, token.Lease));
+    }
+
+    private static WorkItem ReadRareFields(WorkItem item, ref CompactReader reader) => item with
+    {
+        OutageMs = reader.Number(),
+        ReplayCheck = reader.Choice<ReplayCheck>(),
+    };
+
+    private static void WriteRareFields(RecordWriter writer, WorkItem item)
+    {
+        writer.Number(item.OutageMs);
+        writer.Octet((byte)item.ReplayCheck);
     }
 }

@@ -101,12 +101,12 @@ internal sealed class WorkQueues
     }
 
     /// <summary>The item that has waited longest among those that the worker can take now.</summary>
-    public WorkItem? NextFor(WorkerSlots worker)
+    public WorkItem? NextFor(WorkerSlots worker, Func<WorkerSlots, QueueName, bool> canTake)
     {
         WorkItem? oldest = null;
         foreach (var (name, first) in _firsts)
         {
-            if ((oldest is null || first.Number < oldest.Number) && worker.CanTake(name))
+            if ((oldest is null || first.Number < oldest.Number) && canTake(worker, name))
             {
                 oldest = first;
             }

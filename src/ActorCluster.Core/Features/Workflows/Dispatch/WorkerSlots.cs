@@ -7,10 +7,13 @@ internal sealed class WorkerSlots(Worker worker)
     private readonly Dictionary<long, WorkItem> _items = [];
     private readonly SortedSet<long> _order = [];
     private readonly int[] _held = new int[(int)WorkKind.Entity + 1];
+    private readonly bool _listsVersions = worker.Filters.Any(filter => filter.Versions.Count > 0);
     private int _suspects;
     private int _loners;
 
     public Worker Worker { get; set; } = worker;
+
+    public bool DeclaresVersions => _listsVersions || !string.IsNullOrEmpty(Worker.NewestVersion);
 
     public int Count => _items.Count;
 
@@ -27,7 +30,11 @@ internal sealed class WorkerSlots(Worker worker)
 
     public long DeadlineOf(WorkItem item) => Math.Min(
         Worker.IsClosed ? Math.Max(Worker.GraceEndUnixMs, item.HeldUntilUnixMs) : long.MaxValue,
-        Math.Min(item.SinceUnixMs + TimeoutMsOf(item), HeartbeatDueOf(item)));
+        FirstTimeoutOf(item));
+
+    public long FirstTimeoutOf(WorkItem item) => Math.Min(ResultDueOf(item), HeartbeatDueOf(item));
+
+    public long ResultDueOf(WorkItem item) => item.SinceUnixMs + item.OutageMs + TimeoutMsOf(item);
 
     public long TimeoutMsOf(WorkItem item) => item.TimeoutMs > 0 ? item.TimeoutMs
         : item.Kind == WorkKind.Turn ? Worker.Limits.TurnTimeoutMs
@@ -41,6 +48,13 @@ internal sealed class WorkerSlots(Worker worker)
     public bool Matches(QueueName queue) => (queue.Hub == "" || Worker.Hub == "" || queue.Hub == Worker.Hub) && (_filters.Count == 0
         ? HasVersion(queue, [])
         : _filters[queue.Name].Any(filter => filter.Kind == queue.Kind && HasVersion(queue, filter.Versions)));
+
+    /// <summary>The newest version that the worker has of a task. Empty if it has no versions, and null if it declares nothing.</summary>
+    public string? NewestVersionOf(WorkKind kind, string name)
+    {
+        var listed = _listsVersions ? _filters[name].Where(filter => filter.Kind == kind).SelectMany(filter => filter.Versions) : null;
+        return listed?.Max(VersionOrder.Comparer) ?? Worker.NewestVersion;
+    }
 
     /// <summary>Whether a smaller share of its slots is taken than of the other's.</summary>
     public bool IsLessBusyThan(WorkerSlots other, WorkKind kind) =>
@@ -70,6 +84,11 @@ internal sealed class WorkerSlots(Worker worker)
 
     private bool HasVersion(QueueName queue, IReadOnlyList<string> listed)
     {
+        if (queue.VersionRule == VersionRule.Current)
+        {
+            return true;
+        }
+
         if (listed.Count > 0)
         {
             return listed.Contains(queue.Version, StringComparer.OrdinalIgnoreCase)
@@ -77,7 +96,7 @@ internal sealed class WorkerSlots(Worker worker)
         }
 
         return Worker.NewestVersion is not { } newest
-            || queue.VersionRule == VersionRule.Inherited
+            || queue.VersionRule is VersionRule.Inherited or VersionRule.Preferred
             || (queue.VersionRule == VersionRule.Lenient && newest == "")
             || VersionOrder.Compare(queue.Version, newest) <= 0;
     }

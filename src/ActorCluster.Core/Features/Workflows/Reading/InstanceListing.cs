@@ -35,7 +35,7 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
             after = position;
             if (Matches(instance) && Chosen(infos.WaitsOf(instance)) is { } waits)
             {
-                var obstacle = query.WithRewindObstacles ? Rewind.Obstacle(rows, instance) : null;
+                var obstacle = query.WithRewindObstacles ? RewindObstacles.Of(rows, instance) : null;
                 scanned += query.WithRewindObstacles ? (int)instance.History.Events : 0;
                 page.Add(infos.Describe(instance, waits) with { RewindObstacle = obstacle });
             }

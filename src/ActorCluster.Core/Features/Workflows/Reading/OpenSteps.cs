@@ -73,7 +73,7 @@ internal sealed class OpenSteps
             case WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ChildCompleted:
                 _actions.Remove(item.TaskId);
                 break;
-            case WorkflowEventKind.EventRaised when item.Name != WorkflowNames.Cancel:
+            case WorkflowEventKind.EventRaised when item.Name is not (WorkflowNames.Cancel or WorkflowNames.Canceling):
                 UnansweredEvents.Add(item);
                 break;
             case WorkflowEventKind.LockRequested:

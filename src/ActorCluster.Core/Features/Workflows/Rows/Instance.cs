@@ -87,6 +87,18 @@ internal sealed class Instance(string id, string name)
     /// <summary>See <see cref="Format6Instances"/>.</summary>
     public bool IsFromFormat6 { get; set; }
 
+    /// <summary>Also true for earlier formats. See <see cref="Format7Instances"/>.</summary>
+    public bool IsFromFormat7 { get; set; }
+
+    /// <summary>Whether each lease of its first turn gives it the <see cref="Rules.CurrentVersion"/>.</summary>
+    public bool TakesCurrentVersion { get; set; }
+
+    /// <summary>The hash of the last action's input if that action is a commit, and otherwise 0.</summary>
+    public long LastCommitHash { get; set; }
+
+    /// <summary>The worker whose code has made that commit.</summary>
+    public long LastCommitWorker { get; set; }
+
     /// <summary>The task hub under which it was started; empty for none.</summary>
     public string Hub { get; set; } = "";
 
@@ -146,6 +158,14 @@ internal sealed class Instance(string id, string name)
             instance.ReadOptionalFields(ref reader);
         }
 
+        instance.IsFromFormat7 = reader.IsAtEnd;
+        if (!reader.IsAtEnd)
+        {
+            instance.TakesCurrentVersion = reader.Flag();
+            instance.LastCommitHash = reader.Number();
+            instance.LastCommitWorker = reader.Number();
+        }
+
         return instance;
     }
 
@@ -172,6 +192,12 @@ internal sealed class Instance(string id, string name)
         if (HasOptionalFields)
         {
             WriteOptionalFields(writer);
+        }
+
+        if (!IsFromFormat7)
+        {
+            writer.Flag(TakesCurrentVersion);
+            writer.Numbers(LastCommitHash, LastCommitWorker);
         }
 
         return writer.Written;

@@ -24,6 +24,13 @@ internal sealed class Mailbox(string id, byte lane)
         Bytes += row.Length;
     }
 
+    public void ReplaceFirst(IStore store, WorkflowEvent message)
+    {
+        var row = EventCoding.Encode(message);
+        Bytes += row.Length - RowAt(store, 0).Length;
+        store.Put(WorkflowTables.Mailboxes, KeyAt(0), row.Span);
+    }
+
     public IEnumerable<WorkflowEvent> Peek(IStoreReader store)
     {
         for (var i = 0L; i < Count; i++)

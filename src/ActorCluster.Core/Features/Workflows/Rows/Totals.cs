@@ -26,6 +26,12 @@ internal sealed class Totals
             Blocked = reader.Number();
             WakeBlockedFrom = reader.OptionalText();
         }
+
+        if (!reader.IsAtEnd)
+        {
+            LastTerm = reader.Number();
+            LastOperationUnixMs = reader.Number();
+        }
     }
 
     /// <summary>Executions, leases, places in queues and changes take their numbers from this one sequence.</summary>
@@ -39,6 +45,11 @@ internal sealed class Totals
 
     /// <summary>The first ID whose blocked turn a new worker has not been offered yet; null if it has been offered all.</summary>
     public string? WakeBlockedFrom { get; set; }
+
+    /// <summary>The term of the last operation, for <see cref="Rules.Outages"/>.</summary>
+    public long LastTerm { get; set; }
+
+    public long LastOperationUnixMs { get; set; }
 
     public long Purges { get; set; }
 
@@ -55,10 +66,15 @@ internal sealed class Totals
         writer.Expect(64);
         writer.Numbers(LastNumber, Parked, Queued, Purges, LastDroppedChange);
         writer.Numbers(ByStatus);
-        if (Blocked > 0)
+        if (Blocked > 0 || LastOperationUnixMs > 0)
         {
             writer.Number(Blocked);
-            writer.OptionalText(WakeBlockedFrom);
+            writer.OptionalText(Blocked > 0 ? WakeBlockedFrom : null);
+        }
+
+        if (LastOperationUnixMs > 0)
+        {
+            writer.Numbers(LastTerm, LastOperationUnixMs);
         }
 
         store.Put(WorkflowTables.Totals, [], writer.Written.Span);

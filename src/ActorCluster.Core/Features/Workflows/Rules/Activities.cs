@@ -13,9 +13,6 @@ internal class Activities(WorkflowStore workflows)
     /// <summary>How long a step is remembered after it was given up, in case one of its attempts still reports.</summary>
     private const long GivenUpForMs = 86_400_000;
 
-    /// <summary>A deadline that the leader notices this late has passed while the cluster was down, or before a backup's restore.</summary>
-    private const long OutageFromMs = 10_000;
-
     private readonly Compensations _compensations = new(workflows);
 
     private Dispatcher Work => workflows.Work;
@@ -62,11 +59,12 @@ internal class Activities(WorkflowStore workflows)
     protected virtual WorkItem WithOptions(WorkItem item, Instance instance, WorkflowEvent action)
     {
         var inherits = action.Version is null && !string.IsNullOrEmpty(instance.Version);
+        var ownRule = instance.FollowsWorkersVersions && item.Version != "" ? VersionRule.Preferred : instance.RuleOf(item.Version);
         return item with
         {
             Hub = instance.Hub,
             Version = inherits ? instance.Version! : item.Version,
-            VersionRule = inherits ? VersionRule.Inherited : instance.RuleOf(item.Version),
+            VersionRule = inherits ? VersionRule.Inherited : ownRule,
             TimeoutMs = action.Milliseconds(WorkflowTags.Timeout) ?? 0,
             HeartbeatTimeoutMs = action.Milliseconds(WorkflowTags.HeartbeatTimeout) ?? 0,
             Scope = action.Tag(WorkflowTags.Scope),
@@ -133,15 +131,15 @@ internal class Activities(WorkflowStore workflows)
         var count = 0;
         foreach (var item in overdue.Select(each => worker.Find(each.Number)).OfType<WorkItem>())
         {
-            // The activity gets another attempt instead if its worker is lost, or the cluster could not have taken its result.
+            // The activity gets another attempt instead if its worker is lost.
             var deadline = worker.DeadlineOf(item);
-            if ((worker.Worker.IsClosed && item.HeldUntilUnixMs <= now) || now - deadline > OutageFromMs)
+            if ((worker.Worker.IsClosed && item.HeldUntilUnixMs <= now) || workflows.Outages.NeedsNewAttempt(now - deadline))
             {
                 continue;
             }
 
             var setting = item.TimeoutMs > 0 ? "" : " (actorcluster.workflows.activity-timeout)";
-            var problem = deadline == item.SinceUnixMs + worker.TimeoutMsOf(item)
+            var problem = deadline == worker.ResultDueOf(item)
                     ? $"gave no result within {worker.TimeoutMsOf(item)} ms{setting}"
                 : deadline == WorkerSlots.HeartbeatDueOf(item) ? $"sent no heartbeat for {item.HeartbeatTimeoutMs} ms"
                 : null;
@@ -179,6 +177,11 @@ internal class Activities(WorkflowStore workflows)
 
     private static WorkflowEvent? RefusalOf(Instance instance, WorkflowEvent action)
     {
+        if (action is { Name: not WorkflowNames.Commit, Failure: { } oversized })
+        {
+            return Failed(oversized);
+        }
+
         if (action.Milliseconds(WorkflowTags.Timeout) is null || action.Milliseconds(WorkflowTags.HeartbeatTimeout) is null)
         {
             return Failed(WorkflowFailure.OfAction($"activity '{action.Name}': a timeout must be a positive number of milliseconds"));

@@ -1,12 +1,13 @@
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
 
 /// <summary>
-/// Ends an instance after its code has cleaned up. First its activities fail and its children are canceled. The protocol cannot fail a
-/// timer or a wait for an event, so the code then gets <see cref="WorkflowNames.Cancel"/>. The instance is terminated when it fails, or
-/// when it has finished all that it began in reaction.
+/// Ends an instance after its code has cleaned up. The code gets <see cref="WorkflowNames.Canceling"/>, its activities fail, and its
+/// children are canceled. The protocol cannot fail a timer or a wait for an event, so the code then gets
+/// <see cref="WorkflowNames.Cancel"/>. The instance is terminated when it fails, or when it has finished all that it began in reaction.
 /// </summary>
 internal sealed class Cancellation(WorkflowStore workflows)
 {
@@ -31,6 +32,17 @@ internal sealed class Cancellation(WorkflowStore workflows)
         };
     }
 
+    /// <summary>How many of its unread messages the next turn of a canceled instance takes.</summary>
+    public static int CountForTurn(Instance instance, List<WorkflowEvent> unread) => instance.Cancel switch
+    {
+        // Steps that follow earlier events are refused, and cleanup is not. So they must not share a turn.
+        CancelStage.Requested when instance.GetsCancelNotice && unread.FindIndex(IsNotice) is > 0 and var notice => notice,
+
+        // The code reacts to the cancellation before a later event or timer can carry it on.
+        CancelStage.Raised when unread.FindIndex(IsEvent) is >= 0 and var raised => raised + 1,
+        _ => unread.Count,
+    };
+
     /// <summary>Returns how many instances it has reached.</summary>
     public int Request(string id, string? reason)
     {
@@ -44,7 +56,7 @@ internal sealed class Cancellation(WorkflowStore workflows)
         var hasBegunWork = actions.Exists(each => each.Kind is WorkflowEventKind.ActivityScheduled or WorkflowEventKind.ChildStarted);
         switch (instance.Cancel)
         {
-            case CancelStage.Requested when instance.Inbox.Count == 0 || hasBegunWork:
+            case CancelStage.Requested when HasReadEarlierEvents(instance) || (hasBegunWork && !instance.GetsCancelNotice):
                 Interrupt(instance);
                 PassRequests();
                 break;
@@ -66,6 +78,11 @@ internal sealed class Cancellation(WorkflowStore workflows)
         }
     }
 
+    private static bool IsNotice(WorkflowEvent item) => item is { Kind: WorkflowEventKind.EventRaised, Name: WorkflowNames.Canceling };
+
+    private bool HasReadEarlierEvents(Instance instance) =>
+        instance.Inbox.Count == 0 || (instance.GetsCancelNotice && IsNotice(instance.Inbox.Peek(workflows.Store).First()));
+
     private int PassRequests()
     {
         var count = 0;
@@ -85,8 +102,15 @@ internal sealed class Cancellation(WorkflowStore workflows)
             if (!instance.HasHadTurn)
             {
                 workflows.Lifecycle.Stop(instance, EndOf(instance));
+                continue;
             }
-            else if (instance.Inbox.Count == 0)
+
+            if (instance.GetsCancelNotice)
+            {
+                workflows.Inboxes.Raise(instance.Id, WorkflowNames.Canceling, data: null);
+            }
+
+            if (HasReadEarlierEvents(instance))
             {
                 Interrupt(instance);
             }

@@ -34,7 +34,7 @@ internal sealed record EarlyTurn(HistoryMark History, long AtUnixMs, IReadOnlyLi
         {
             Status: WorkflowStatus.Running, OpenTasks: 1, Inbox.Count: 0, Cancel: CancelStage.None, TentativeRewind: RewindReach.None,
         };
-        return isFirstAttempt && isAwaitedAlone
+        return isFirstAttempt && isAwaitedAlone && instance.LastCommitHash == 0
             && instance.History is { Events: <= MaxHistoryEvents, Bytes: <= MaxHistoryBytes }
             && worker.DeadlineOf(activity) - activity.SinceUnixMs >= MinTimeoutMs
             && worker.Worker.TakesWork && worker.Matches(QueueName.Of(Inboxes.TurnOf(instance)));

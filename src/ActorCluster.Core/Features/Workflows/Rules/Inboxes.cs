@@ -17,7 +17,7 @@ internal sealed class Inboxes(WorkflowStore workflows)
         new(WorkKey.TurnOf(instance.Id), WorkKind.Turn, instance.Name, instance.Version ?? "")
         {
             Hub = instance.Hub,
-            VersionRule = instance.RuleOf(instance.Version ?? ""),
+            VersionRule = instance.TakesCurrentVersion ? VersionRule.Current : instance.RuleOf(instance.Version ?? ""),
         };
 
     public void Deliver(Instance instance, WorkflowEvent message)
@@ -92,12 +92,15 @@ internal sealed class Inboxes(WorkflowStore workflows)
     public WorkItem TakeMessages(WorkItem turn)
     {
         var instance = workflows.Instances.Find(turn.Key.Id)!;
-        var count = instance.Inbox.CountForTurn(workflows.Store, int.MaxValue);
-        if (instance.Cancel == CancelStage.Raised)
+        if (instance.TakesCurrentVersion)
         {
-            // The code reacts to the cancellation before a later event or timer can carry it on.
-            var place = instance.Inbox.Peek(workflows.Store).Take(count).ToList().FindIndex(Cancellation.IsEvent);
-            count = place < 0 ? count : place + 1;
+            CurrentVersion.Assign(workflows, instance, turn);
+        }
+
+        var count = turn.ReplayCheck == ReplayCheck.Running ? 0 : instance.Inbox.CountForTurn(workflows.Store, int.MaxValue);
+        if (instance.Cancel != CancelStage.None)
+        {
+            count = Cancellation.CountForTurn(instance, [.. instance.Inbox.Peek(workflows.Store).Take(count)]);
         }
 
         instance.HasUrgentEvents &= count < instance.Inbox.Count;

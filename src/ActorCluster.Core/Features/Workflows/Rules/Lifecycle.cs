@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -7,7 +8,8 @@ namespace ActorCluster.Core.Workflows.Rules;
 internal class Lifecycle(WorkflowStore workflows)
 {
     /// <summary>Returns false if an instance with this ID exists and may not be replaced.</summary>
-    public bool Start(string id, WorkflowEvent start, string hub, WorkflowStatuses replaces = WorkflowStatuses.Ended)
+    public bool Start(
+        string id, WorkflowEvent start, string hub, WorkflowStatuses replaces = WorkflowStatuses.Ended, bool prefersCurrentVersion = false)
     {
         if (workflows.Instances.Find(id) is { } earlier)
         {
@@ -28,6 +30,7 @@ internal class Lifecycle(WorkflowStore workflows)
             Hub = hub,
         };
         workflows.Instances.Add(instance);
+        instance.TakesCurrentVersion = instance.FollowsWorkersVersions && (prefersCurrentVersion || string.IsNullOrEmpty(start.Version));
         BeginExecution(instance, start);
         return true;
     }
@@ -209,6 +212,7 @@ internal class Lifecycle(WorkflowStore workflows)
         (instance.ExecutionId, instance.Version) = ($"{now:x16}{workflows.Totals.NextNumber():x16}", start.Version);
         (instance.UpdatedUnixMs, instance.OpenTasks, instance.TraceSpan) = (now, 0, null);
         instance.NextTask = 0;
+        instance.LastCommitHash = 0;
         instance.Locks.Clear();
         workflows.Store.SetPayload(instance.Id, PayloadSlot.Start, started);
         workflows.Inboxes.Deliver(instance, started);

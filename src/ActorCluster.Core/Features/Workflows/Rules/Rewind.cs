@@ -15,11 +15,16 @@ internal class Rewind(WorkflowStore workflows, string? reason)
     private IStore Store => workflows.Store;
 
     /// <summary>Why the instance cannot be rewound; null if it can.</summary>
-    public static string? Obstacle(IStoreReader store, Instance instance) =>
-        ObstacleOfState(instance) ?? PlanOf(store, instance, RewindReach.Unhandled).Obstacle;
+    public virtual string? ObstacleOf(Instance instance) =>
+        RewindObstacles.OfState(instance) ?? ObstacleOf(instance, RewindPlan.Of(Store, instance));
 
-    /// <inheritdoc cref="Obstacle"/>
-    public virtual string? ObstacleOf(Instance instance) => Obstacle(Store, instance);
+    /// <summary>The end of an instance whose first turn after a rewind has failed without a step.</summary>
+    public virtual WorkflowEvent EndWithoutProgress(WorkflowEvent end)
+    {
+        var failure = end.Failure ?? WorkflowFailure.Permanent("Failed", "");
+        var message = $"the rewind has changed nothing, because the code fails before it repeats a step: {failure.Type}: {failure.Message}";
+        return end with { Failure = failure with { Type = WorkflowFailure.RewindRefusedType, Message = message } };
+    }
 
     /// <summary>Returns how many instances run again.</summary>
     public int Apply(string id)
@@ -57,9 +62,9 @@ internal class Rewind(WorkflowStore workflows, string? reason)
         unread.ForEach(message => instance.Inbox.Add(Store, message));
         AwaitAgain(instance, withChildren: false);
 
-        var plan = PlanOf(Store, instance, reach);
-        plan = plan.Removed.SetEquals(tried.Removed) ? PlanOf(Store, instance, RewindReach.None) : plan;
-        if (plan.Obstacle is null)
+        var plan = RewindPlan.Of(Store, instance, reach);
+        plan = plan.Removed.SetEquals(tried.Removed) ? RewindPlan.Of(Store, instance, RewindReach.None) : plan;
+        if (ObstacleOf(instance, plan) is null)
         {
             Revive(instance, plan, arrivals[0].Data);
             ReviveAll();
@@ -69,25 +74,23 @@ internal class Rewind(WorkflowStore workflows, string? reason)
         var failure = before[end].Failure ?? WorkflowFailure.Permanent("Failed", "");
         var message = $"the rewind was taken back, because later actions depend on the failure, or the code has changed: {error}";
         ReplaceHistory(instance, before[..end]);
-        workflows.Lifecycle.Fail(instance, failure with { Type = "RewindRefused", Message = $"{message}\nThe failure: {failure.Message}" });
+        var refusal = failure with { Type = WorkflowFailure.RewindRefusedType, Message = $"{message}\nThe failure: {failure.Message}" };
+        workflows.Lifecycle.Fail(instance, refusal);
     }
 
-    protected static string? ObstacleOfState(Instance instance) =>
-        instance.Status != WorkflowStatus.Failed ? $"is {instance.Status.Text()}: only a failed instance can be rewound"
-        : instance.Locks.Count > 0 ? "has failed in a critical section, whose locks are released: it cannot be rewound"
-        : null;
+    protected virtual string? ObstacleOf(Instance instance, RewindPlan plan) => RewindObstacles.OfPlan(Store, instance, plan);
+
+    /// <summary>The child's own descendants were examined with the instance that the operator has named.</summary>
+    protected virtual bool CanRevive(Instance child) => (RewindObstacles.OfState(child) ?? RewindPlan.Of(Store, child).Obstacle) is null;
 
     /// <summary>Null if the instance runs already, because two actions have named one child.</summary>
     protected virtual RewindPlan? FirstPlanOf(Instance instance) =>
-        instance.Status == WorkflowStatus.Failed ? PlanOf(Store, instance, RewindReach.Unhandled) : null;
+        instance.Status == WorkflowStatus.Failed ? RewindPlan.Of(Store, instance) : null;
 
     protected virtual NumberedActions AttemptsIn(List<WorkflowEvent> history) => new(history);
 
     /// <summary>Whether a second action of the history has the same number, and is open.</summary>
     protected virtual bool IsTaken(WorkKey key) => workflows.Work.Find(key) is not null;
-
-    private static RewindPlan PlanOf(IStoreReader store, Instance instance, RewindReach reach) =>
-        new(instance.History.Page(store).Events, [.. instance.Inbox.Peek(store)], reach, canRenumber: instance.OpenTasks == 0);
 
     private int ReviveAll()
     {
@@ -145,6 +148,7 @@ internal class Rewind(WorkflowStore workflows, string? reason)
     {
         instance.Rewinds++;
         instance.NextTask = 0;
+        instance.LastCommitHash = 0;
         instance.History.Clear(Store);
         instance.History.Append(Store, events);
     }
@@ -182,7 +186,7 @@ internal class Rewind(WorkflowStore workflows, string? reason)
         var isOwn = child?.Parent is { } link && link.ExecutionId == parent.ExecutionId
             && (link.TaskId == action.TaskId || parent.TentativeRewind != RewindReach.None);
         var isLost = child is { Status: WorkflowStatus.Terminated }
-            || (child is { Status: WorkflowStatus.Failed } && ObstacleOf(child) is not null);
+            || (child is { Status: WorkflowStatus.Failed } && !CanRevive(child));
         return isOwn && !isLost ? child : null;
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
@@ -51,9 +52,18 @@ internal sealed class RewindPlan
         }
 
         _gaps.Sort();
+        HashSet<int> neverStarted = [.. _failures.Where(IsRefusedStart).Select(each => each.TaskId)];
+        Children = history.FindAll(
+            each => each.Kind == WorkflowEventKind.ChildStarted && Removed.Contains(each.TaskId) && !neverStarted.Contains(each.TaskId));
     }
 
     public HashSet<int> Removed { get; }
+
+    /// <summary>The actions of the children that have run, and whose failures the plan removes.</summary>
+    public List<WorkflowEvent> Children { get; }
+
+    /// <summary>Whether no step would run again, although one has failed or a rewind was tried before.</summary>
+    public bool NeedsNewCode => Removed.Count == 0 && (_failures.Count > 0 || _ofInstance?.Type == WorkflowFailure.RewindRefusedType);
 
     /// <summary><see cref="RewindReach.None"/> unless the plan is tentative.</summary>
     public RewindReach Reach { get; }
@@ -75,10 +85,16 @@ internal sealed class RewindPlan
         }
     }
 
+    public static RewindPlan Of(IStoreReader store, Instance instance, RewindReach reach = RewindReach.Unhandled) =>
+        new(instance.History.Page(store).Events, [.. instance.Inbox.Peek(store)], reach, canRenumber: instance.OpenTasks == 0);
+
     /// <summary>The number that the replay gives a kept action.</summary>
     public int NumberOf(int task) => task < 0 ? task : task - (_gaps.BinarySearch(task) is var place && place < 0 ? ~place : place);
 
     private static bool IsFailure(WorkflowEvent item) => item.Kind is WorkflowEventKind.ActivityFailed or WorkflowEventKind.ChildFailed;
+
+    private static bool IsRefusedStart(WorkflowEvent failed) =>
+        failed.Failure?.Type is WorkflowFailure.TakenIdType or WorkflowFailure.OversizedChildType;
 
     private static bool IsCompensation(WorkflowEvent action) => action.Tag(WorkflowTags.Undoes) != "";
 

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -9,6 +10,8 @@ internal class Turn(WorkflowStore workflows, Instance instance)
 {
     private readonly List<WorkflowEvent> _carriedOver = [];
 
+    private InsertedCommits Commits => new(workflows, instance);
+
     public static WorkflowEvent StartOf(WorkItem lease) => new(WorkflowEventKind.TurnStarted) { AtUnixMs = lease.SinceUnixMs };
 
     /// <param name="lease">The turn.</param>
@@ -16,7 +19,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     /// <param name="refusal">Why the response is not accepted, if that is known already.</param>
     public void Record(WorkItem lease, IReadOnlyList<WorkflowEvent> response, WorkflowFailure? refusal)
     {
-        if (FitsHistory(lease, response))
+        if (FitsHistory(lease, response) && (instance.LastCommitHash == 0 || Commits.Accepts(lease, response)))
         {
             RecordFitting(lease, instance.Inbox.Take(workflows.Store, lease.Messages), response, refusal);
         }
@@ -31,6 +34,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         List<WorkflowEvent> actions = [.. response.Where(each => each.IsAction).Select(each => each with { AtUnixMs = now })];
         List<WorkflowEvent> read = [StartOf(lease), .. messages.Select(RetryDecisions.RemoveFrom)];
         (instance.Status, instance.HasHadTurn, instance.UpdatedUnixMs) = (WorkflowStatus.Running, true, now);
+        instance.TakesCurrentVersion = false;
         if ((refusal ?? Check(actions, end) ?? (end is null ? CheckSize([.. read, .. actions], limits) : null)) is { } failure)
         {
             instance.History.Append(store, read);
@@ -39,6 +43,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         }
 
         RaiseNextTask(actions);
+        InsertedCommits.NoteActions(instance, lease, actions);
         var state = new TurnState(new(workflows.Context), RetryDecisions.Match(messages, actions, instance, store));
 
         // The lease stays until the actions are done, so that their results schedule no turn.
@@ -50,7 +55,8 @@ internal class Turn(WorkflowStore workflows, Instance instance)
             workflows.Work.Remove(lease);
         }
 
-        Conclude(end, actions);
+        var failsAgain = end?.Status == WorkflowStatus.Failed && actions is [] && messages is [{ Kind: WorkflowEventKind.Rewound }];
+        Conclude(failsAgain ? workflows.NewRewind().EndWithoutProgress(end!) : end, actions);
     }
 
     /// <summary>Checks the names and IDs in an action of a workflow or an entity.</summary>
@@ -190,6 +196,8 @@ internal class Turn(WorkflowStore workflows, Instance instance)
                 break;
             case WorkflowEventKind.EventSent when IsCompensationMark(action):
                 break; // Cancellation finds them in the history.
+            case WorkflowEventKind.EventSent when action.Name == WorkflowNames.Canceling && instance.GetsCancelNotice:
+                break; // Workers find it in the history.
             case WorkflowEventKind.EventSent when isContinuing && action.Target == instance.Id:
                 _carriedOver.Add(action); // The .NET SDK keeps unread events in this way. They are older than those in the inbox.
                 break;
@@ -215,14 +223,15 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     private void StartChild(WorkflowEvent action, WorkflowSender parent)
     {
         (instance.OpenTasks, instance.HasWaits) = (instance.OpenTasks + 1, true);
-        if (workflows.Lifecycle.Start(action.Target!, action with { Sender = parent }, instance.Hub))
+        if (action.Failure is null && workflows.Lifecycle.Start(action.Target!, action with { Sender = parent }, instance.Hub))
         {
             workflows.Work.AwaitChild(new(KeyOf(action), WorkKind.Child, action.Target!));
             workflows.Descendants.Add(instance, workflows.Instances.Find(action.Target!)!);
         }
         else
         {
-            var failure = new WorkflowFailure("AlreadyExists", $"workflow instance '{action.Target}' exists and has not ended");
+            var failure = action.Failure
+                ?? new(WorkflowFailure.TakenIdType, $"workflow instance '{action.Target}' exists and has not ended");
             var result = new WorkflowEvent(WorkflowEventKind.ChildFailed) { TaskId = action.TaskId, Failure = failure };
             workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, result);
         }

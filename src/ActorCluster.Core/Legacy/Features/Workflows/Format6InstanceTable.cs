@@ -4,7 +4,7 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Marks its instances, and keeps a feed of their latest changes.</summary>
-internal sealed class Format6InstanceTable(RuleContext context, Totals totals) : InstanceTable(context, totals)
+internal sealed class Format6InstanceTable(RuleContext context, Totals totals) : Format7InstanceTable(context, totals)
 {
     private const int PurgesInFeed = 10_000;
 

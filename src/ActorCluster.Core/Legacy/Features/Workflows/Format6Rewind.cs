@@ -7,11 +7,13 @@ using ActorCluster.Core.Workflows.Rules;
 namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Removes only the failures after the last action, with all their attempts, and does not ask whether that helps.</summary>
-internal sealed class Format6Rewind(WorkflowStore workflows, string? reason) : Rewind(workflows, reason)
+internal sealed class Format6Rewind(WorkflowStore workflows, string? reason) : Format7Rewind(workflows, reason)
 {
     private readonly IStore _store = workflows.Store;
 
-    public override string? ObstacleOf(Instance instance) => ObstacleOfState(instance);
+    public override string? ObstacleOf(Instance instance) => RewindObstacles.OfState(instance);
+
+    protected override bool CanRevive(Instance child) => ObstacleOf(child) is null;
 
     protected override RewindPlan FirstPlanOf(Instance instance) => new(
         instance.History.Page(_store).Events, [.. instance.Inbox.Peek(_store)], RewindReach.None, canRenumber: false, keepsUndone: false);

@@ -6,8 +6,8 @@ using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Legacy.Workflows;
 
-/// <summary>The workflow rules of release 0.6.0. Each subclass overrides the steps in which they differ from today's.</summary>
-internal sealed class Format6Workflows : WorkflowRuleFactory
+/// <summary>The workflow rules of release 0.6.0. Each subclass overrides the steps in which they differ from 0.7.0's.</summary>
+internal sealed class Format6Workflows : Format7Workflows
 {
     public override InstanceTable InstanceTable(RuleContext context, Totals totals) => new Format6InstanceTable(context, totals);
 

@@ -117,7 +117,7 @@ internal static class HistoryEvents
             {
                 TaskScheduled = new()
                 {
-                    Name = item.Name,
+                    Name = NamedCommits.NameOf(item),
                     Version = item.Version,
                     Input = item.Data,
                     ParentTraceContext = trace,

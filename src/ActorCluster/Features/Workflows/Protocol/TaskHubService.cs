@@ -44,14 +44,9 @@ internal sealed class TaskHubService(WorkflowService service, NodeView view, Acc
 
     public override async Task<P.RestartInstanceResponse> RestartInstance(P.RestartInstanceRequest request, ServerCallContext context)
     {
-        var old = await FindAsync(new(request.InstanceId, WithPayloads: true), context) ?? throw NotFound(request.InstanceId);
-        var start = new StartWorkflow(request.RestartWithNewInstanceId ? NewId() : old.Id, old.Name, old.Input)
-        {
-            Version = old.Version,
-            Tags = old.Tags,
-            Hub = old.Hub != "" ? old.Hub : WorkerStream.HubOf(context),
-        };
-        return await ExecuteAsync(start, context, new P.RestartInstanceResponse { InstanceId = start.Id });
+        var hub = WorkerStream.HubOf(context);
+        var id = await service.RestartAsync(request.InstanceId, request.RestartWithNewInstanceId, hub, context.CancellationToken);
+        return new() { InstanceId = id };
     }
 
     public override async Task<P.GetInstanceResponse> GetInstance(P.GetInstanceRequest request, ServerCallContext context) =>

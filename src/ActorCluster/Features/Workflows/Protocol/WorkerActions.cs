@@ -13,7 +13,7 @@ internal static class WorkerActions
         List<WorkflowEvent> events = [];
         foreach (var action in response.Actions)
         {
-            events.Add(ToCore(action) with { TaskId = action.Id });
+            events.Add(NamedCommits.ToCore(ToCore(action)) with { TaskId = action.Id });
             events.AddRange((action.CompleteOrchestration?.CarryoverEvents ?? []).Where(each => each.EventRaised is not null)
                 .Select(each => new WorkflowEvent(Kind.CarriedOver) { Name = each.EventRaised.Name, Data = each.EventRaised.Input }));
         }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Workflows.Protocol;
 
 namespace ActorCluster.Workflows.Routes;
 
@@ -52,7 +53,7 @@ internal sealed record HistoryEventReply(
 {
     public static HistoryEventReply Of(WorkflowEvent each) => new(
         JsonNamingPolicy.CamelCase.ConvertName(each.Kind.ToString()), DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs),
-        each.TaskId < 0 ? null : each.TaskId, each.Name, each.Target,
+        each.TaskId < 0 ? null : each.TaskId, NamedCommits.NameOf(each), each.Target,
         each.DueUnixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(each.DueUnixMs) : null, each.Data,
         WorkflowFailureReply.Of(each.Failure));
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
@@ -63,6 +64,30 @@ public sealed class ActivityTests : Deployments
         await StartAsync();
 
         Assert.Contains("max-payload-bytes", (await EndAsync()).FailureDetails?.ErrorMessage);
+        Assert.Equal("refund", Steps);
+    }
+
+    [Theory]
+    [InlineData("activity", 1100 << 10)]
+    [InlineData("activity", 5 << 20)]
+    [InlineData("child", 1100 << 10)]
+    [InlineData("commit", 900 << 10)]
+    public async Task An_oversized_input_runs_the_compensations(string call, int bytes)
+    {
+        var huge = new string('x', bytes);
+        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", context => context.WithCompensationAsync(undo =>
+        {
+            undo.Add("refund", () => context.CallActivityAsync("step", "refund"));
+            return call switch
+            {
+                "activity" => context.CallActivityAsync("step", huge),
+                "child" => context.CallSubOrchestratorAsync("child", huge),
+                _ => context.CommitAsync(new AtomicCommit().Put("k", huge)),
+            };
+        })));
+        await StartAsync();
+
+        Assert.Contains("bytes in the input of action 0", (await EndAsync()).FailureDetails?.ErrorMessage);
         Assert.Equal("refund", Steps);
     }
 

@@ -1,6 +1,8 @@
 using ActorCluster.Workflows;
+using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
+using Microsoft.DurableTask.Entities;
 using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
@@ -50,5 +52,162 @@ public sealed class CancellationTests : Deployments
         await CancelAsync();
 
         Assert.Equal((OrchestrationRuntimeStatus.Terminated, "item 0, close"), ((await EndAsync()).RuntimeStatus, Steps));
+    }
+
+    [Fact]
+    public async Task Every_kind_of_wait_runs_its_cleanup_and_no_further_step()
+    {
+        var day = TimeSpan.FromDays(1);
+        var retry = TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromHours(1)));
+        var locked = new EntityInstanceId("stock", "1");
+        Dictionary<string, Func<TaskOrchestrationContext, Task>> waits = new()
+        {
+            ["activity"] = context => context.CallActivityAsync("unserved"),
+            ["activity's retry"] = context => context.CallActivityAsync("broken", retry),
+            ["retry handler"] = context => context.CallActivityAsync("broken", TaskOptions.FromRetryHandler(PauseAsync)),
+            ["child"] = context => context.CallSubOrchestratorAsync("waiting"),
+            ["child's retry"] = context => context.CallSubOrchestratorAsync("failing", retry),
+            ["timer"] = context => context.CreateTimer(day, default),
+            ["long timer"] = context => context.CreateTimer(100 * day, default),
+            ["event"] = context => context.WaitForExternalEvent<bool>("never"),
+            ["event's timeout"] = context => context.WaitForExternalEvent<bool>("never", day),
+            ["entity"] = context => context.Entities.CallEntityAsync(locked, "take"),
+            ["lock"] = context => context.Entities.LockEntitiesAsync(locked),
+            ["all"] = context => Task.WhenAll(context.CallActivityAsync("unserved"), context.CreateTimer(day, default)),
+            ["any"] = context => Task.WhenAny(context.WaitForExternalEvent<bool>("never"), context.CreateTimer(day, default)),
+            ["swallowing helper"] = context => Record.ExceptionAsync(() => context.CallActivityAsync("unserved")),
+        };
+        var attempts = 0;
+        await DeployAsync(tasks => tasks
+            .AddActivityFunc("broken", bool (_) => throw new IOException($"attempt {Interlocked.Increment(ref attempts)}"))
+            .AddOrchestratorFunc("waiting", context => context.WaitForExternalEvent<bool>("never"))
+            .AddOrchestratorFunc("failing", context => context.CallActivityAsync("broken"))
+            .AddOrchestratorFunc("flow", FlowAsync));
+        await Client.Entities.SignalEntityAsync(locked, "unserved");
+        string[] ids = [.. waits.Keys, .. waits.Keys.Select(kind => $"{kind}/scoped")];
+        await Task.WhenAll(ids.Select(id => StartAsync(id)));
+        await Clock.SettleAsync();
+
+        await Task.WhenAll(ids.Select(CancelAsync));
+        await Clock.AdvanceAsync(5 * day);
+
+        Assert.All(await Task.WhenAll(ids.Select(EndAsync)), end => Assert.Equal(OrchestrationRuntimeStatus.Terminated, end.RuntimeStatus));
+        Assert.Equal(ids.SelectMany(id => new[] { $"{id}: release", $"{id}: report" }).Order(), Done.Order());
+        Assert.Equal(6, attempts);
+        var histories = Cluster.ExportWorkflowHistoriesAsync("flow");
+        Assert.Equal(ids.Length, await WorkflowReplay.VerifyAsync(histories, tasks => tasks.AddOrchestratorFunc("flow", FlowAsync)));
+
+        async Task FlowAsync(TaskOrchestrationContext context)
+        {
+            try
+            {
+                await (context.InstanceId.Contains('/') ? context.WithCompensationAsync(_ => OrderAsync(context)) : OrderAsync(context));
+            }
+            catch (WorkflowCanceledException)
+            {
+                // The retries' pauses and the first part of the long timer end meanwhile.
+                await context.CreateTimer(4 * day, default);
+                await context.CallActivityAsync("step", $"{context.InstanceId}: report");
+            }
+        }
+
+        async Task OrderAsync(TaskOrchestrationContext context)
+        {
+            try
+            {
+                try
+                {
+                    await waits[context.InstanceId.Split('/')[0]](context);
+                }
+                catch (Exception tolerated) when (tolerated is TaskFailedException or OperationCanceledException)
+                {
+                    context.SetCustomStatus("the optional step has failed");
+                }
+
+                await context.CallActivityAsync("step", $"{context.InstanceId}: charge");
+            }
+            finally
+            {
+                await context.CallActivityAsync("step", $"{context.InstanceId}: release");
+            }
+        }
+
+        static async Task<bool> PauseAsync(RetryContext failed)
+        {
+            await failed.OrchestrationContext.CreateTimer(TimeSpan.FromHours(1), default);
+            return true;
+        }
+    }
+
+    [Fact]
+    public async Task An_operation_of_a_locked_entity_ends_before_the_cleanup_calls_that_entity()
+    {
+        var account = new EntityInstanceId(nameof(Account), "1");
+        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            await using var locked = await context.Entities.LockEntitiesAsync(account);
+            await context.WithCompensationAsync(async undo =>
+            {
+                await context.Entities.CallEntityAsync(account, nameof(Account.Add), -10);
+                undo.Add("refund", () => context.Entities.CallEntityAsync(account, nameof(Account.Add), 11));
+                await context.CallActivityAsync("step", "pay out");
+            });
+        }));
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        await CancelAsync();
+        await Clock.SettleAsync();
+        await DeployAsync(tasks => tasks.AddEntity<Account>(nameof(Account)));
+
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, ""), ((await EndAsync()).RuntimeStatus, Steps));
+        Assert.Equal(1, (await Client.Entities.GetEntityAsync<int>(account))!.State);
+    }
+
+    [Fact]
+    public async Task Code_that_awaits_the_cancellation_cleans_up_in_its_own_version_and_returns_its_result()
+    {
+        string[] versions = ["2", "3", "1"];
+        await DeployAsync(tasks => Array.ForEach(versions, version =>
+            tasks.AddOrchestratorFunc<string?, string>("flow", new TaskVersion(version), async (context, _) =>
+            {
+                await Task.WhenAny(context.CreateTimer(TimeSpan.FromDays(1), default), context.WaitForCancelAsync());
+                await context.CallActivityAsync("step", "release");
+                return $"{context.Name} {version}";
+            })));
+
+        foreach (var version in versions)
+        {
+            await Client.WaitForInstanceStartAsync(await StartAsync(version, version));
+            await CancelAsync(version);
+            Assert.Equal($"flow {version}", (await EndAsync(version)).ReadOutputAs<string>());
+        }
+    }
+
+    [Fact]
+    public async Task Steps_that_ignore_every_refusal_are_compensated_in_a_long_history()
+    {
+        await DeployAsync(tasks => tasks
+            .AddActivityFunc("load", _ => new string('x', 600 << 10))
+            .AddOrchestratorFunc("flow", context => context.WithCompensationAsync(async undo =>
+            {
+                undo.Add("close", () => context.CallActivityAsync("step", "close"));
+                await context.CallActivityAsync<string>("load");
+                while (true)
+                {
+                    await Task.WhenAny(context.WaitForExternalEvent<bool>("never"));
+                }
+            })));
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        await CancelAsync();
+
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, "close"), ((await EndAsync()).RuntimeStatus, Steps));
+    }
+
+    private sealed class Account : TaskEntity<int>
+    {
+        public void Add(int amount) => State += amount;
     }
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
@@ -37,6 +38,40 @@ public sealed class DeploymentTests : Deployments
                 await context.WaitForExternalEvent<bool>("packed");
                 await context.CallActivityAsync("step", "ship");
             });
+    }
+
+    [Theory]
+    [InlineData(false, "audit deposit", "more commits")]
+    [InlineData(true, "audit", "actorcluster.commit:deposit")]
+    public async Task A_changed_commit_has_no_effect_and_the_instance_goes_on_after_the_rollback(bool isNamed, string changed, string error)
+    {
+        var keys = "deposit";
+        await DeployAsync(Pay);
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        keys = changed;
+        await Client.RaiseEventAsync("a", "confirmed", true);
+        await AwaitItemAsync("the turn is blocked", item => item.IsBlocked && item.LastError.Contains(error));
+        Assert.Equal(1, (await Cluster.Keys.GetAsync("deposit"))!.Version);
+        keys = "deposit";
+        await DeployAsync(Pay);
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
+        Assert.Equal(2, (await Cluster.Keys.GetAsync("deposit"))!.Version);
+
+        // Matching code also repeats its commit, but only after the event.
+        void Pay(DurableTaskRegistry tasks) => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            foreach (var key in keys.Split(' '))
+            {
+                var commit = new AtomicCommit().Put(key, "5");
+                await (isNamed ? context.CommitAsync(key, commit) : context.CommitAsync(commit));
+            }
+
+            await context.WaitForExternalEvent<bool>("confirmed");
+            await context.CommitAsync(new AtomicCommit().Put("deposit", "5"));
+        });
     }
 
     [Fact]

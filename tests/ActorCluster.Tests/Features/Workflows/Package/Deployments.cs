@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Client;
 using ActorCluster.Core;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
@@ -27,6 +28,8 @@ public abstract class Deployments : IAsyncLifetime
     protected ClusterTestClock Clock => _node.Clock;
 
     protected DurableTaskClient Client => _node.Services.GetRequiredService<DurableTaskClient>();
+
+    protected IActorCluster Cluster => _node.Cluster;
 
     protected ClusterNode Node => _node.Services.GetRequiredService<ClusterNode>();
 

@@ -1,0 +1,171 @@
+using System.Runtime.ExceptionServices;
+using Microsoft.DurableTask;
+
+namespace ActorCluster.Workflows.Canceling;
+
+/// <summary>
+/// One replay of a canceled instance. Up to the cluster's notice it changes nothing. From the notice on, the open waits get no results.
+/// At the cancel event, which follows when the children have ended, they throw <see cref="WorkflowCanceledException"/>.
+/// </summary>
+/// <remarks>This is orchestrator code: one thread runs it, and a task's continuations run before its completion returns.</remarks>
+internal sealed class CanceledRun
+{
+    public const string NoticeEvent = "actorcluster.canceling";
+
+    /// <summary>A loop that ignores its refused steps would never yield its thread. After so many, its next step never ends.</summary>
+    private const int MaxRefusals = 10_000;
+
+    private static readonly AsyncLocal<CanceledRun?> Ambient = new();
+
+    /// <summary>
+    /// Whether an exception has reached the current method since the cancellation, so that it may be in a <c>catch</c> or <c>finally</c>.
+    /// The value flows to the methods that it calls, but not back to its caller. So code does not go on after <c>Task.WhenAny</c>, or
+    /// after a helper that has swallowed the exception.
+    /// </summary>
+    private static readonly AsyncLocal<bool> IsUnwinding = new();
+
+    /// <summary>In the order in which they began, which is the same in each replay.</summary>
+    private readonly SortedDictionary<int, OpenWait> _open = [];
+    private readonly TaskCompletionSource _canceled = new();
+    private readonly TaskCompletionSource _stalled = new();
+    private readonly TaskOrchestrationContext _sdk;
+    private int _waits;
+    private int _refusals;
+
+    /// <summary>How many completions are running their continuations. Until they return, the code may still begin a wait.</summary>
+    private int _completing;
+
+    static CanceledRun() => AppDomain.CurrentDomain.FirstChanceException += NoteException;
+
+    private CanceledRun(TaskOrchestrationContext sdk) => _sdk = sdk;
+
+    /// <summary>Null outside the code of a canceled instance.</summary>
+    public static CanceledRun? Current => Ambient.Value;
+
+    public Task Canceled => _canceled.Task;
+
+    /// <summary>Completes if the canceled code waits for nothing that the cluster could end.</summary>
+    public Task Stalled => _stalled.Task;
+
+    public bool HasNotice { get; private set; }
+
+    /// <summary>Whether the code awaits the cancel event itself. It may then clean up without an exception, and return a result.</summary>
+    public bool IsHandledByCode { get; set; }
+
+    public static async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? input)
+    {
+        var run = new CanceledRun(sdk);
+        Ambient.Value = run;
+        _ = run.InterruptAsync();
+        var result = await code.RunAsync(new CancelableContext(sdk, run), input);
+        return run.HasNotice && !run.IsHandledByCode ? throw new WorkflowCanceledException() : result;
+    }
+
+    /// <summary>Begins a call of the SDK, unless the cancellation forbids it.</summary>
+    public Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call)
+    {
+        var isRefused = IsRefused(kind);
+        var result = new TaskCompletionSource<T>();
+        var wait = new OpenWait(kind, result.Task, result.SetException);
+        if (isRefused && Canceled.IsCompleted)
+        {
+            if (++_refusals <= MaxRefusals)
+            {
+                wait.Fail();
+            }
+
+            return result.Task;
+        }
+
+        var task = isRefused ? null : wait.Begin(call);
+        _open.Add(++_waits, wait);
+        if (task is null)
+        {
+            wait.Interrupt();
+        }
+        else
+        {
+            _ = ForwardAsync(_waits, wait, task, result);
+        }
+
+        return result.Task;
+    }
+
+    /// <exception cref="WorkflowCanceledException">The code may send no event or signal now.</exception>
+    public void CheckSend()
+    {
+        if (IsRefused(WaitKind.Call))
+        {
+            throw new WorkflowCanceledException();
+        }
+    }
+
+    private static void NoteException(object? sender, FirstChanceExceptionEventArgs thrown)
+    {
+        if (Current is { HasNotice: true })
+        {
+            IsUnwinding.Value = true;
+        }
+    }
+
+    private bool IsRefused(WaitKind kind) => HasNotice && ScopePart.Current switch
+    {
+        { IsUndoing: true } => false,
+
+        // The compensations follow the steps, so those may not wait for long.
+        { Scope.CleansUp: false } => !IsUnwinding.Value || kind is WaitKind.Event or WaitKind.Timer or WaitKind.Child,
+        _ => !IsHandledByCode && (!IsUnwinding.Value || kind == WaitKind.Event),
+    };
+
+    private async Task InterruptAsync()
+    {
+        await _sdk.WaitForExternalEvent<object?>(NoticeEvent);
+        _sdk.SendEvent(_sdk.InstanceId, NoticeEvent, "");
+        HasNotice = true;
+        foreach (var wait in _open.Values.Where(each => !each.IsOfCompensation && each.Kind != WaitKind.LockedCall).ToList())
+        {
+            wait.Interrupt();
+        }
+
+        await _sdk.WaitForExternalEvent<object?>(OrchestratorState.CancelEvent);
+        Complete(FailInterruptedWaits);
+    }
+
+    private void FailInterruptedWaits()
+    {
+        List<KeyValuePair<int, OpenWait>> waits = [.. _open];
+        foreach (var locked in _open.Values.Where(wait => wait.Kind == WaitKind.LockedCall))
+        {
+            _ = OrchestratorState.KeepRunningAsync(_sdk, locked.Ended.Task, label: "lock");
+        }
+
+        _canceled.SetResult();
+        foreach (var (number, wait) in waits.Where(each => each.Value.IsInterrupted))
+        {
+            _open.Remove(number);
+            wait.Fail();
+        }
+    }
+
+    private async Task ForwardAsync<T>(int number, OpenWait wait, Task<T> call, TaskCompletionSource<T> result)
+    {
+        await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
+        if (!wait.IsInterrupted)
+        {
+            _open.Remove(number);
+            wait.Ended.SetResult();
+            Complete(() => result.SetFromTask(call));
+        }
+    }
+
+    private void Complete(Action completion)
+    {
+        _completing++;
+        completion();
+        _completing--;
+        if (_completing == 0 && _open.Count == 0 && Canceled.IsCompleted)
+        {
+            _stalled.TrySetResult();
+        }
+    }
+}
