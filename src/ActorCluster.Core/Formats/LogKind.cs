@@ -65,4 +65,5 @@ internal static class LogKind
 
     // Format 8
     public const int AgreeOnArchives = 1800;
+    public const int AcceptLoss = 1830;
 }

@@ -103,7 +103,7 @@ internal static class RepeatRules
     private static string? Compare(Topic topic, SeenId seen, NewEvent again, bool hasWrites)
     {
         ulong? stored = seen.Digest != default ? seen.Digest.Content
-            : topic.Log.Find(seen.Offset) is { IsGap: false } kept ? EventDigest.Of(kept)
+            : topic.Log.Find(seen.Offset) is { IsGap: false, IsLost: false } kept ? EventDigest.Of(kept)
             : null;
         return stored is null ? $"was used at offset {seen.Offset}, whose event is removed and cannot be compared"
             : stored != EventDigest.Of(again) ? $"was used at offset {seen.Offset} with other data, type or key"

@@ -4,6 +4,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Keys.Portable;
@@ -155,6 +156,8 @@ public sealed partial class ReplicatedState
             : (block, topic, chunk) => ChunkRecords.WriteDetached(block, topic, chunk, detach);
         return cursor;
     }
+    /// <summary>Whether the last entry may have been applied before, with events that are lost now.</summary>
+    internal bool IsReplayingOverLoss => Applied.Index.Value <= EventArchive.Losses.ReplaysThrough && !EventArchive.Losses.IsEmpty;
 
     /// <summary>The size of the caches of keys, events and sagas.</summary>
     internal long CacheBytes => _kv.CacheBytes + _sagas.Table.CacheBytes + _events.Archive.CacheBytes;
@@ -205,6 +208,11 @@ public sealed partial class ReplicatedState
     {
         ApplyNothing(id);
         NowUnixMs = Math.Max(NowUnixMs, command.AtUnixMs);
+        if (IsReplayingOverLoss)
+        {
+            ReplayedDeliveries.Restore(_events, command.Operations, NowUnixMs);
+        }
+
         var (prepared, rejection) = Prepare(command.Operations);
         return rejection is null ? Seal(ApplyPrepared(prepared)) : new ApplyResult([], rejection, Changes.None);
     }

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Sagas;
 
@@ -27,6 +28,8 @@ public sealed class StateCounts
 
     /// <summary>The highest format of any <see cref="AgreeOnFormat"/> applied; 0 before the first.</summary>
     public int AgreedFormat => _events.Format;
+
+    internal EventLosses Losses => _events.Archive.Losses;
 
     internal bool HasHadBatches => _events.Archive.HasHadBatches;
 

@@ -27,6 +27,7 @@ internal static class CommandTree
         ["status"] = StatusCommand.Create,
         ["leader"] = LeaderCommand.Create,
         ["alarm"] = AlarmCommand.Create,
+        ["loss"] = LossCommand.Create,
         ["time"] = TimeCommand.Create,
         ["member"] = MemberCommand.Create,
         ["space"] = SpaceCommand.Create,

@@ -130,6 +130,8 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         200 POST /v3/lease/keepalive {"ID": "7"}
         200 POST /v3/cluster/member/list {}
         200 POST /v3/maintenance/status {}
+        200 GET /v1/losses
+        200 POST /v1/losses/accept
         409 POST /v1/time/reset {"nowUnixMs": 0}
         200 PUT /v1/spaces/s {"replicas": 3}
         200 PUT /v1/spaces/s/quota {"quotaBytes": 1000000}

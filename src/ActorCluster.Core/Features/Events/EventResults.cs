@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using System.ComponentModel;
 using System.Diagnostics;
 using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Partitions;
 
 namespace ActorCluster.Core.Events;
@@ -35,6 +36,9 @@ public sealed record Event(Offset Offset, long AtUnixMs, string Type, string Key
 
     /// <summary>Stands for an offset whose event was dropped. Unlike an erased event, it has no time and no size.</summary>
     internal bool IsGap { get; private init; }
+
+    /// <summary>Stands for an event that cannot be read. Only rules see it. Its time and size are estimates.</summary>
+    internal bool IsLost { get; init; }
 
     /// <summary>What an erased event counted for retention. It still does, so erasing needs to read no file.</summary>
     internal int ErasedBytes { get; init; }
@@ -164,6 +168,9 @@ public sealed record GroupResult(Offset Position, Offset Last, GroupDelivery? De
     internal bool IsPaused { get; init; }
 
     internal bool HasFilter { get; init; }
+
+    /// <summary>Set if the group's next event is known to be lost.</summary>
+    internal LostEvents? Loss { get; init; }
 }
 
 /// <summary>Events in the hands of a member.</summary>

@@ -28,6 +28,7 @@ public sealed partial class EventStore
         {
             Exists = query.WithExistence ? TopicOf(query.Topic).Groups.ContainsKey(query.Group) : null,
             IsPaused = group.IsPaused,
+            Loss = TopicOf(query.Topic).Log.KnownLossAt(group.Position.Next.Value),
             HasFilter = group.Options.Filter is not null,
         };
     }
@@ -65,6 +66,8 @@ public sealed partial class EventStore
         {
             TopicStatusQuery { Topic: { } name } => Names.Check("topic", name) ?? (TopicOf(name).Exists ? null : NoTopic(name)),
             GroupStatusQuery(var name, var group) => Names.Check("topic", name) ?? (group is null ? null : Names.Check("group", group)),
+            ReceiveDueQuery { FailsAtLoss: true } due when GroupOf(due.Topic, due.Group).LossBefore(due.Member) is { } lost =>
+                new Rejection(RejectionReason.NotReady, lost.Message),
             OffsetQuery(var name, var start) => Names.Check("topic", name) ?? TopicChangeRules.Check(start),
             _ => null,
         };

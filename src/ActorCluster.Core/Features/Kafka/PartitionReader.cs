@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Storage;
 
@@ -35,6 +36,7 @@ internal sealed class PartitionReader(PartitionFetch fetch, KafkaError error, Pa
     private IEnumerator<Run>? _runs;
     private long _offset = fetch.Offset;
     private long _bytes;
+    private KafkaError _readError;
 
     /// <summary>Of the next record.</summary>
     public long LogOffset => _runs!.Current.LogOffset + _offset - _runs.Current.Offset;
@@ -58,6 +60,20 @@ internal sealed class PartitionReader(PartitionFetch fetch, KafkaError error, Pa
     /// <returns>Whether there is more to read.</returns>
     public bool ReadNext()
     {
+        try
+        {
+            return ReadChunk();
+        }
+        catch (LostEventsException)
+        {
+            // The fetch's other partitions go on. This one returns the records before the loss, and fails at the next fetch.
+            _readError = _read.Count == 0 ? KafkaError.CorruptMessage : KafkaError.None;
+            return false;
+        }
+    }
+
+    private bool ReadChunk()
+    {
         var chunk = view!.Log.FindChunk(LogOffset);
         var count = Math.Min(Math.Min(_runs!.Current.End, End) - _offset, (chunk?.Last ?? view.Log.Last) - LogOffset + 1);
         var aborted = fetch.ReadsCommitted ? view.Log.AbortedFrom(LogOffset) : null;
@@ -75,10 +91,12 @@ internal sealed class PartitionReader(PartitionFetch fetch, KafkaError error, Pa
         }
         else if (form is not null && Fits(chunk!.StoredLength + BatchBytes))
         {
+            var stored = view.Log.StoredOf(chunk);
+
             // An old client gets it decompressed.
             budget.NoteDecoded(form.Codec == 0 ? null : chunk);
             Take(chunk.StoredLength + BatchBytes);
-            _read.Add(new(run, [], form, chunk.Stored()));
+            _read.Add(new(run, [], form, stored));
             _offset = run.End;
         }
         else if (form is null ? MayTake(RecordBytes) : budget.TakenBytes == 0)
@@ -92,7 +110,7 @@ internal sealed class PartitionReader(PartitionFetch fetch, KafkaError error, Pa
 
     public FetchedPartition Result() => view is null
         ? new(error, -1, -1, [])
-        : new(IsInRange ? KafkaError.None : KafkaError.OffsetOutOfRange, view.Start, view.Next, _read, _bytes)
+        : new(IsInRange ? _readError : KafkaError.OffsetOutOfRange, view.Start, view.Next, _read, _bytes)
         {
             End = _offset,
             NextStable = view.NextStable,

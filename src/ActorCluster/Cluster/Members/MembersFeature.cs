@@ -39,8 +39,9 @@ internal static class MemberServices
 {
     extension(Replica replica)
     {
-        public MemberChanges MemberChanges =>
-            new(replica.Group, replica.Control, new MemberRemoval(replica, replica.View, replica.Control, PreparationsOf(replica)));
+        public MemberChanges MemberChanges => new(
+            replica.Group, replica.Control, new MemberRemoval(replica, replica.View, replica.Control, PreparationsOf(replica)),
+            replica.View);
     }
 
     extension(LocalNode node)

@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Journal;
@@ -37,7 +38,8 @@ internal static class SalvagedState
             throw new FormatException($"{nodeFolder} is in use: stop its node first");
         }
 
-        var files = new SnapshotFiles(new DiskFolder(DataDirectory.SnapshotsFolder(nodeFolder)) { Stores = stores });
+        var folder = new DiskFolder(DataDirectory.SnapshotsFolder(nodeFolder)) { Stores = stores };
+        var files = new SnapshotFiles(folder);
         Dictionary<EntryId, Entry> successors = [];
         var (journal, problem) = DiskJournalFolder.OfLog(nodeFolder) is { Exists: true } segments
             ? JournalIn(segments, successors)
@@ -47,7 +49,9 @@ internal static class SalvagedState
             throw new FormatException(problem);
         }
 
-        var state = NewestSnapshot(journal?.Log, files, onLoss);
+        var state = NewestSnapshot(journal?.Log, folder, onLoss);
+        state.EventArchive.Losses.IsOnlyCopy = true;
+        state.EventArchive.Losses.ReplaysThrough = long.MaxValue;
         var rest = successors.Count > 0 ? EntriesAfter(state.Applied, successors)
             : journal?.Log is { } log && log.Holds(state.Applied) ? log.Slice(state.Applied.Index.Next, log.Last.Index)
             : [];
@@ -59,12 +63,26 @@ internal static class SalvagedState
             }
         }
 
+        ReportLostEvents(state, onLoss);
         if ((problem ?? Shortfall(journal!, state, nodeFolder)) is { } loss)
         {
             onLoss(loss);
         }
 
         return state;
+    }
+
+    private static void ReportLostEvents(ReplicatedState state, Action<string> onLoss)
+    {
+        foreach (var log in state.Context.Get<EventStore>().AllTopics.Select(topic => topic.Log))
+        {
+            log.Chunks.ForEach(log.Probe);
+        }
+
+        foreach (var lost in state.EventArchive.Losses.List())
+        {
+            onLoss($"offsets {lost.First} to {lost.Last} of topic '{lost.Topic}' are lost, because their file is damaged or missing");
+        }
     }
 
     private static IEnumerable<Entry> EntriesAfter(EntryId id, Dictionary<EntryId, Entry> successors)
@@ -148,8 +166,9 @@ internal static class SalvagedState
     /// Loads the newest intact snapshot that the log continues from, or that is ahead of the log. Falling back to an older snapshot is
     /// reported as a loss.
     /// </summary>
-    private static ReplicatedState NewestSnapshot(RaftLog? log, SnapshotFiles files, Action<string> onLoss)
+    private static ReplicatedState NewestSnapshot(RaftLog? log, DiskFolder folder, Action<string> onLoss)
     {
+        var files = new SnapshotFiles(folder);
         var (problem, damage) = ($"{files.Path} has no whole snapshot that fits the journal", "");
         var fits = files.List().ToLookup(id => log is null || log.Holds(id.Last) || id.Last.CompareTo(log.Last) > 0);
         if ((FirstIntact(fits[true]) ?? (log?.Base == EntryId.Zero ? new ReplicatedState() : null)) is { } state)
@@ -160,6 +179,13 @@ internal static class SalvagedState
             }
 
             return state;
+        }
+
+        // The caller reports the events of missing files.
+        files = new SnapshotFiles(folder) { ChecksEventFiles = false };
+        if (FirstIntact(fits[true]) is { } incomplete)
+        {
+            return incomplete;
         }
 
         var older = FirstIntact(fits[false]) ?? throw new FormatException(problem + damage);

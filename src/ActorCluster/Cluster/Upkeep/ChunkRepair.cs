@@ -62,13 +62,6 @@ internal sealed class ChunkRepair(
         return repaired;
     }
 
-    /// <summary>Forgets the fetched events, because the state that held them is gone.</summary>
-    public void Reset()
-    {
-        _unfiledBytes = 0;
-        _lastFetched = null;
-    }
-
     private static bool IsReadable(EventChunk chunk)
     {
         try

@@ -1,46 +1,31 @@
-using Akka.Event;
+using ActorCluster.Core.Raft;
+using ActorCluster.Core.Repair;
+using ActorCluster.Snapshots;
 
 namespace ActorCluster.Upkeep;
 
-/// <summary>
-/// Repairs the files of a working state in the cheapest way: by rebuilding an event file, by a new snapshot of its own, or from another
-/// member's snapshot.
-/// </summary>
-internal sealed class FileRepair(
-    PacedScrub scrub,
-    EventFileRepair eventFiles,
-    ChunkRepair chunks,
-    StateRefetch refetch,
-    LogMaintenance maintenance,
-    StateDamage damage,
-    ILoggingAdapter logger)
+/// <summary>Finds the bad files of one state, and replaces their unreadable batches with other members' copies.</summary>
+internal sealed class FileRepair(ISnapshotFolder folder, EventFileRepair eventFiles, ChunkRepair chunks, LossSurvey losses)
 {
-    public async Task RepairAsync(CancellationToken stopping)
+    private List<BadFile> _bad = [];
+
+    /// <returns>The damage; null if there is none.</returns>
+    public async Task<string?> ScrubAsync(LogIndex snapshot, Func<int, Task> pace)
     {
-        var bad = await scrub.ScrubAsync(stopping);
-        if (!damage.IsRepairable)
-        {
-            return;
-        }
+        _bad = await new Scrub(folder, pace).RunAsync(snapshot);
+        await losses.UpdateAsync(_bad);
+        return _bad is [var first, ..] ? $"{first.Path} is damaged or missing" : null;
+    }
 
-        await eventFiles.RepairAsync(bad);
-        await chunks.RepairAsync(bad, stopping);
-        scrub.Show(bad);
-        var found = damage.Problem;
-        if (damage.OfStore is not null || (bad.Count > 0 && !(await maintenance.SnapshotAsync() && await scrub.ScrubAsync(stopping) is [])))
-        {
-            await refetch.TryAsync(stopping);
-        }
-
-        // The older of the two kept snapshots still refers to the damaged file.
-        if (found is not null && damage.Problem is null && await maintenance.SnapshotAsync())
-        {
-            logger.Warning("Repaired: {0}.", found);
-        }
-
-        if (damage.Problem is null)
-        {
-            await scrub.ScrubJournalAsync(stopping);
-        }
+    /// <summary>Works on the files that the last scrub has found.</summary>
+    public async Task<StepOutcome> FetchAsync(CancellationToken stopping)
+    {
+        var before = _bad.Count;
+        await eventFiles.RepairAsync(_bad);
+        _bad = [.. _bad.Except(await chunks.RepairAsync(_bad, stopping))];
+        return _bad.Count == 0 ? StepOutcome.Done
+            : _bad.Count < before ? StepOutcome.Partial
+            : _bad.TrueForAll(file => file.Listed is { StoreName: null }) ? StepOutcome.NoGoodCopy
+            : StepOutcome.Failed;
     }
 }

@@ -1,6 +1,6 @@
 using System.IO.Hashing;
+using ActorCluster.Core.Repair;
 using ActorCluster.Journal.Segments;
-using Akka.Event;
 
 namespace ActorCluster.Upkeep;
 
@@ -8,31 +8,49 @@ namespace ActorCluster.Upkeep;
 /// Rereads the journal's segments. A running member has its log in memory, so a snapshot replaces damaged records without a peer, and
 /// before the next start needs them.
 /// </summary>
-internal sealed class JournalScrub(
-    SegmentLogs? logs, string persistenceId, NodeView view, LogMaintenance maintenance, ILoggingAdapter logger)
+internal sealed class JournalScrub(SegmentLogs? logs, string persistenceId, NodeView view, LogMaintenance maintenance)
 {
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
 
-    /// <param name="pace">Is told each number of bytes read, and delays the scrub.</param>
-    public async Task RunAsync(Func<int, Task> pace)
+    private SegmentLog? Log => logs?[persistenceId];
+
+    /// <summary>Writes to a deleted file succeed, so only a look at the folder reveals the loss.</summary>
+    public void ReportMissing()
     {
-        var log = logs?[persistenceId];
+        if (FindMissing() is { } problem)
+        {
+            view.Damage.Report(new DamageReport.JournalDamaged(problem));
+        }
+    }
+
+    /// <param name="pace">Is told each number of bytes read, and delays the scrub.</param>
+    /// <returns>Null if the journal is intact.</returns>
+    public async Task<string?> FindDamageAsync(Func<int, Task> pace)
+    {
+        var log = Log;
         foreach (var (name, length, hash) in log?.Contents() ?? [])
         {
             if (await IsDamagedAsync(log!.Folder, name, length, hash, pace))
             {
-                logger.Warning("{0} is damaged. A snapshot will replace its entries.", Path.Combine(log.Folder.Path, name));
-                var through = view.Machine.Applied.Index;
-                if (await maintenance.SnapshotAsync(dropsTail: true))
-                {
-                    // If the journal has not dropped them yet, the next scrub finds the file again.
-                    await maintenance.PurgeJournalAsync(through, PurgeTimeout);
-                }
-
-                return;
+                return $"{Path.Combine(log.Folder.Path, name)} is damaged";
             }
         }
+
+        return FindMissing();
     }
+
+    public async Task<bool> ReplaceAsync()
+    {
+        Log?.SealNewest();
+        var through = view.Member.Last;
+        return await maintenance.SnapshotAsync(dropsThrough: through.Next)
+            && await maintenance.PurgeJournalAsync(through, PurgeTimeout)
+            && FindMissing() is null;
+    }
+
+    private string? FindMissing() => Log is { } log && log.FindMissing() is { } name
+        ? $"{Path.Combine(log.Folder.Path, name)} is missing"
+        : null;
 
     private static async Task<bool> IsDamagedAsync(IJournalFolder folder, string name, long length, byte[] expected, Func<int, Task> pace)
     {

@@ -6,35 +6,45 @@ namespace ActorCluster.Upkeep;
 /// <summary>Scrubs a replica's files, and repairs them from the other members.</summary>
 internal sealed class RepairFeature : Feature
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
+    private const int MaxLossWarnings = 10;
+
+    private static readonly TimeSpan JournalCheckInterval = TimeSpan.FromSeconds(1);
 
     public override void Start(Replica replica)
     {
-        var view = replica.View;
         var folder = replica.Log.Snapshots;
         var logger = replica.Scope.Log;
         var time = replica.UpkeepTime;
-        var eventFiles = new EventFileRepair(replica.SpareState, folder, replica.PeerCalls, logger);
-        var refetch = new StateRefetch(replica.PeerCalls, folder, replica.Maintenance, replica.Log.Actors, time, logger);
-
-        var scrub = new PacedScrub(folder, JournalScrubOf(replica), view, replica.Settings.Repair, time);
-        var files = new FileRepair(scrub, eventFiles, ChunkRepairOf(replica), refetch, replica.Maintenance, view.Damage, logger);
-
         var replay = new LogReplay(replica.Node.Operations, replica.Maintenance, replica.Log.Actors);
-        var rebuild = new StateRebuild(replica.SpareState, folder, eventFiles, ChunkRepairOf(replica), replay, view.Damage, logger);
-        var recovery = new StateRecovery(view, refetch, rebuild, replica.Control, replica.Fault, time);
-
-        var repair = replica.Services.Add(new SelfRepair(view, files, recovery, time));
-        var repairing = BackgroundTask.Every(Interval, "the repair of files", TaskRole.Replica, repair.RunOnceAsync);
-        replica.Background.Add(repairing with { ChangesFiles = true });
+        var tools = new RepairTools(
+            FileRepairOf(replica),
+            JournalScrubOf(replica),
+            new StateRefetch(replica.PeerCalls, folder, replica.Maintenance, replica.Log.Actors, time, logger),
+            new StateRebuild(replica.SpareState, folder, () => FileRepairOf(replica), replay, logger));
+        var executor = new RepairExecutor(
+            tools, replica.View, replica.Maintenance, replica.Control, replica.Fault, replica.Settings.Repair, time, logger);
+        replica.Services.Add(executor).Start(replica.Background);
+        replica.Background.Add(
+            BackgroundTask.Every(JournalCheckInterval, "the check of the journal's files", TaskRole.Replica, tools.Journal.ReportMissing));
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses)
+    {
+        var losses = replica.View.Counts?.Losses.List() ?? [];
+        var shown = losses.Take(withCauses ? MaxLossWarnings : 0).Select(lost => lost.Message).ToList();
+        return shown.Count < losses.Count ? [.. shown, "events are lost: see 'actorcluster loss list'"] : shown;
+    }
 
     public static ChunkRepair ChunkRepairOf(Replica replica) =>
         new(replica.SpareState, replica.PeerCalls, replica.Maintenance, replica.Log.Actors, replica.Settings.Snapshot);
 
     public static JournalScrub JournalScrubOf(Replica replica) => new(
-        SegmentLogs.Of(replica.System), replica.Settings.Replica?.PersistenceId ?? SegmentLogs.DefaultId, replica.View, replica.Maintenance,
-        replica.Scope.Log);
+        SegmentLogs.Of(replica.System), replica.Settings.Replica?.PersistenceId ?? SegmentLogs.DefaultId, replica.View,
+        replica.Maintenance);
+
+    private static FileRepair FileRepairOf(Replica replica) => new(
+        replica.Log.Snapshots,
+        new EventFileRepair(replica.SpareState, replica.Log.Snapshots, replica.PeerCalls, replica.Scope.Log),
+        ChunkRepairOf(replica),
+        new LossSurvey(replica, replica.View));
 }

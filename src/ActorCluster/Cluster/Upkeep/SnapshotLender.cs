@@ -31,7 +31,7 @@ internal sealed class SnapshotLender(
             return null;
         }
 
-        var source = _offered.Add(member, new SnapshotSource(folder, newest, _ => damage.IsSuspected = true));
+        var source = _offered.Add(member, new SnapshotSource(folder, newest, _ => damage.Suspect()));
         using var own = files.Open(newest);
         var checksum = source.Read(own.Length - SnapshotFiles.ChecksumSize, SnapshotFiles.ChecksumSize);
         return new(newest.Last.Term.Value, newest.Last.Index.Value, source.Length, BinaryPrimitives.ReadUInt32LittleEndian(checksum));

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Repair;
 using ActorCluster.Snapshots;
 using Akka.Event;
 
@@ -10,42 +11,12 @@ namespace ActorCluster.Upkeep;
 /// a <see cref="SpareState"/>, exchanges events with the others, and then replays its log.
 /// </summary>
 internal sealed class StateRebuild(
-    SpareState spare,
-    ISnapshotFolder folder,
-    EventFileRepair eventFiles,
-    ChunkRepair chunks,
-    LogReplay replay,
-    StateDamage damage,
-    ILoggingAdapter logger)
+    SpareState spare, ISnapshotFolder folder, Func<FileRepair> newRepair, LogReplay replay, ILoggingAdapter logger)
 {
-    private SnapshotInfo? _loaded;
-    private List<BadFile> _bad = [];
-    private bool _hasReplayFailed;
+    private (SnapshotInfo Info, FileRepair Files)? _loaded;
 
-    /// <summary>Returns whether a file or the whole state was repaired.</summary>
-    public async Task<bool> TryAsync(CancellationToken stopping)
-    {
-        if (!await LoadAsync())
-        {
-            return false;
-        }
-
-        var before = _bad.Count;
-        await eventFiles.RepairAsync(_bad);
-        _bad = [.. _bad.Except(await chunks.RepairAsync(_bad, stopping))];
-        return (_bad.Count == 0 && !_hasReplayFailed && await ReplayAsync(_loaded!, stopping)) || _bad.Count < before;
-    }
-
-    /// <summary>Frees the spare state once the node has a working one.</summary>
-    public void End()
-    {
-        Close(spare.Exchange(null));
-        (_loaded, _hasReplayFailed) = (null, false);
-    }
-
-    private static void Close(ReplicatedState? state) => (state?.Context.Store as IDisposable)?.Dispose();
-
-    private async Task<bool> LoadAsync()
+    /// <summary>Loads the newest snapshot, unless that is loaded already.</summary>
+    public async Task<bool> LoadAsync()
     {
         var files = new SnapshotFiles(folder) { ChecksEventFiles = false };
         if (files.List() is not [var newest, ..])
@@ -53,7 +24,7 @@ internal sealed class StateRebuild(
             return false;
         }
 
-        if (_loaded?.Id == newest)
+        if (_loaded?.Info.Id == newest)
         {
             return true;
         }
@@ -62,9 +33,9 @@ internal sealed class StateRebuild(
         {
             var (info, state) = files.Load(newest);
             Close(spare.Exchange(state));
-            _bad = await new Scrub(folder, _ => Task.CompletedTask).RunAsync(newest.Last.Index);
-            chunks.Reset();
-            _loaded = info;
+            var repair = newRepair();
+            await repair.ScrubAsync(newest.Last.Index, _ => Task.CompletedTask);
+            _loaded = (info, repair);
             return true;
         }
         catch (Exception cause) when (cause is FormatException or FileNotFoundException or DamagedFileException)
@@ -74,35 +45,48 @@ internal sealed class StateRebuild(
         }
     }
 
-    private async Task<bool> ReplayAsync(SnapshotInfo info, CancellationToken stopping)
+    public Task<StepOutcome> FetchAsync(CancellationToken stopping) => _loaded!.Value.Files.FetchAsync(stopping);
+
+    public async Task<StepOutcome> ReplayAsync(CancellationToken stopping)
     {
+        var info = _loaded!.Value.Info;
         if (await replay.PauseAndReadAsync(info, stopping) is not { } entries)
         {
-            return false;
+            return StepOutcome.Failed;
         }
 
-        // If the replay fails, the next attempt loads the snapshot again, but only for the other members.
-        (var state, _loaded, _hasReplayFailed) = (spare.Exchange(null)!, null, true);
+        var state = spare.Exchange(null)!;
+        _loaded = null;
         var isReplayed = false;
         try
         {
             isReplayed = entries.All(entry => replay.Apply(state, entry));
+        }
+        catch (DamagedFileException damage)
+        {
+            logger.Warning("The log cannot be applied to {0}: {1}", info, damage.Problem);
         }
         finally
         {
             Close(isReplayed ? null : state);
         }
 
-        if (isReplayed)
+        if (!isReplayed)
         {
-            await replay.InstallAsync(info, state, stopping);
-            logger.Warning("The damaged state is rebuilt from {0} and the log.", info);
-
-            // The snapshots may still name a file that only the state has got rid of.
-            damage.IsSuspected = true;
-            End();
+            return StepOutcome.NoGoodCopy;
         }
 
-        return isReplayed;
+        await replay.InstallAsync(info, state, stopping);
+        logger.Warning("The damaged state is rebuilt from {0} and the log.", info);
+        return StepOutcome.Done;
     }
+
+    /// <summary>Frees the spare state, if there is one.</summary>
+    public void Unload()
+    {
+        Close(spare.Exchange(null));
+        _loaded = null;
+    }
+
+    private static void Close(ReplicatedState? state) => (state?.Context.Store as IDisposable)?.Dispose();
 }

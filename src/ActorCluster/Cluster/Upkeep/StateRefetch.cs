@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Repair;
 using ActorCluster.Peers;
 using ActorCluster.Snapshots;
 using ActorCluster.StateMachine;
@@ -18,21 +19,21 @@ internal sealed class StateRefetch(
     private const int OfferTimeoutMs = 5000;
     private const int OfferPauseMs = 250;
 
-    /// <summary>Whether every other member has reported damage of its own in the last attempt.</summary>
-    public bool IsHopeless { get; private set; }
-
-    public async Task<bool> TryAsync(CancellationToken stopping)
+    public async Task<StepOutcome> RunAsync(CancellationToken stopping)
     {
-        IsHopeless = true;
+        var areAllDamaged = true;
         foreach (var member in peers.Others)
         {
             try
             {
+                var offer = await OfferAsync(member, new(1), stopping);
+                areAllDamaged &= offer is { Size: 0 };
+
                 // A state that still works keeps serving during the first copy. The second one takes only newer files.
-                if (await FetchAsync(member, new(1), isFinal: false, stopping) is not null && await ReplaceAsync(member, stopping))
+                if (await FetchAsync(member, offer, isFinal: false, stopping) is not null && await ReplaceAsync(member, stopping))
                 {
                     logger.Warning("The damaged state is replaced with that of {0}.", member);
-                    return true;
+                    return StepOutcome.Done;
                 }
             }
             finally
@@ -42,14 +43,15 @@ internal sealed class StateRefetch(
             }
         }
 
-        return false;
+        return areAllDamaged ? StepOutcome.NoGoodCopy : StepOutcome.Failed;
     }
 
     private async Task<bool> ReplaceAsync(NodeId member, CancellationToken stopping)
     {
         var taken = await maintenance.PauseAsync(stopping);
         var own = new SnapshotFiles(folder).List().Select(id => id.Last.Index).Append(taken).Max();
-        if (await FetchAsync(member, own, isFinal: true, stopping) is not { Info: { } info, State: { } state })
+        var offer = await OfferAsync(member, own, stopping);
+        if (await FetchAsync(member, offer, isFinal: true, stopping) is not { Info: { } info, State: { } state })
         {
             return false;
         }
@@ -58,10 +60,8 @@ internal sealed class StateRefetch(
         return true;
     }
 
-    private async Task<SnapshotMessage.Loaded?> FetchAsync(NodeId member, LogIndex through, bool isFinal, CancellationToken stopping)
+    private async Task<SnapshotMessage.Loaded?> FetchAsync(NodeId member, SnapshotOffer? offer, bool isFinal, CancellationToken stopping)
     {
-        var offer = await OfferAsync(member, through, stopping);
-        IsHopeless &= offer is { Size: 0 };
         if (offer is not { Size: > 0 })
         {
             return null;

@@ -1,7 +1,7 @@
 namespace ActorCluster.Upkeep;
 
 /// <summary>The upkeep that a replica should finish before it sleeps. A part is null in a node that lacks its feature.</summary>
-internal sealed class UpkeepBacklog(SelfRepair? repair, Erasure? erasure, SpaceReclaim? reclaim)
+internal sealed class UpkeepBacklog(RepairExecutor? repair, Erasure? erasure, SpaceReclaim? reclaim)
 {
     public bool HasScrubbed => repair?.HasScrubbed != false;
 

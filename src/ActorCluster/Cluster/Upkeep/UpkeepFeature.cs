@@ -37,6 +37,8 @@ internal sealed class UpkeepFeature : ServedFeature
     {
         MaintenanceService.Declare(
             routes.Grpc(RouteScope.NodeUnlessNamed, "etcdserverpb.Maintenance", MaintenanceOf, () => Maintenance.Descriptor));
+        LossApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica =>
+            new LossApi(replica, replica.View, replica.Platform.Disk, replica.Time, replica.Scope.Log)));
         TimeApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica => new TimeApi(replica, replica.Time)));
     }
 
@@ -64,6 +66,6 @@ internal static class UpkeepServices
         public MemberAlarms Alarms => new(replica.View, replica.Group, replica.Capacity);
 
         public UpkeepBacklog UpkeepBacklog =>
-            new(replica.Services.Find<SelfRepair>(), replica.Services.Find<Erasure>(), replica.Services.Find<SpaceReclaim>());
+            new(replica.Services.Find<RepairExecutor>(), replica.Services.Find<Erasure>(), replica.Services.Find<SpaceReclaim>());
     }
 }

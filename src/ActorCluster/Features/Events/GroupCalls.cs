@@ -95,7 +95,7 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
         ReceiveEvents receive, TimeSpan wait, CancellationToken cancellationToken, bool guardsUpTo = false)
     {
         var began = time.GetTimestamp();
-        var query = new ReceiveDueQuery(receive.Topic, receive.Group, receive.Member);
+        var query = new ReceiveDueQuery(receive.Topic, receive.Group, receive.Member) { FailsAtLoss = true };
         receive = Checked(receive) with
         {
             MaxEvents = Math.Min(receive.MaxEvents, settings.MaxFetchEvents),

@@ -1,6 +1,7 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
@@ -42,6 +43,7 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<TopicChange>(LogKind.CleanupOptions, TopicChangeTranslation.ReadQualified, CostOf),
         new HandCodedKind<ReportProjections>(LogKind.Projections, EventKinds.ReadProjections, _ => StoresNothing),
         new HandCodedKind<Publish>(LogKind.ExtendedPublish, block => PublishCoding.Decode(block), CostOf),
+        new HandCodedKind<AcceptLoss>(LogKind.AcceptLoss, AcceptLoss.Decode, _ => FreesSpace),
         new HandCodedKind<PauseGroup>(LogKind.PauseGroup, PauseGroup.Decode, CostOf),
         new HandCodedKind<StreamOperation>(LogKind.Stream, ChangeCoding.DecodeStream, CostOf),
         new HandCodedKind<RequireStreamVersion>(LogKind.RequireStreamVersion, RequireStreamVersion.Decode, _ => StoresNothing),

@@ -213,7 +213,12 @@ internal sealed class TopicService
             var left = wait - time.GetElapsedTime(began);
             var busy = BusyFor(member, groupState.Delivery);
             if (busy is null && groupState.Last > groupState.Position && !groupState.IsPaused)
-                return await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ToWire(fetch)), cancellationToken);
+            {
+                return groupState.Loss is { } lost
+                    ? Failures.Of(Failure.Types.Code.Unavailable, lost.Message)
+                    : await replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), ToWire(fetch)), cancellationToken);
+            }
+
             if (mayLag && read.Leader is not null)
             {
                 // Before it answers "nothing" at once: the caller may just have published, or configured the topic, at another node.

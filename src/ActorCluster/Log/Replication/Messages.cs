@@ -109,6 +109,9 @@ internal abstract record MachineMessage : INoSerializationVerificationNeeded
 
         /// <summary>The log's entries after those, committed or not; null if the member lacks a part of the cluster's past.</summary>
         public IReadOnlyList<Entry>? Unapplied { get; init; }
+
+        /// <inheritdoc cref="NodeView.IsAlone"/>
+        public bool IsAlone { get; init; }
     }
 
     /// <summary>Replace the state with a leader's snapshot, which is on disk. The next entries to apply follow that snapshot.</summary>

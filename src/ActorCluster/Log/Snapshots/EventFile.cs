@@ -68,6 +68,8 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
 
     public bool IsReadFailure(Exception cause) => cause is IOException or UnauthorizedAccessException;
 
+    public bool IsDamage(Exception cause) => cause is DamagedFileException;
+
     public IDisposable Hold()
     {
         lock (_gate)

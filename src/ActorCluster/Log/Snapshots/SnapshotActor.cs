@@ -44,7 +44,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
         switch (message)
         {
             case SnapshotMessage.LoadNewest newest:
-                Sender.Tell(LoadNewest(newest.OlderThan));
+                Sender.Tell(LoadNewest(newest.OlderThan, newest.AllowsLostEvents));
                 break;
             case SnapshotMessage.Load load:
                 Sender.Tell(Load(load.Info));
@@ -99,7 +99,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
         }
     }
 
-    private SnapshotMessage.Loaded LoadNewest(SnapshotId? olderThan)
+    private SnapshotMessage.Loaded LoadNewest(SnapshotId? olderThan, bool allowsLostEvents)
     {
         IReadOnlyList<SnapshotId> ids = [];
         const string Unlisted = "the snapshots cannot be listed";
@@ -108,7 +108,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
         {
             try
             {
-                var (info, state) = Read(id);
+                var (info, state) = Read(id, allowsLostEvents);
                 _whole.Insert(0, id);
                 _events.UseOnly(state.EventArchive.Files.Cast<EventFile>());
                 return new SnapshotMessage.Loaded(info, state) { ReadFailure = readFailure };
@@ -137,8 +137,8 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
         }
     }
 
-    private (SnapshotInfo Info, ReplicatedState State) Read(SnapshotId id) =>
-        new SnapshotFiles(folder) { Progress = LogProgress }.Load(id, Unload);
+    private (SnapshotInfo Info, ReplicatedState State) Read(SnapshotId id, bool allowsLostEvents = false) =>
+        new SnapshotFiles(folder) { Progress = LogProgress, ChecksEventFiles = !allowsLostEvents }.Load(id, Unload);
 
     private void LogProgress(long read, long size) =>
         _log.Info("Loading a snapshot into the store: {0} of {1} MiB", read >> 20, size >> 20);
@@ -160,9 +160,9 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
         var isBegun = Try($"{begin.Id} cannot be written", () =>
         {
             using var checkpoint = begin.Failure is { } failure ? throw failure : begin.Checkpoint;
-            if (begin.EventFiles.Select(file => file.Name).Except(folder.Names()).FirstOrDefault() is { } gone)
+            if (begin.At.Members.Count != 1 && begin.EventFiles.Select(file => file.Name).Except(folder.Names()).FirstOrDefault() is { } gone)
             {
-                // It would replace the log, and could never be loaded.
+                // It would replace the log, and could never be loaded. Only a lone member starts without an event file.
                 throw new IOException($"the event file {gone} is gone: put it back, or repair this member");
             }
 

@@ -16,7 +16,11 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
 
     /// <summary>Read the newest snapshot that is whole; answered with <see cref="Loaded"/>.</summary>
     /// <param name="OlderThan">Only those that are older than this one; null: any.</param>
-    public sealed record LoadNewest(SnapshotId? OlderThan) : SnapshotMessage;
+    public sealed record LoadNewest(SnapshotId? OlderThan) : SnapshotMessage
+    {
+        /// <summary>Whether a snapshot counts although event files are missing or truncated.</summary>
+        public bool AllowsLostEvents { get; init; }
+    }
 
     /// <summary>The newest one that could be read.</summary>
     /// <param name="Info">What it is; null where there is none.</param>

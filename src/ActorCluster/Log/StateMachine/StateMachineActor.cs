@@ -7,6 +7,7 @@ using ActorCluster.Replication.Roles;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
 using Akka.Actor;
+using Akka.Event;
 
 namespace ActorCluster.StateMachine;
 
@@ -34,6 +35,7 @@ internal sealed class StateMachineActor(
     Func<IActorContext, ReaderThreads?> readersOf) : UntypedActor
 {
     private readonly NodeView.MachineWriter _shown = new(view);
+    private readonly StateDamage.MachineWriter _damage = new(view.Damage);
     private readonly SnapshotPump _pump = new(settings, Context.System.Scheduler, Context.Self, files);
     private readonly WaitingReads _reads = new(view, requests.MaxAnswerBytes, readersOf(Context));
     private readonly KeyUpkeep _keys = new(view, Context.Self);
@@ -60,7 +62,8 @@ internal sealed class StateMachineActor(
         catch (DamagedFileException damage) when (view.Damage.IsRepairable && view.Member.Configuration.Members.Count != 1)
         {
             // An entry may be half applied.
-            (_hasState, view.Damage.Fatal) = (false, damage.Problem);
+            _hasState = false;
+            _damage.StateLost(damage.Problem);
             HandleWaitingAgain();
         }
     }
@@ -79,7 +82,8 @@ internal sealed class StateMachineActor(
                 Begin(begin);
                 break;
             case MachineMessage.Lost lost:
-                (_taken, view.Damage.Fatal) = (lost.Through, lost.Problem);
+                _taken = lost.Through;
+                _damage.StateLost(lost.Problem);
                 break;
             case StateControl control when _hasState || _isPaused || view.Damage.Fatal is not null:
                 Control(control);
@@ -92,6 +96,7 @@ internal sealed class StateMachineActor(
                     ? [.. apply.Entries.Where(entry => entry.Id.Index > _taken)]
                     : apply.Entries;
                 _taken = entries is [.., var last] ? last.Id.Index : _taken;
+                _state.EventArchive.Losses.IsOnlyCopy = view.IsAlone;
                 Apply(entries, isReplay: false);
                 break;
             case MachineMessage.Restore passed when passed.Snapshot.Last.Index <= _taken:
@@ -144,11 +149,10 @@ internal sealed class StateMachineActor(
                 GoOn();
                 break;
             case StateControl.Replace(var info, var state):
-                view.Damage.Fatal = null;
-                view.Damage.Found = null;
                 _shown.SnapshotEnded(hasFailed: false);
+                Adopt(info, state);
                 Sender.Tell(Akka.Done.Instance);
-                Receive(new SnapshotMessage.Loaded(info, state));
+                GoOn();
                 break;
         }
     }
@@ -156,6 +160,9 @@ internal sealed class StateMachineActor(
     private void Begin(MachineMessage.Begin begin)
     {
         _taken = begin.Committed is [.., var last] ? last.Id.Index : begin.State.Applied.Index;
+        var losses = begin.State.EventArchive.Losses;
+        losses.IsOnlyCopy = begin.IsAlone;
+        losses.ReplaysThrough = begin.IsAlone ? _taken.Value + (begin.Unapplied?.Count ?? 0) : 0;
         Replace(begin.State, begin.Snapshot?.Size ?? 0);
         _hasState = true;
         foreach (var entries in begin.Committed.Chunk(RuleRunner.MaxEntriesApplied).TakeWhile(_ => _hasState))
@@ -190,16 +197,12 @@ internal sealed class StateMachineActor(
 
                 break;
             case SnapshotMessage.Loaded { Info: { } info, State: { } state }:
-                _taken = state.Applied.Index;
-                Replace(state, info.Size);
-                _pump.Rewind(info.Last.Index);
-                view.Auth.Recovered(isNewest: false);
-                requests.FailAfterSnapshot();
+                Adopt(info, state);
                 GoOn();
                 break;
             case SnapshotMessage.NotLoaded { Cause: FormatException or FileNotFoundException or DamagedFileException } damaged
                 when view.Damage.IsRepairable:
-                view.Damage.Fatal = $"the leader's {damaged.Info} is damaged ({damaged.Cause.Message})";
+                _damage.StateLost($"the leader's {damaged.Info} is damaged ({damaged.Cause.Message})");
                 HandleWaitingAgain();
                 break;
             case SnapshotMessage.NotLoaded failed:
@@ -209,6 +212,15 @@ internal sealed class StateMachineActor(
                 Unhandled(message);
                 break;
         }
+    }
+
+    private void Adopt(SnapshotInfo info, ReplicatedState state)
+    {
+        _taken = state.Applied.Index;
+        Replace(state, info.Size);
+        _pump.Rewind(info.Last.Index);
+        view.Auth.Recovered(isNewest: false);
+        requests.FailAfterSnapshot();
     }
 
     /// <summary>Handles the messages that arrived while there was no state.</summary>
@@ -240,7 +252,8 @@ internal sealed class StateMachineActor(
         state.Context.Heap.MoveTo(view.Heap);
         (_state, _term) = (state, state.Applied.Term);
         _shown.Counts = state.Counts;
-        view.Damage.OfStore = null;
+        _damage.StateLoaded();
+        state.EventArchive.Losses.Found += view.Damage.Suspect;
         view.Auth.Show(state.Auth);
         view.QuerySignals.Replaced();
         _keys.Adopt(state.Keys);
@@ -294,6 +307,14 @@ internal sealed class StateMachineActor(
             case EntryKind.Command when Decode(entry) is { } command:
                 var maxAnswerBytes = requests.Awaits(command.Request) ? requests.MaxAnswerBytes : 0;
                 var result = _state.Apply(entry.Id, command, maxAnswerBytes, out var isWhole);
+                if (result.Rejection is { } rejection && _state.IsReplayingOverLoss)
+                {
+                    LogScope.Of(Context).Log.Error(
+                        "Entry {0} is rejected in a replay without the lost events, and may have been applied before: {1}",
+                        entry.Id,
+                        rejection.Message);
+                }
+
                 view.Auth.Show(_state.Auth);
                 _news.Note(result.Changes, entry.Id.Term);
                 _leases.Applied(result);

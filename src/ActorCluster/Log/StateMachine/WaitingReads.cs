@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Repair;
 using ActorCluster.Core.Storage;
 using ActorCluster.Replication;
 using ActorCluster.Replication.Requests;
@@ -215,15 +217,17 @@ internal sealed class WaitingReads(NodeView view, long maxAnswerBytes = long.Max
     {
         switch (cause)
         {
+            case LostEventsException:
+                read.Fail(cause.Message, isOfDisk: true);
+                break;
             case IOException or UnauthorizedAccessException:
-                var problem = $"this node cannot read a file of its state, ask another node: {cause.Message}";
+                var problem = view.IsAlone
+                    ? $"this node cannot read a file of its state: {(cause as DamagedFileException)?.Problem ?? cause.Message}"
+                    : $"this node cannot read a file of its state, ask another node: {cause.Message}";
                 view.Warn(problem, read.EnqueuedAt);
-                if (cause is DamagedFileException { IsOfStore: true } damage)
-                {
-                    view.Damage.OfStore = damage.Problem;
-                }
-
-                view.Damage.IsSuspected = true;
+                view.Damage.Report(cause is DamagedFileException { IsOfStore: true } damage
+                    ? new DamageReport.StoreDamaged(damage.Problem)
+                    : new DamageReport.Suspected());
                 read.Fail(problem, isOfDisk: true);
                 break;
             case ObjectDisposedException:

@@ -55,6 +55,9 @@ internal sealed partial class NodeView(NodeId name)
     /// <summary>The role, the term and the log's bounds.</summary>
     public MemberPart Member => _member;
 
+    /// <summary>Whether this node is the log's only member, and so has the only copy.</summary>
+    public bool IsAlone => _member.Configuration.Members is [var only] && only.Name == name;
+
     /// <summary>How long this node has known no leader; zero while it knows one.</summary>
     public TimeSpan WithoutLeader => _member.Leader is null ? Stopwatch.GetElapsedTime(Volatile.Read(ref _leaderLostAt)) : TimeSpan.Zero;
 

@@ -1,22 +1,48 @@
+using ActorCluster.Core.Repair;
+
 namespace ActorCluster.View;
 
-/// <summary>What is known of damage to the files of this node's state. Any thread may use it.</summary>
+/// <summary>Shows the damage to a replica's files, and carries reports to the repair. Each writer has one owner. Thread-safe.</summary>
 internal sealed class StateDamage
 {
+    private volatile string? _fatal;
+    private volatile string? _found;
+
+    /// <summary>Raised on the reporting thread.</summary>
+    public event Action<DamageReport>? Reported;
+
     /// <summary>Whether the node can refetch a lost state, and so need not stop.</summary>
     public bool IsRepairable { get; init; }
 
-    /// <summary>A reader has met damage, so the scrub should look now.</summary>
-    public bool IsSuspected { get; set; }
-
-    /// <summary>The damage that the last scrub found. The state still works.</summary>
-    public string? Found { get; set; }
-
     /// <summary>The damage that keeps the node from applying the log until its state is replaced.</summary>
-    public string? Fatal { get; set; }
+    public string? Fatal => _fatal;
 
-    /// <summary>The damage that a read has met in the running store. The scrub sees only the files of the last checkpoint.</summary>
-    public string? OfStore { get; set; }
+    public string? Problem => _fatal ?? _found;
 
-    public string? Problem => Fatal ?? Found ?? OfStore;
+    public void Report(DamageReport report) => Reported?.Invoke(report);
+
+    /// <summary>Reports a failed read, so that the files are scrubbed now.</summary>
+    public void Suspect() => Report(new DamageReport.Suspected());
+
+    /// <summary>Owned by the state machine's actor.</summary>
+    public sealed class MachineWriter(StateDamage damage)
+    {
+        public void StateLost(string problem)
+        {
+            damage._fatal = problem;
+            damage.Report(new DamageReport.StateLost());
+        }
+
+        public void StateLoaded()
+        {
+            damage._fatal = null;
+            damage.Report(new DamageReport.StateLoaded());
+        }
+    }
+
+    /// <summary>Owned by the repair's executor.</summary>
+    public sealed class RepairWriter(StateDamage damage)
+    {
+        public void Show(string? found) => damage._found = found;
+    }
 }

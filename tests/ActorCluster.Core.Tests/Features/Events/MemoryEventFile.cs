@@ -1,12 +1,17 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Batches;
 
 namespace ActorCluster.Core.Tests.Events;
 
-internal sealed class MemoryEventFile : IEventFile
+internal sealed class MemoryEventFile : IBatchFile
 {
     private readonly List<byte> _bytes = [];
 
     public long Length => _bytes.Count;
+
+    public bool IsDamaged { get; set; }
+
+    public Unpacker Unpack => null!;
 
     public ChunkPlace Append(EventChunk chunk)
     {
@@ -15,7 +20,12 @@ internal sealed class MemoryEventFile : IEventFile
         return new ChunkPlace(this, position, _bytes.Count - position);
     }
 
-    public ReadOnlyMemory<byte> Read(long position, int length) => _bytes.GetRange((int)position, length).ToArray();
+    public ReadOnlyMemory<byte> Read(long position, int length) =>
+        IsDamaged ? throw new InvalidDataException() : _bytes.GetRange((int)position, length).ToArray();
+
+    public ReadOnlyMemory<byte> Read(long position, int length, uint checksum) => Read(position, length);
+
+    public bool IsDamage(Exception cause) => cause is InvalidDataException;
 
     public IDisposable Hold() => Stream.Null;
 }

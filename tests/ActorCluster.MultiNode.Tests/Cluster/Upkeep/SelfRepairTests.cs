@@ -18,7 +18,7 @@ public sealed class SelfRepairTests
         foreach (var (index, node) in cluster.Nodes.Index())
         {
             ((FileDamage)index).Inflict(Files(node, "events")[index]);
-            node.Node.Replica.View.Damage.IsSuspected = true;
+            node.Node.Replica.View.Damage.Suspect();
         }
 
         await cluster.AssertHealsAsync();
@@ -46,7 +46,7 @@ public sealed class SelfRepairTests
             FileDamage.FlippedBit.Inflict(Path.Combine(node.Replica.Log.Snapshots.Path, name), place.Position);
         }
 
-        Array.ForEach(cluster.Nodes, served => served.Node.Replica.View.Damage.IsSuspected = true);
+        Array.ForEach(cluster.Nodes, served => served.Node.Replica.View.Damage.Suspect());
         await cluster.AssertHealsAsync();
         await cluster.StopAsync();
         await cluster.StartAsync();
@@ -61,7 +61,7 @@ public sealed class SelfRepairTests
         var damaged = Files(cluster.Nodes[0], "snapshot").MaxBy(File.GetLastWriteTimeUtc)!;
 
         FileDamage.FlippedBit.Inflict(damaged);
-        cluster.Nodes[0].Node.Replica.View.Damage.IsSuspected = true;
+        cluster.Nodes[0].Node.Replica.View.Damage.Suspect();
 
         await Eventually.HoldsAsync("the damaged file is deleted", () => !File.Exists(damaged));
         await cluster.AssertHealsAsync();
@@ -169,29 +169,6 @@ public sealed class SelfRepairTests
         await cluster.StopAsync();
         await cluster.StartAsync();
         await cluster.AssertHealsAsync();
-    }
-
-    [Fact, Long]
-    public async Task Without_a_good_copy_a_node_warns_and_stops_once_it_needs_the_file()
-    {
-        await using var cluster = await StartAsync(1);
-        var (node, file) = (cluster.Nodes[0].Node, Files(cluster.Nodes[0], "events")[0]);
-
-        FileDamage.FlippedBit.Inflict(file);
-        await Eventually.HoldsAsync("the node warns", () => node.Replica.Status().Warnings.Any(warning => warning.Contains(file)));
-        await cluster.Nodes[0].PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m"}""");
-
-        await node.WhenTerminated.WaitAsync(ServedNode.Patience);
-        Assert.Equal(NodeFailureKind.Damaged, node.Failed?.Kind);
-        Assert.Contains(file, node.Failed?.What);
-
-        // A process replays the receive, and meets the same damage.
-        var (folder, config) = (cluster.Nodes[0].Folder, Path.Combine(cluster.Nodes[0].Folder, "n1.conf"));
-        await cluster.StopAsync();
-        await File.WriteAllTextAsync(config, cluster.Nodes[0].Settings);
-        var process = await Tool.RunAsync(OwnProcess.Command("node", "--config", config, "--name", "n1", "--data", folder));
-        Assert.Equal(4, process.ExitCode);
-        Assert.Contains(file, process.Output);
     }
 
     [Fact, Long]

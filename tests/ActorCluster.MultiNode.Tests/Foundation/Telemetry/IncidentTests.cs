@@ -40,7 +40,8 @@ public sealed class IncidentTests
     {
         using var authority = new TestAuthority();
         var files = authority.Issue("n1");
-        await using var node = await ServedNode.AloneAsync($"actorcluster.tls {{ warn-before = 1h, peers {{ {authority.Hocon} }} }}");
+        await using var node = await ServedNode.AloneAsync(
+            $"actorcluster {{ repair.automatic = off, tls {{ warn-before = 1h, peers {{ {authority.Hocon} }} }} }}");
         await Eventually.HoldsAsync("there is no concern", async () => await node.ConcernsAsync() == "");
         var expiry = new DateTimeOffset(files.Read().Own!.TargetCertificate.NotAfter).ToUnixTimeSeconds();
         Assert.Contains($$"""tls_expiry_timestamp_seconds{node="n1",section="peers"} {{expiry}}""", await node.GetAsync("/metrics"));
@@ -50,7 +51,8 @@ public sealed class IncidentTests
 
         await node.ShowsAsync("n1.key cannot be read");
         await node.ShowsAsync("the journal is gone");
-        Assert.Contains("""actorcluster_warnings{node="n1"} 2""", await node.GetAsync("/metrics"));
+        await node.ShowsAsync("is missing, and is not repaired yet");
+        Assert.Contains("""actorcluster_warnings{node="n1"} 3""", await node.GetAsync("/metrics"));
 
         // This route needs no login, so it must not name files or certificates once logins are on.
         Assert.Contains("n1.key", await node.PostAsync("/v3/maintenance/status", "{}"));

@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Journal.Segments;
 using ActorCluster.Offline;
 using ActorCluster.Store;
 using Xunit;
@@ -97,7 +98,7 @@ public sealed class JournalRepairTests
     [Long]
     public async Task A_node_warns_if_its_segments_are_deleted_and_their_folder_stays()
     {
-        await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..1], "");
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..1], "repair.automatic = off");
 
         Array.ForEach(Directory.GetFiles(JournalOf(Names[0])), File.Delete);
 
@@ -111,11 +112,35 @@ public sealed class JournalRepairTests
         await cluster.Nodes[0].Keys.PutAsync("k", Values[0]);
         DamagedSegment.FlipABit(JournalOf(Names[0]), Values[0]);
 
-        await ActorCluster.Upkeep.RepairFeature.JournalScrubOf(cluster.Nodes[0].Replica).RunAsync(_ => Task.CompletedTask);
+        var scrub = ActorCluster.Upkeep.RepairFeature.JournalScrubOf(cluster.Nodes[0].Replica);
+        Assert.Contains("is damaged", await scrub.FindDamageAsync(_ => Task.CompletedTask));
+        await Eventually.HoldsAsync("the segment is replaced", scrub.ReplaceAsync);
 
         await cluster.KillAsync(cluster.Nodes[0]);
         await cluster.StartNodesAsync(Names[..1]);
         Assert.Equal(2, await RevisionAsync(cluster.Nodes[0]));
+    }
+
+    [TheoryNeeding("unix"), Long]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task The_only_voter_keeps_the_writes_of_a_segment_that_is_deleted_while_it_runs(bool isNewest)
+    {
+        await using var cluster = await LocalCluster.OpenAsync(_folder, Names[..1], "");
+        var node = cluster.Nodes[0];
+        var log = SegmentLogs.Of(node.Replica.System)![SegmentLogs.DefaultId];
+        await node.Keys.PutAsync("k", Values[0]);
+        log.SealNewest();
+        await node.Keys.PutAsync("k", Values[1]);
+
+        File.Delete(Path.Combine(log.Folder.Path, log.Contents()[isNewest ? ^1 : 0].Name));
+        await node.Keys.PutAsync("k", Values[2]);
+
+        await Eventually.HoldsAsync(
+            "the journal is replaced", () => node.Replica.View is { Member.Base.Value: > 0, Damage.Problem: null });
+        await cluster.KillAsync(node);
+        await cluster.StartNodesAsync(Names[..1]);
+        Assert.Equal(4, await RevisionAsync(cluster.Nodes[0]));
     }
 
     private static bool Warns(ClusterNode node, string text) => node.Replica.Status().Warnings.Any(warning => warning.Contains(text));

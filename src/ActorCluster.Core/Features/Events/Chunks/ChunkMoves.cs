@@ -17,7 +17,7 @@ internal sealed class ChunkMoves(IReadOnlyDictionary<EventChunk, ChunkPlace> pla
         var bytes = 0L;
         foreach (var chunk in chunks)
         {
-            var moves = mustMove(chunk);
+            var moves = mustMove(chunk) && !chunk.IsLost;
             if (thinned.Count > 0 && (!moves || !chunk.HasGaps || bytes + chunk.Bytes > EventChunk.FullBytes))
             {
                 yield return EventChunk.Joining(thinned);

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Loss;
 
 namespace ActorCluster.Core.Events;
 
@@ -31,6 +32,8 @@ public sealed class EventArchive
     public long UsedBytes => Usage.UsedBytes;
 
     internal FileUsage Usage { get; } = new();
+
+    internal EventLosses Losses { get; } = new();
 
     /// <summary>Whether files may have batches as they were published.</summary>
     internal bool KeepsBatches { get; set; }

@@ -30,6 +30,9 @@ internal interface IBatchFile : IEventFile
 {
     Unpacker Unpack { get; }
 
+    /// <summary>Whether a read has thrown this because the file is corrupt or missing, so that a retry does not help.</summary>
+    bool IsDamage(Exception cause) => false;
+
     /// <summary>Reads a chunk whose checksum is not in the file. Throws if it is lost or damaged.</summary>
     ReadOnlyMemory<byte> Read(long position, int length, uint checksum);
 }
@@ -108,6 +111,9 @@ public sealed class EventChunk
     /// <summary>Set if it is a piece of a publisher's batch.</summary>
     internal BatchForm? Batch { get; init; }
 
+    /// <summary>It has no bytes anywhere: it comes from a backup that could not read it.</summary>
+    internal bool IsLost { get; init; }
+
     internal ChunkEdits? Edits { get; private init; }
 
     /// <summary>Set if it is yet to be written: the neighbouring chunks whose events it will have.</summary>
@@ -164,7 +170,12 @@ public sealed class EventChunk
     /// <summary>A chunk that keeps no event needs no bytes, and lets go of its file.</summary>
     internal EventChunk Edited(IEnumerable<long> erased, IEnumerable<OffsetRange> dropped, EventTally kept) => kept.Count == 0
         ? new(Range, LastAtUnixMs, kept, default) { Edits = new(Original, [], [Range]) }
-        : new(Range, LastAtUnixMs, kept, _content, _place) { Batch = Batch, Edits = (Edits ?? new(this, [], [])).With(erased, dropped) };
+        : new(Range, LastAtUnixMs, kept, _content, _place)
+        {
+            Batch = Batch,
+            IsLost = IsLost,
+            Edits = (Edits ?? new(this, [], [])).With(erased, dropped),
+        };
 
     /// <summary>The events of <see cref="Stored"/>, without <see cref="Edits"/>.</summary>
     internal Event[] Decode()

@@ -17,7 +17,7 @@ internal sealed partial class EventLog
         while (query.TakesBatch is { } takes && from <= Stable && FindChunk(from) is { Batch: PublishedForm form, Edits: null } chunk)
         {
             var isWhole = chunk.First == from && chunk.Last <= Stable && chunk.StoredLength <= room;
-            if (!isWhole || chunk.Stored() is var stored && !takes(stored))
+            if (!isWhole || !TryRead(chunk, static (_, each) => each.Stored(), out var stored) || !takes(stored))
             {
                 maxEvents = (int)Math.Min(maxEvents, chunk.Last - from + 1);
                 break;

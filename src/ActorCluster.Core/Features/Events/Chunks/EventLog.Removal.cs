@@ -86,6 +86,12 @@ internal sealed partial class EventLog
         {
             var dropped = same.Aggregate(default(EventTally), (sum, part) => sum + part.Events);
             var chunk = _chunks.ElementAtOrDefault(same.Key);
+            if (chunk?.First < First && archive.Losses.Contains(chunk))
+            {
+                // Retention has counted a part of this chunk by stand-ins, so it must count the rest too.
+                continue;
+            }
+
             Gaps += dropped.Count;
             Bytes -= dropped.Bytes;
             archive.UnfiledDroppedBytes += chunk?.Place is null ? dropped.Bytes : 0;
@@ -135,9 +141,8 @@ internal sealed partial class EventLog
         }
 
         var range = new OffsetRange(Math.Max(First, damaged.First), damaged.Last);
-        var expected = range == damaged.Range ? damaged.Kept : new EventTally(Count, Bytes) - Measure(damaged.Last + 1, Last);
         List<Event> events = [.. damaged.EventsFrom([.. copies], range.First)];
-        if (EventTally.Of(events) != expected)
+        if (EventTally.Of(events) != RetainedOf(damaged))
         {
             return false;
         }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ActorCluster.Core.Events.Batches;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
@@ -74,7 +75,8 @@ internal sealed partial class EventLog(EventArchive archive)
             }
 
             var chunk = ChunkOf(offset);
-            return chunk.EventAt(archive.EventsOf(chunk), offset);
+            var events = EventsOf(chunk);
+            return events is [{ IsLost: true } standIn, ..] ? standIn with { Offset = new(offset) } : chunk.EventAt(events, offset);
         }
     }
 
@@ -86,7 +88,7 @@ internal sealed partial class EventLog(EventArchive archive)
         while (from <= through && from < TailFirst)
         {
             var chunk = ChunkOf(from);
-            foreach (var each in chunk.EventsFrom(archive.EventsOf(chunk), from, through))
+            foreach (var each in chunk.EventsFrom(EventsOf(chunk), from, through))
             {
                 yield return each;
             }
@@ -104,7 +106,12 @@ internal sealed partial class EventLog(EventArchive archive)
     }
 
     /// <summary>The first offset from a given one on that is no gap; one after the last if there is none.</summary>
-    public long NextKept(long from) => Between(from, Last).FirstOrDefault()?.Offset.Value ?? Last + 1;
+    public long NextKept(long from) => Between(from, Last).FirstOrDefault() switch
+    {
+        null => Last + 1,
+        { IsLost: true } standIn => Math.Max(from, ChunkOf(standIn.Offset.Value).First),
+        var kept => kept.Offset.Value,
+    };
 
     /// <summary>Null if the offset is in the tail.</summary>
     public EventChunk? FindChunk(long offset) => offset < TailFirst ? ChunkOf(offset) : null;
@@ -114,7 +121,7 @@ internal sealed partial class EventLog(EventArchive archive)
     {
         for (var at = _chunks.Count - 1; from < TailFirst && at >= 0 && _chunks[at].Last >= from; at--)
         {
-            if (_chunks[at].Place is not null || _chunks.Count - at > RecentChunks)
+            if (_chunks[at].Place is not null || _chunks[at].IsLost || _chunks.Count - at > RecentChunks)
             {
                 return false;
             }
@@ -142,6 +149,7 @@ internal sealed partial class EventLog(EventArchive archive)
     public EventLog Freeze()
     {
         var frozen = (EventLog)MemberwiseClone();
+        frozen._live = _live ?? this;
         frozen._tail = [.. _tail];
         frozen.Ceilings = [.. Ceilings];
         return frozen;
@@ -202,15 +210,23 @@ internal sealed partial class EventLog(EventArchive archive)
     public List<Event> Slice(long from, int maxEvents, long maxBytes, bool countsTexts = false)
     {
         List<Event> slice = [];
-        foreach (var next in Committed(from).Take(maxEvents))
+        try
         {
-            maxBytes -= countsTexts ? EventChunk.SizeOf(next) : next.Data.Length + EventChunk.SizeOfHeaders(next.Headers);
-            if (maxBytes < 0 && slice.Count > 0)
+            foreach (var next in Committed(from).Take(maxEvents))
             {
-                return slice;
-            }
+                maxBytes -= countsTexts ? EventChunk.SizeOf(next) : next.Data.Length + EventChunk.SizeOfHeaders(next.Headers);
+                if (next.IsLost || (maxBytes < 0 && slice.Count > 0))
+                {
+                    return slice;
+                }
 
-            slice.Add(next);
+                slice.Add(next);
+            }
+        }
+        catch (LostEventsException) when (slice.Count > 0)
+        {
+            // The next read begins at the loss, and fails.
+            return slice;
         }
 
         if (slice.Count < maxEvents && from <= Stable && slice.LastOrDefault()?.Offset.Value != Stable)
@@ -280,6 +296,11 @@ internal sealed partial class EventLog(EventArchive archive)
     {
         _chunks = _chunks.Add(chunk);
         archive.Usage.Use(chunk);
+        if (chunk.IsLost)
+        {
+            archive.Losses.Add(this, chunk);
+        }
+
         archive.HasHadBatches |= chunk.Batch is not null;
         (Last, Bytes) = (chunk.Last, Bytes + chunk.Bytes);
     }

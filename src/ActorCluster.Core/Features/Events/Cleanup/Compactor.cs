@@ -108,6 +108,19 @@ internal sealed class Compactor(Topic topic)
         }
     }
 
+    /// <summary>Takes offsets that have become gaps out of the index, so that no later step drops them again.</summary>
+    public void Forget(long first, long last)
+    {
+        foreach (var row in Store.RowsWithPrefix(EventTables.LastValues, Prefix))
+        {
+            var offset = PlaceIn(row.Value).LogOffset;
+            if (offset >= first && offset <= last)
+            {
+                Store.Delete(EventTables.LastValues, row.Key);
+            }
+        }
+    }
+
     /// <summary>Forgets the index. If compaction is turned on again, it begins at the first event.</summary>
     public void Clear()
     {
@@ -130,10 +143,10 @@ internal sealed class Compactor(Topic topic)
         {
             State.SeenOffset = placed.LogOffset;
             State.SeenUnixMs = Log.Ceilings.Limit(placed.LogOffset, each.AtUnixMs);
-            var isOldEnough = State.SeenUnixMs + LagMs <= nowUnixMs;
-            if (!isOldEnough || latest.Count == MaxKeys || bytes >= MaxBytes)
+            var isReady = State.SeenUnixMs + LagMs <= nowUnixMs && !each.IsLost;
+            if (!isReady || latest.Count == MaxKeys || bytes >= MaxBytes)
             {
-                State.IsBehind = isOldEnough;
+                State.IsBehind = isReady;
                 through = placed.LogOffset - 1;
                 break;
             }

@@ -196,6 +196,11 @@ internal sealed partial class ConsumerGroup
                 continue;
             }
 
+            if (StopsAt(found))
+            {
+                break;
+            }
+
             if (!IsWanted(found, nowUnixMs))
             {
                 Drop(open, found, nowUnixMs);
@@ -240,6 +245,11 @@ internal sealed partial class ConsumerGroup
             while (ready is null && CanScan && Backlog.Count < receive.MaxOpen && Backlog.Scanned < scanEnd && scanBytesLeft > 0)
             {
                 var scanned = topic.Log[Backlog.Scanned + 1];
+                if (StopsAt(scanned))
+                {
+                    break;
+                }
+
                 if (scanned.IsGap)
                 {
                     Backlog.SkipTo(topic.Log.NextKept(scanned.Offset.Value));

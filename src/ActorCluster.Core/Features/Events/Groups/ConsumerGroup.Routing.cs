@@ -54,7 +54,7 @@ internal sealed partial class ConsumerGroup
         for (long bytes = 0; skips && Backlog.Scanned < end && bytes < ShortScanBytes; Backlog.SkipNext())
         {
             var next = topic.Log[Backlog.Scanned + 1];
-            if (Matches(next))
+            if (StopsAt(next) || Matches(next))
             {
                 break;
             }

@@ -184,6 +184,11 @@ internal sealed partial class ConsumerGroup
             return;
         }
 
+        if (StopsAt(failed))
+        {
+            return;
+        }
+
         if (failed.IsErased)
         {
             Backlog.Remove(open);

@@ -93,6 +93,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
             : OwnFilter is null ? fetch.MaxEvents
             : Math.Max(fetch.MaxEvents, MaxScannedAtOnce);
         var events = WantedOf(topic.Log.Slice(Position.Next.Value, most, EventStore.MaxDeliveryBytes), nowUnixMs);
+        HasMetLoss |= topic.Log.KnownLossAt((events.LastOrDefault()?.Offset ?? Position).Next.Value) is not null;
         events.RemoveAll(each => each.Offset > held?.Last);
         if (held is null && events.Count > fetch.MaxEvents)
         {

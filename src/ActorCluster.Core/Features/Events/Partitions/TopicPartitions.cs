@@ -149,13 +149,7 @@ internal sealed class TopicPartitions(Topic topic)
         var unused = UnusedThrough();
         foreach (var run in runs.Where(run => run.LogOffset > unused))
         {
-            foreach (var group in topic.Groups.Values)
-            {
-                group.Missed += topic.Log.Measure(Math.Max(run.LogOffset, group.Backlog.Scanned + 1), run.LogEnd - 1).Count;
-            }
-
-            topic.Log.Drop(run.LogOffset, run.LogEnd - 1);
-            topic.Log.LostThrough = Math.Max(topic.Log.LostThrough, run.LogEnd - 1);
+            topic.DropAsMissed(run.LogOffset, run.LogEnd - 1);
         }
 
         return unused;

@@ -25,7 +25,7 @@ internal sealed partial class Topic(string name, EventStore store)
 
     public EventStore Store => store;
 
-    public EventLog Log { get; } = new(store.Archive);
+    public EventLog Log { get; } = new(store.Archive) { Topic = name };
 
     public MessageIds Ids { get; } = new(store.Rows, name);
 
@@ -212,7 +212,7 @@ internal sealed partial class Topic(string name, EventStore store)
             }
         }
 
-        var withGaps = mayRemove && Log.Gaps > 0 && !_groups.IsEmpty ? Log.Freeze() : null;
+        var withGaps = mayRemove && Log.Gaps > 0 && !_groups.IsEmpty ? Log.Copy() : null;
         Log.Trim(through, isLimited ? Options.MaxBytes : long.MaxValue);
         if (Log.First == first)
         {
@@ -226,6 +226,18 @@ internal sealed partial class Topic(string name, EventStore store)
             group.PassRemoved(withGaps);
             group.Reweigh();
         }
+    }
+
+    /// <summary>Turns events into gaps. Unlike after a compaction, readers that have not reached them count them as missed.</summary>
+    public void DropAsMissed(long first, long last)
+    {
+        foreach (var group in _groups.Values)
+        {
+            group.Missed += Log.Measure(Math.Max(first, group.Backlog.Scanned + 1), last).Count;
+        }
+
+        Log.Drop(first, last);
+        Log.LostThrough = Math.Max(Log.LostThrough, last);
     }
 
     /// <summary>Hides events, and has the groups forget them.</summary>

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events.Topics;
@@ -27,8 +28,8 @@ internal readonly record struct TopicDue(string Topic, long KnownUnixMs, EventLo
         {
             return log.OldestUnixMs;
         }
-        catch (Exception cause) when (log.Chunks.Find(chunk => chunk.Kept.Count > 0) is { Place.File: var file } oldest
-            && file.IsReadFailure(cause))
+        catch (Exception cause) when (log.Chunks.Find(chunk => chunk.Kept.Count > 0) is { } oldest
+            && (cause is LostEventsException || oldest.Place?.File.IsReadFailure(cause) == true))
         {
             return oldest.LastAtUnixMs;
         }

@@ -120,7 +120,11 @@ public sealed record OffsetResult(Offset Offset, Offset First) : QueryResult;
 
 /// <summary>Asks when a member's next <see cref="ReceiveEvents"/> is worth an entry of the log.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record ReceiveDueQuery(string Topic, string Group, string Member) : EventQuery;
+public sealed record ReceiveDueQuery(string Topic, string Group, string Member) : EventQuery
+{
+    /// <summary>Whether the query is rejected if the member's next event is lost.</summary>
+    internal bool FailsAtLoss { get; init; }
+}
 
 /// <param name="AtUnixMs">0: at once; <see cref="long.MaxValue"/>: not before the topic changes.</param>
 /// <param name="Generation">The member's; 0 if it is none.</param>

@@ -163,6 +163,30 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         return [.. _segments.Where(each => _isOpen && each.Hash is not null).Select(each => (each.Name, each.Length, each.Hash!))];
     }
 
+    /// <summary>The name of a segment that another program has deleted; null if there is none.</summary>
+    public string? FindMissing()
+    {
+        // The folder is listed without the lock, so only a segment that has the same name before and after counts.
+        var absent = SegmentNames().Except(folder.Names()).ToList();
+        return absent.Intersect(SegmentNames()).FirstOrDefault();
+
+        List<string> SegmentNames()
+        {
+            using var turn = _gate.EnterScope();
+            return _isOpen && !_isDamaged ? _segments.ConvertAll(each => each.Name) : [];
+        }
+    }
+
+    /// <summary>Makes the next write begin a new file.</summary>
+    public void SealNewest()
+    {
+        using var turn = _gate.EnterScope();
+        if (_isOpen && _segments is [.., { IsWritable: true } newest])
+        {
+            Seal(newest);
+        }
+    }
+
     /// <summary>Ends the writing of a segment, so that its file can be shared.</summary>
     /// <returns>Null if the segment is deleted or damaged, or if another program has it open.</returns>
     public Segment? Seal(long id)

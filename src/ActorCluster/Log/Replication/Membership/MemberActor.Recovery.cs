@@ -28,6 +28,7 @@ internal sealed partial class MemberActor
     private Exception? _snapshotFailure;
     private bool _hasLookedForBackup;
     private bool _hasKeptSnapshots;
+    private bool _allowsLostEvents;
     private int _journals = 1;
     private int _failuresInRow;
     private TimeSpan _journalFailedAt;
@@ -120,13 +121,21 @@ internal sealed partial class MemberActor
             }
 
             (loaded.State?.Context.Store as IDisposable)?.Dispose();
-            _snapshots.Tell(new SnapshotMessage.LoadNewest(newer.Id), Self);
+            _snapshots.Tell(new SnapshotMessage.LoadNewest(newer.Id) { AllowsLostEvents = _allowsLostEvents }, Self);
             return;
         }
 
         if (loaded.Info is null && _snapshotFailure is not null && recovered.Log.Base != EntryId.Zero)
         {
             _parts.Fault.Report("no snapshot can be read: start the node again, and repair it if its disk keeps failing", _snapshotFailure);
+            return;
+        }
+
+        if (loaded.Info is null && recovered.Log.Base != EntryId.Zero && IsAloneIn(recovered) && !_allowsLostEvents)
+        {
+            // Neither an older snapshot nor another member can replace a missing event file, so the node starts without its events.
+            _allowsLostEvents = true;
+            _snapshots.Tell(new SnapshotMessage.LoadNewest(null) { AllowsLostEvents = true }, Self);
             return;
         }
 
@@ -144,6 +153,8 @@ internal sealed partial class MemberActor
         Become(Serve);
         Stash.UnstashAll();
     }
+
+    private bool IsAloneIn(PersistedState recovered) => recovered.Log.Configuration.Members is [var only] && only.Name == _self;
 
     /// <summary>The promises name the cluster and the peers to ask. The journal reports again once it is repaired.</summary>
     private void RepairJournal(MemberMessage.JournalDamaged damaged)
@@ -177,6 +188,7 @@ internal sealed partial class MemberActor
         _stateMachine.Tell(new MachineMessage.Begin(loaded.Info, state)
         {
             Committed = committed,
+            IsAlone = IsAloneIn(recovered),
             Unapplied = later?.Skip(committed.Length).ToList(),
         });
         _log.Info("Recovered {0}, {1}", recovered, loaded.Info?.ToString() ?? "no snapshot");

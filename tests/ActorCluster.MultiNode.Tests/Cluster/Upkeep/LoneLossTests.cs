@@ -1,0 +1,91 @@
+using ActorCluster.Client;
+using Xunit;
+using static ActorCluster.MultiNode.Tests.Upkeep.FilledCluster;
+
+namespace ActorCluster.MultiNode.Tests.Upkeep;
+
+/// <summary>A cluster of one, whose first event file has offsets 1 to 6 of 18.</summary>
+[Long]
+public sealed class LoneLossTests
+{
+    private const string Model = """
+        actorcluster.read-models.seen { topic = t, table = seen, key = id, columns.id { path = "@offset", type = INTEGER } }
+        """;
+
+    [Theory]
+    [InlineData(FileDamage.FlippedBit, 1)]
+    [InlineData(FileDamage.Truncated, 6)]
+    [InlineData(FileDamage.Missing, 6)]
+    public async Task Readers_learn_the_lost_offsets_and_go_on_once_the_loss_is_accepted(FileDamage damage, int lastLost)
+    {
+        await using var cluster = await StartAsync(1);
+        var node = cluster.Nodes[0];
+        var file = Files(node, "events")[0];
+        var lost = $"offsets 1 to {lastLost} of topic";
+        damage.Inflict(file, position: 1000);
+
+        Assert.Contains("offsets 1 to", await ReceiveAsync(node));
+        await node.StopAsync();
+        await node.StartAsync(Model);
+        await node.WarnsAsync(lost);
+        await using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
+        Assert.Equal(Value(0), $"{(await client.Keys.GetAsync("k0"))?.Value}");
+        await client.Topics.PublishAsync("t", NewEvent.Of("later", "", 1));
+        Assert.True(await node.Node.Replica.Maintenance.SnapshotAsync());
+        Assert.Contains(lost, await ReceiveAsync(node));
+        await Eventually.HoldsAsync("the read model names the loss", async () => (await ModelAsync()).Contains(lost));
+        Assert.Contains(lost, (await node.RunAsync("loss", "list")).Output);
+
+        Assert.Contains(lost, (await node.RunAsync("loss", "accept")).Output);
+
+        Assert.Equal(lastLost + 1, (await client.Topics.ReceiveAsync("t", "g").FirstAsync()).Offset);
+        await Eventually.HoldsAsync("the read model goes on", async () => (await ModelAsync()).Contains($"\"skipped\":{lastLost}"));
+        await Eventually.HoldsAsync("the file is replaced", () => !File.Exists(file) && !node.Warns("is damaged or missing"));
+        await node.StopAsync();
+        await node.StartAsync();
+        Assert.Equal(19 - lastLost, await client.Topics.ReadAsync("t").CountAsync());
+
+        Task<string> ModelAsync() => node.GetAsync("/v1/read-models");
+    }
+
+    [Fact]
+    public async Task A_file_that_is_put_back_ends_the_loss_and_no_member_is_added_before()
+    {
+        await using var cluster = await StartAsync(1);
+        var node = cluster.Nodes[0];
+        var file = Files(node, "events")[0];
+        await using var client = new ActorClusterClient(node.Client, TimeSpan.FromSeconds(3));
+        FileDamage.FlippedBit.Inflict(file, position: 1000);
+        var failure = await Assert.ThrowsAnyAsync<ActorClusterException>(() => client.Topics.ReadAsync("t").CountAsync().AsTask());
+        Assert.Contains("offsets 1 to 1 of topic 't' are lost", failure.Message);
+        await node.WarnsAsync(file);
+        var adding = client.Members.AddAsync("n2", new("127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"));
+        await Assert.ThrowsAnyAsync<ActorClusterException>(() => adding);
+
+        FileDamage.FlippedBit.Inflict(file, position: 1000);
+
+        Assert.Contains("no lost events", (await node.RunAsync("loss", "accept")).Output);
+        await cluster.AssertHealsAsync();
+    }
+
+    [Fact]
+    public async Task A_group_keeps_its_position_although_a_restart_replays_its_receives_without_the_events()
+    {
+        await using var cluster = await StartAsync(1);
+        var node = cluster.Nodes[0];
+        await using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
+        await foreach (var received in client.Topics.ReceiveAsync("t", "g").Take(18))
+        {
+            await received.AcknowledgeAsync();
+        }
+
+        await node.StopAsync();
+        FileDamage.FlippedBit.Inflict(Files(node, "events")[0]);
+        await node.StartAsync();
+
+        await node.Node.WhenServing.WaitAsync(ServedNode.Patience);
+        Assert.Contains("\"position\":18", await node.GetAsync("/v1/topics/t/groups/g"));
+    }
+
+    private static Task<string> ReceiveAsync(ServedNode node) => node.PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m"}""");
+}
