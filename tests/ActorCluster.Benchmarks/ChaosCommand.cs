@@ -16,6 +16,9 @@ internal static class ChaosCommand
         actorcluster {
           snapshot.entries = 300
           raft.compaction { tail-entries = 100, max-chunk-bytes = 64KiB }
+
+          # Short absences are served from the journal, and long ones by a snapshot.
+          raft.hold.max-bytes = 1MiB
           keys.keep-revisions = 50000
           sagas.keep-ended = 3m
         }

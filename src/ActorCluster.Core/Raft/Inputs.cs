@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Raft.Log;
 
 namespace ActorCluster.Core.Raft;
 
@@ -68,6 +69,11 @@ public abstract record Input
     /// <param name="RequestId">Identifies the request in <see cref="Output.Changes"/>.</param>
     /// <param name="Change">The requested change.</param>
     public sealed record ConfigurationProposed(long RequestId, ConfigurationChange Change) : Input;
+
+    /// <summary>The journal's response to one of <see cref="Output.PageRequests"/>.</summary>
+    /// <param name="Request">The request.</param>
+    /// <param name="Page">The first wanted entries that the journal holds; null if it cannot supply any.</param>
+    internal sealed record PageRead(PageRequest Request, EntryPage? Page) : Input;
 
     /// <summary>The connection to a member was lost. This hint may start an election sooner but never decides one.</summary>
     public sealed record PeerLost(NodeId Peer) : Input;

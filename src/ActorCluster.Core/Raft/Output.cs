@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Raft.Log;
 
 namespace ActorCluster.Core.Raft;
 
@@ -66,6 +67,9 @@ public sealed record Output(
 
     /// <summary>The membership changes that the step decided.</summary>
     public IReadOnlyList<ChangeDecision> Changes { get; init; } = [];
+
+    /// <summary>Compacted entries to read from the journal. Each request needs a response.</summary>
+    internal IReadOnlyList<PageRequest> PageRequests { get; init; } = [];
 }
 
 /// <summary>The index from which a batch of reads may be answered.</summary>

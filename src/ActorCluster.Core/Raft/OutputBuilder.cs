@@ -1,3 +1,4 @@
+using ActorCluster.Core.Raft.Log;
 using ActorCluster.Core.Raft.Roles;
 
 namespace ActorCluster.Core.Raft;
@@ -13,6 +14,7 @@ internal sealed class OutputBuilder
     private List<Envelope>? _sendAfterPersist;
     private List<ReadDecision>? _reads;
     private List<ChangeDecision>? _changes;
+    private List<PageRequest>? _pages;
     private HardState _initialHardState = HardState.Initial;
     private StoreChunk? _storeChunk;
     private SnapshotInfo? _restore;
@@ -29,6 +31,7 @@ internal sealed class OutputBuilder
         _storeChunk = null;
         _restore = null;
         _changes = null;
+        _pages = null;
         _taken = 0;
     }
 
@@ -46,6 +49,8 @@ internal sealed class OutputBuilder
         (_reads ??= []).Add(new ReadDecision(readId, index, proof));
 
     public void Store(StoreChunk chunk) => _storeChunk = chunk;
+
+    public void Request(PageRequest page) => (_pages ??= []).Add(page);
 
     public void Restore(SnapshotInfo snapshot) => _restore = snapshot;
 
@@ -66,7 +71,7 @@ internal sealed class OutputBuilder
         {
             member.Disk.Issue(member.Log.Last);
         }
-        else if (_send is null && _sendAfterPersist is null && _reads is null && _storeChunk is null && _changes is null)
+        else if (_send is null && _sendAfterPersist is null && _reads is null && _storeChunk is null && _changes is null && _pages is null)
         {
             return IdleOutput(member, next);
         }
@@ -80,6 +85,7 @@ internal sealed class OutputBuilder
             Configuration = member.Configuration,
             RemovedAt = member.RemovedAt,
             Taken = _taken,
+            PageRequests = _pages ?? (IReadOnlyList<PageRequest>)[],
             Refused = member.Refused,
             Changes = _changes ?? (IReadOnlyList<ChangeDecision>)[],
         };

@@ -62,6 +62,9 @@ public sealed record RaftOptions(
     /// </summary>
     internal Func<Configuration, bool> MayAddVoter { get; init; } = static _ => true;
 
+    /// <summary>Whether the shell responds to <see cref="Output.PageRequests"/>. If not, a member behind the log gets a snapshot.</summary>
+    internal bool ReadsJournal { get; init; }
+
     /// <summary>A member's priority.</summary>
     public int PriorityOf(NodeId member) => Priorities.GetValueOrDefault(member);
 

@@ -14,7 +14,7 @@ namespace ActorCluster.MultiNode.Tests.AkkaPlugins;
 /// <summary>Three nodes that write snapshots early and keep little of their logs.</summary>
 public sealed class PluginClusterTests : IAsyncLifetime
 {
-    private const string Small = "actorcluster { snapshot.bytes = 1MiB, raft.compaction.tail-entries = 2 }";
+    private const string Small = "actorcluster { snapshot.bytes = 1MiB, raft.compaction.tail-entries = 2, raft.hold.max-bytes = 0 }";
 
     private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
     private ServedNode[] _nodes = [];

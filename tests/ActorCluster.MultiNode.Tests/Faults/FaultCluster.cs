@@ -14,6 +14,7 @@ internal sealed partial class FaultCluster : IAsyncDisposable
         actorcluster {
           snapshot.entries = 100
           raft.compaction { tail-entries = 20, max-chunk-bytes = 1KiB }
+          raft.hold.max-bytes = 0
         }
         """;
 

@@ -7,6 +7,7 @@ using ActorCluster.Core.Tests.Simulation;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Snapshots;
 
 namespace ActorCluster.Tests.Seeded;
@@ -61,6 +62,9 @@ internal sealed class SeededChecks
     /// <summary>Snapshots of a leader's that have taken the place of a node's state.</summary>
     public int Installed { get; private set; }
 
+    /// <summary>Pages of compacted entries that leaders have read for other members.</summary>
+    public int Pages { get; private set; }
+
     /// <summary>Lost or damaged states that were replaced.</summary>
     public int Repaired { get; private set; }
 
@@ -81,6 +85,9 @@ internal sealed class SeededChecks
 
     /// <summary>Terms that had a leader.</summary>
     public int Elections => _leaders.Count;
+
+    public bool IsAgreed(Entry entry) =>
+        _agreed[(int)entry.Index.Value - 1].Id == entry.Id && _entries[entry.Id].Span.SequenceEqual(entry.Payload.Span);
 
     public void Acknowledged(CommandKey key, Answer answer, LogIndex floor)
     {
@@ -152,6 +159,9 @@ internal sealed class SeededChecks
                 break;
             case ("/user/raft/machine", SnapshotMessage.Loaded { State: { } state }):
                 Holds(node, state);
+                break;
+            case ("/user/raft/role", PageResult { Page: not null }):
+                Pages++;
                 break;
             case ("/user/raft", MemberMessage.Recovered) when node.Status?.Voters.Count > 0:
                 ReadAgain++;

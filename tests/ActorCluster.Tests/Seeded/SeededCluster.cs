@@ -30,6 +30,7 @@ internal sealed class SeededCluster
         Clients = new SeededClients(this);
         Faults = new SeededFaults(this);
         Orders = profile.Scenario == SeededScenario.Orders ? new SeededOrders(this) : null;
+        CatchUp = profile.Scenario == SeededScenario.CatchUp ? new SeededCatchUp(this) : null;
         foreach (var node in Nodes)
         {
             node.Disk.Profile = profile.Disk;
@@ -62,6 +63,8 @@ internal sealed class SeededCluster
 
     /// <summary>Sagas, a topic and read models, where the run is about them.</summary>
     public SeededOrders? Orders { get; }
+
+    public SeededCatchUp? CatchUp { get; }
 
     /// <summary>A node that takes itself for the leader; of several the one of the latest term.</summary>
     public SeededNode? Leader => Nodes
@@ -131,6 +134,7 @@ internal sealed class SeededCluster
               log.level = WARNING
               requests.timeout = 2s
               snapshot { entries = {{profile.SnapshotEvery}}, bytes = 1MiB }
+              raft.hold.max-bytes = {{profile.HoldBytes}}
               raft.compaction { tail-entries = 2, max-chunk-bytes = {{profile.ChunkBytes}} }
               {{(profile.Scenario == SeededScenario.Orders ? SeededReadModels.Declaration : "")}}
             }

@@ -31,6 +31,9 @@ public enum SeededScenario
 
     /// <summary>Snapshots, event files and journals are damaged and disks are full: see <see cref="SeededDamage"/>.</summary>
     Damage,
+
+    /// <summary>Members catch up from journals, beside retention, compaction and erasure: see <see cref="SeededCatchUp"/>.</summary>
+    CatchUp,
 }
 
 /// <summary>What can strike a seeded cluster.</summary>
@@ -80,6 +83,12 @@ internal sealed record SeededProfile(
     /// <summary>The most bytes of a snapshot that are sent at once.</summary>
     public int ChunkBytes { get; init; } = 64;
 
+    /// <summary>The budget of the journal's hold. Without one, a member that is behind gets a snapshot.</summary>
+    public int HoldBytes { get; init; }
+
+    /// <summary>Whether the nodes purge erased events from their journals, which ends the hold.</summary>
+    public bool Purges { get; init; }
+
     /// <summary>No two wall clocks differ by more.</summary>
     public TimeSpan WallClocksDiffer { get; init; }
 
@@ -107,18 +116,27 @@ internal sealed record SeededProfile(
             JumpsPerMille: Pick(0, 5, 100),
             StartsWithin: Milliseconds(0, 0, 500, 3000),
             FaultsEvery: Milliseconds(300, 700, 1500),
-            DownFor: scenario == SeededScenario.LeaderCrash ? Milliseconds(50, 1500, 1500) : Milliseconds(50, 400, 1500),
+            DownFor: scenario is SeededScenario.LeaderCrash or SeededScenario.CatchUp
+                ? Milliseconds(50, 1500, 1500)
+                : Milliseconds(50, 400, 1500),
             Lasts: TimeSpan.FromSeconds(scenario switch
             {
                 SeededScenario.Damage => 10,
-                SeededScenario.Everything or SeededScenario.Membership => 6,
+                SeededScenario.Everything or SeededScenario.Membership or SeededScenario.CatchUp => 6,
                 SeededScenario.LeaderCrash or SeededScenario.Orders => 5,
                 _ => 4,
             }),
             FaultsOf(scenario, random))
         {
             SnapshotEvery = scenario == SeededScenario.Orders ? Pick(8, 30, 100) : 8,
-            ChunkBytes = scenario switch { SeededScenario.Orders => 4096, SeededScenario.Damage => 256 << 10, _ => 64 },
+            ChunkBytes = scenario switch
+            {
+                SeededScenario.Orders => 4096,
+                SeededScenario.Damage or SeededScenario.CatchUp => 256 << 10,
+                _ => 64,
+            },
+            HoldBytes = scenario == SeededScenario.CatchUp ? Pick(32 << 10, SeededCatchUp.AmpleBytes, SeededCatchUp.AmpleBytes) : 0,
+            Purges = scenario == SeededScenario.CatchUp && random.Next(2) == 0,
             WallClocksDiffer = scenario == SeededScenario.Orders ? Milliseconds(0, 50, 1000) : TimeSpan.Zero,
         };
     }
@@ -151,6 +169,11 @@ internal sealed record SeededProfile(
             SeededFault.CrashLeader, SeededFault.CrashLeader, SeededFault.Crash, SeededFault.Crash, SeededFault.CrashAll, SeededFault.MoveLeader, SeededFault.Pause, SeededFault.IsolateLeader,
             SeededFault.Partition, SeededFault.CutOneWay, SeededFault.Heal, SeededFault.Heal, SeededFault.Disassociate, SeededFault.FailWrite, SeededFault.RejectWrite, SeededFault.StallLeader,
             SeededFault.FailSnapshot, SeededFault.FailReadModel,
+        ],
+        SeededScenario.CatchUp =>
+        [
+            SeededFault.Crash, SeededFault.Crash, SeededFault.CrashLeader, SeededFault.CrashAll, SeededFault.MoveLeader,
+            SeededFault.IsolateLeader, SeededFault.Heal, SeededFault.Heal, SeededFault.Pause,
         ],
         SeededScenario.Damage =>
         [

@@ -28,6 +28,9 @@ public sealed record SeededResult(
     /// <summary>What it met of orders, where it was about them.</summary>
     public SeededOrdersResult? Orders { get; init; }
 
+    /// <summary>Pages of compacted entries that leaders have read for other members.</summary>
+    public int Pages { get; init; }
+
     /// <summary>Lost or damaged states that were replaced.</summary>
     public int Repaired { get; init; }
 
@@ -92,6 +95,7 @@ public static class SeededRun
             cluster?.Checks.Snapshots ?? 0, cluster?.Checks.Installed ?? 0, cluster?.Operators.Changed ?? 0, cluster?.Checks.ReadAgain ?? 0, cluster?.Nodes.Sum(node => node.HalfFounded) ?? 0, wayBack)
         {
             Orders = orders?.Result,
+            Pages = cluster?.Checks.Pages ?? 0,
             Repaired = cluster?.Checks.Repaired ?? 0,
             Rejoined = cluster?.Faults.Damage.Rejoin.Completed ?? 0,
             MajoritiesStruck = cluster?.Faults.Damage.MajoritiesStruck ?? 0,
@@ -104,6 +108,7 @@ public static class SeededRun
         var loop = cluster.Loop;
         cluster.Clients.Begin();
         cluster.Orders?.Begin();
+        cluster.CatchUp?.Begin();
         loop.Begin(cluster.Faults.RunAsync);
         if (cluster.Profile.Scenario == SeededScenario.Damage)
         {
@@ -137,6 +142,7 @@ public static class SeededRun
             Demand.That(loop.Run(() => isChecked, Patience), $"a node does not answer from its own state");
         }
 
+        cluster.CatchUp?.Finish(Patience);
         return wayBack;
     }
 }

@@ -112,6 +112,7 @@ internal sealed class SeededSpaces : IDisposable
           requests.timeout = 2s
           snapshot { entries = 32, bytes = 1MiB }
           raft.compaction.tail-entries = 2
+          raft.hold.max-bytes = 8KiB
           store.engine = memory
           spaces.sleep-after = 1s
         }

@@ -32,6 +32,9 @@ public sealed partial class EventStore
 
     internal HeapTally Heap { get; } = new();
 
+    /// <summary>All erasures after this index are deletions of topics; null if that is not known. It is not replicated or stored.</summary>
+    internal long? OnlyDeletionsAfter { get; set; }
+
     /// <summary>The log format that the members have agreed on; 0 for none. Any thread may read it.</summary>
     internal int Format
     {

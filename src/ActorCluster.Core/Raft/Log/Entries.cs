@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Core.Raft.Log;
 
 namespace ActorCluster.Core.Raft;
 
@@ -99,6 +100,9 @@ public abstract record JournalEvent
         /// Events that restore this member's identity and its known peers; empty if the version that wrote this event did not track them.
         /// </summary>
         public IReadOnlyList<JournalEvent> Met { get; init; } = [];
+
+        /// <summary>Where the journal still has compacted entries. The journal's actor fills this in.</summary>
+        internal IReadOnlyList<RowSpan> Held { get; init; } = [];
     }
 
     /// <summary>

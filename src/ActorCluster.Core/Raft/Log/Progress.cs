@@ -4,7 +4,7 @@ namespace ActorCluster.Core.Raft.Log;
 
 /// <summary>
 /// A leader's view of one member's log. The leader is in one of three modes. Probing: it sends empty requests, one at a time, to find where
-/// the logs diverge. Replicating: it sends entries without waiting for replies, up to a limit. Sending a snapshot: its log no longer holds
+/// the logs diverge. Replicating: it sends entries without waiting for replies, up to a limit. Sending a snapshot: it no longer holds
 /// the entries that the member needs next (§7). Match is always less than Next.
 /// </summary>
 /// <param name="peer">The member.</param>
@@ -16,6 +16,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     private readonly LogIndex _termStart = next;
     private readonly Queue<(LogIndex Last, long Bytes)> _inflight = new(options.MaxInflightAppends);
     private LogIndex? _lastSnapshot;
+    private LogIndex _lastRejected;
     private long _inflightBytes;
     private long _allowance = long.MaxValue;
 
@@ -47,6 +48,14 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
 
     /// <summary>The snapshot transfer to this member; null if the member needs no snapshot.</summary>
     public SnapshotTransfer? Transfer { get; private set; }
+
+    /// <summary>Compacted entries that were read from the journal for this member.</summary>
+    public EntryPage? Page { get; set; }
+
+    /// <summary>The request for the next page; null if none is in flight.</summary>
+    public PageRequest? AwaitedPage { get; set; }
+
+    public bool IsNextInPage => Page is { } page && page.Previous.Index < Next && Next <= page.Last.Index;
 
     public bool IsReplicating => !IsProbing && Transfer is null;
 
@@ -170,6 +179,28 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         _inflightBytes += bytes;
     }
 
+    /// <summary>
+    /// Takes the page that was read for <see cref="Next"/>. It begins later if the journal has released that entry. The member may reach
+    /// the page all the same, because a rejection skips back over a whole term. So the leader probes the page's beginning, once.
+    /// </summary>
+    /// <returns>False if the member lacks entries before the page.</returns>
+    public bool TryContinueFrom(EntryPage page)
+    {
+        if (page.Previous.Index >= Next)
+        {
+            if (_lastRejected > Match && _lastRejected <= page.Previous.Index)
+            {
+                return false;
+            }
+
+            Probe();
+            Next = page.Previous.Index.Next;
+        }
+
+        Page = page;
+        return true;
+    }
+
     /// <summary>Starts sending this snapshot to the member.</summary>
     public SnapshotTransfer Begin(SnapshotInfo snapshot)
     {
@@ -270,6 +301,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
             hint = log.TermAt(boundary.Previous) == reply.ConflictTerm ? boundary : Min(boundary, hint);
         }
 
+        _lastRejected = reply.Match;
         Probe();
         Next = Min(hint, reply.Match);
         if (Next <= Match)

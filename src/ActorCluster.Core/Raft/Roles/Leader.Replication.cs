@@ -2,7 +2,7 @@ using ActorCluster.Core.Raft.Log;
 
 namespace ActorCluster.Core.Raft;
 
-/// <content>Sends entries and heartbeats to the peers, and snapshots to peers whose next entries have been compacted (§5.3, §7).</content>
+/// <content>Sends entries, heartbeats and snapshots to the peers (§5.3, §7).</content>
 public sealed partial class Leader
 {
     private void HandleReply(NodeId from, SnapshotReply reply)
@@ -46,8 +46,9 @@ public sealed partial class Leader
 
     private void Replicate(Progress peer)
     {
-        BeginSnapshotIfBehind(peer);
-        while (peer.MaySendEntries && peer.Next <= Log.Last.Index)
+        ReplicateFromPage(peer);
+        PrepareCatchUp(peer);
+        while (peer.MaySendEntries && !IsBehindLog(peer) && peer.Next <= Log.Last.Index)
         {
             if (peer.Next > Member.Commit)
             {
@@ -84,13 +85,12 @@ public sealed partial class Leader
 
     /// <summary>
     /// Sends an append request without entries. This one message serves as a heartbeat, a probe, a commit index update and a confirmation
-    /// round for reads. If the peer is receiving a snapshot, the request asks whether the peer has the log's base entry.
+    /// round for reads.
     /// </summary>
     private void SendEmpty(Progress peer)
     {
-        BeginSnapshotIfBehind(peer);
-        var previous = peer.Transfer is null ? Log.IdAt(peer.Next.Previous) : Log.Base;
-        SendTo(peer, new AppendRequest(Term, previous, [], Member.Commit, _reads.Round));
+        PrepareCatchUp(peer);
+        SendTo(peer, new AppendRequest(Term, ProbedEntry(peer), [], Member.Commit, _reads.Round));
     }
 
     /// <summary>
@@ -104,15 +104,6 @@ public sealed partial class Leader
             {
                 SendEmpty(peer);
             }
-        }
-    }
-
-    /// <summary>Starts sending the newest snapshot if the peer's next entry has been compacted (§7).</summary>
-    private void BeginSnapshotIfBehind(Progress peer)
-    {
-        if (peer.Transfer is null && peer.Next <= Log.Base.Index)
-        {
-            peer.Begin(NewestSnapshot());
         }
     }
 

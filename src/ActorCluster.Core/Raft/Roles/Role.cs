@@ -87,6 +87,7 @@ public abstract partial class Role
             Input.TransferRequested transfer => Transfer(transfer.To),
             Input.ConfigurationProposed change => Change(change),
             Input.PeerLost lost => PeerLost(lost.Peer),
+            Input.PageRead read => PageRead(read),
             Input.SnapshotTaken taken => SnapshotTaken(taken),
             Input.SnapshotReceived received =>
                 SnapshotReceived(received.Snapshot, received.IsWhole ? received.Stored ?? received.Snapshot : null),
@@ -118,6 +119,9 @@ public abstract partial class Role
     /// Only a leader can transfer leadership; other roles ignore the request. The shell sees that no transfer started and reports that.
     /// </summary>
     private protected virtual Role Transfer(NodeId? to) => this;
+
+    /// <summary>Only a leader asks for pages. Another role ignores a late response.</summary>
+    private protected virtual Role PageRead(Input.PageRead read) => this;
 
     /// <summary>Compacts the log entries that the snapshot covers.</summary>
     private protected virtual Role SnapshotTaken(Input.SnapshotTaken taken)

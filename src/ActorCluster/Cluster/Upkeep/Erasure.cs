@@ -14,12 +14,13 @@ namespace ActorCluster.Upkeep;
 /// <summary>
 /// Removes the bytes of erased events and deleted topics from this node's files: the store, event files, both kept snapshots and the
 /// journal. One round covers all erasures before it. A file in the node's folder records the last finished round, so a restart continues
-/// an open one.
+/// an open one. A round for deleted topics waits while the journal holds entries for a lagging member. One for an erased key does not.
 /// </summary>
 internal sealed class Erasure(
     IReplica log,
     NodeView view,
     LogMaintenance maintenance,
+    JournalHold hold,
     ISnapshotFolder folder,
     string dataFolder,
     string nodeFolder,
@@ -30,6 +31,9 @@ internal sealed class Erasure(
     private const string RecordName = "erased";
     private const long BetweenRoundsMs = 30_000;
     private const long WarnAfterMs = 60_000;
+
+    /// <summary>How long an erased key waits for the hold. That is enough for the archive, and for a member that is merely slow.</summary>
+    private const long HoldGraceMs = 10_000;
 
     private static readonly TimeSpan PurgeTimeout = TimeSpan.FromMinutes(1);
 
@@ -63,7 +67,15 @@ internal sealed class Erasure(
             return;
         }
 
-        var isLate = time.NowMs - round.BeganMs >= WarnAfterMs;
+        round.ErasesKey ??= await log.InspectAsync(state => Erasures.LastOfKey(state.Get<EventStore>())) > _finished;
+        round.SparesHold = round.ErasesKey == false || time.NowMs - round.BeganMs < HoldGraceMs;
+        if (round is { SparesHold: true, IsRewritten: true } && hold.Held?.After < round.Through)
+        {
+            await WaitForHoldAsync(round);
+            return;
+        }
+
+        var isLate = time.NowMs - (round.HeldUntilMs ?? round.BeganMs) >= WarnAfterMs;
         if (isLate)
         {
             Problem ??= "the work has taken more than a minute";
@@ -87,6 +99,17 @@ internal sealed class Erasure(
         }
     }
 
+    /// <summary>The wait can be long, so a later erasure gets a new round, which covers this one too.</summary>
+    private async Task WaitForHoldAsync(Round round)
+    {
+        Problem = null;
+        round.HeldUntilMs = time.NowMs;
+        if (time.NowMs - round.BeganMs >= BetweenRoundsMs && await LastIndexAsync() != round.Index)
+        {
+            _round = null;
+        }
+    }
+
     /// <returns>What the round waits for; null once no file has the events.</returns>
     private async Task<string?> ContinueAsync(Round round)
     {
@@ -104,7 +127,7 @@ internal sealed class Erasure(
             }
         }
 
-        if (!await maintenance.PurgeJournalAsync(round.Through, PurgeTimeout))
+        if (!await maintenance.PurgeJournalAsync(round.Through, PurgeTimeout, round.SparesHold))
         {
             return "the journal has not dropped them yet";
         }
@@ -272,6 +295,13 @@ internal sealed class Erasure(
         public long SeenUnixSeconds { get; } = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
         public required long BeganMs { get; init; }
+
+        public bool? ErasesKey { get; set; }
+
+        public bool SparesHold { get; set; }
+
+        /// <summary>When the round last waited for the hold.</summary>
+        public long? HeldUntilMs { get; set; }
 
         public RocksDatabase? CompactedStore { get; set; }
 

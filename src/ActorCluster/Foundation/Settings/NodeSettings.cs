@@ -190,6 +190,12 @@ public sealed record RaftSettings(
     CompactionOptions Compaction,
     TimeOptions Time)
 {
+    /// <summary>The most weight of compacted entries that the journal holds for lagging readers.</summary>
+    internal long MaxHoldBytes { get; init; }
+
+    /// <summary>How long it holds an entry at most.</summary>
+    internal TimeSpan MaxHoldAge { get; init; }
+
     /// <summary>The rules' measures.</summary>
     public RaftOptions Options => new(
         ElectionTimeoutTicksMin, ElectionTimeoutTicksMax, HeartbeatTicks, MaxAppendBytes, MaxInflightAppends, MaxInflightBytes, MaxUncommittedBytes,

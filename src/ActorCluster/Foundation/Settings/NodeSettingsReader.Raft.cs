@@ -9,6 +9,7 @@ internal static partial class NodeSettingsReader
     {
         var timeout = reader.Section("election-timeout-ticks");
         var compaction = reader.Section("compaction");
+        var hold = reader.Section("hold");
         var settings = new RaftSettings(
             reader.Duration("tick", TimeSpan.FromMilliseconds(1), TimeSpan.FromSeconds(1)),
             reader.Integer("heartbeat-ticks", 1, 1000),
@@ -30,6 +31,8 @@ internal static partial class NodeSettingsReader
         var longestLease = Math.Min(settings.ElectionTimeoutTicksMin, ClockWatch.WindowTicks);
         settings = settings with
         {
+            MaxHoldBytes = hold.Size("max-bytes", 0, 64L << 30),
+            MaxHoldAge = hold.Duration("max-age", TimeSpan.FromSeconds(1), TimeSpan.FromDays(7)),
             Time = TimeOptions.AtMost(reader.Integer("lease-ticks", 0, 10_000), longestLease, reader.Integer("clock-drift-per-mille", 0, 300)),
         };
         if (settings.ElectionTimeoutTicksMax <= settings.ElectionTimeoutTicksMin)
@@ -48,6 +51,7 @@ internal static partial class NodeSettingsReader
 
         timeout.RefuseUnknown();
         compaction.RefuseUnknown();
+        hold.RefuseUnknown();
         return settings;
     }
 }

@@ -36,6 +36,10 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
     /// <summary>Measures the free space now; the largest number if it is unknown.</summary>
     public long FreeBytes => measure()?.FreeBytes ?? long.MaxValue;
 
+    /// <summary>Measures how much can be written before publishes are refused; the largest number if it is unknown.</summary>
+    public long SpareBytes =>
+        measure() is var (total, unused) ? unused - ReserveOf(total) - Math.Min(StoreBytes, MaxCompactionBytes) : long.MaxValue;
+
     public bool IsAnyPeerLow => _peers.Keys.Any(member => LevelOf(member) != DiskLevel.Roomy);
 
     /// <summary>The size of the store. Its compactions write new files before they delete the old ones.</summary>
@@ -81,7 +85,7 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
     {
         using var turn = _measuring.EnterScope();
         var (total, unused) = measure() ?? new(long.MaxValue, long.MaxValue);
-        var reserve = Math.Min(total / 4, MaxReserveBytes);
+        var reserve = ReserveOf(total);
         unused -= 2 * BytesInFlight();
         var free = unused - Math.Min(StoreBytes, MaxCompactionBytes);
         _own = unused < reserve / 4 ? DiskLevel.RefusesLargeResults
@@ -91,6 +95,8 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
         _ofMajority = Enum.GetValues<DiskLevel>().Skip(1).LastOrDefault(LeavesNoMajority);
         Volatile.Write(ref _bytesUntilMeasurement, Math.Max(free - reserve, reserve / 4) / 32);
     }
+
+    private static long ReserveOf(long totalBytes) => Math.Min(totalBytes / 4, MaxReserveBytes);
 
     private DiskLevel LevelOf(NodeId member) =>
         _peers.TryGetValue(member, out var peer) && Environment.TickCount64 <= peer.UntilMs ? peer.Level : DiskLevel.Roomy;

@@ -45,6 +45,9 @@ internal abstract class JournalRouter : UntypedActor
             case DeleteMessagesTo delete:
                 Route(delete.PersistenceId, delete);
                 break;
+            case Hide hide:
+                Route(hide.PersistenceId, hide);
+                break;
             case Purge purge:
                 Route(purge.PersistenceId, purge);
                 break;
@@ -82,6 +85,14 @@ internal abstract class JournalRouter : UntypedActor
         {
             Other.Forward(message);
         }
+    }
+
+    /// <summary>Leaves the events through a sequence number out of later replays. They can still be read until they are deleted.</summary>
+    internal sealed record Hide(string PersistenceId, long Through, IActorRef PersistentActor) : INoSerializationVerificationNeeded
+    {
+        /// <summary>The responses are those of a deletion.</summary>
+        public void Respond(Exception? failure) =>
+            PersistentActor.Tell(failure is null ? new DeleteMessagesSuccess(Through) : new DeleteMessagesFailure(failure, Through));
     }
 
     /// <summary>Asks to delete events, and to leave no trace of them in the files. The reply is true, or a failure.</summary>

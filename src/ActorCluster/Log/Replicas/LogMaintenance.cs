@@ -32,7 +32,7 @@ internal sealed class LogMaintenance(
 
     /// <summary>Writes a snapshot now, after an entry that changes nothing. Concurrent requests add up.</summary>
     /// <param name="rewriteBytes">If set, up to this many bytes of events move out of files that have any sizeable unused part.</param>
-    /// <param name="dropsTail">Whether the log also drops the tail that it keeps for lagging members.</param>
+    /// <param name="dropsTail">Whether the log also drops the tail that it keeps in memory for lagging members.</param>
     /// <param name="dropsThrough">The tail keeps no entry up to this one.</param>
     /// <returns>False without a majority, or if the disk fails.</returns>
     public async Task<bool> SnapshotAsync(long? rewriteBytes = null, bool dropsTail = false, LogIndex dropsThrough = default)
@@ -77,5 +77,6 @@ internal sealed class LogMaintenance(
     }
 
     /// <inheritdoc cref="PurgeJournal"/>
-    public Task<bool> PurgeJournalAsync(LogIndex through, TimeSpan timeout) => actors.Journal.Ask<bool>(new PurgeJournal(through), timeout);
+    public Task<bool> PurgeJournalAsync(LogIndex through, TimeSpan timeout, bool sparesHold = false) =>
+        actors.Journal.Ask<bool>(new PurgeJournal(through, sparesHold), timeout);
 }

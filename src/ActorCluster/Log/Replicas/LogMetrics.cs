@@ -7,7 +7,8 @@ using static ActorCluster.Telemetry.Metric;
 namespace ActorCluster.Replicas;
 
 /// <summary>The metrics that belong to no feature. Each value is read on demand from its owner.</summary>
-internal sealed class LogMetrics(NodeSettings settings, NodeView view, InFlightRequests inFlight, NodeCheckup checkup, ITimeProvider clock)
+internal sealed class LogMetrics(
+    NodeSettings settings, NodeView view, InFlightRequests inFlight, JournalHold hold, NodeCheckup checkup, ITimeProvider clock)
 {
     public IReadOnlyList<Metric> Define(RequestDurations grpc, RequestDurations http, Func<int> countWarnings) =>
     [
@@ -23,6 +24,8 @@ internal sealed class LogMetrics(NodeSettings settings, NodeView view, InFlightR
         Gauge("raft.term", null, "The term of this node.", () => view.Member.Term.Value),
         Counters("raft.leader_changes", "{change}", "New leaders that this node has seen since its start.",
             () => [new Sample(view.LeaderChanges)]),
+        Counters("raft.snapshots_installed", "{snapshot}", "Snapshots that this node has needed to catch up.",
+            () => [new Sample(view.InstalledSnapshots)]),
         Gauge("raft.last_index", null, "The last entry in this node's log.", () => view.Member.Last.Value),
         Gauge("raft.committed_index", null, "The last entry that this node knows to be committed.",
             () => NodeView.Committed(view.Member, view.Machine).Value),
@@ -35,6 +38,7 @@ internal sealed class LogMetrics(NodeSettings settings, NodeView view, InFlightR
         Histogram("journal.write.duration", "Time until a batch of the log is on disk.", new Durations(view.Writes)),
         Gauges("journal.size", "By", "Size of the log on this node's disk; absent with a database server.",
             () => settings.Journal.IsFile ? [new Sample(DataDirectory.JournalBytes(settings))] : []),
+        Gauge("journal.held", "By", "Entries held for lagging members.", () => hold.Held?.Bytes ?? 0),
         Histogram("apply.duration", "Time to apply a batch of committed entries.", new Durations(view.Applies)),
         Histogram("request.duration", "Time to respond to a client's request.", [.. Requests("grpc", grpc), .. Requests("http", http)]),
     ];

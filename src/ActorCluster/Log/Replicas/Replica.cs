@@ -134,6 +134,9 @@ internal sealed class Replica : IClientCommands
         var release = Background.Add(
             new("the release of buffers", TaskRole.ServingReplica, Maintenance.ReleaseBuffersAsync) { First = NextRun.WhenWoken });
         View.Buffers.ReleaseNeeded += release.Wake;
+        var review = Background.Add(
+            new("the release of held entries", TaskRole.Replica, Log.Hold.ReviewAsync) { First = NextRun.WhenWoken });
+        Log.Hold.Grown += review.Wake;
         Background.Add(BackgroundTask.Every(TimeSpan.FromSeconds(1), "the note of the applied entry", TaskRole.Replica, Log.Mark.Update));
         foreach (var feature in Node.Features)
         {
@@ -204,7 +207,7 @@ internal sealed class Replica : IClientCommands
         .. View.Damage.Problem is { } problem ? [$"{problem}, and is not repaired yet"] : Array.Empty<string>(),
     ];
 
-    private IEnumerable<Metric> DefineMetrics() => new LogMetrics(Settings, View, Log.Requests, Node.Checkup, System.Scheduler)
+    private IEnumerable<Metric> DefineMetrics() => new LogMetrics(Settings, View, Log.Requests, Log.Hold, Node.Checkup, System.Scheduler)
         .Define(Metrics.Grpc, Metrics.Http, () => Status().Warnings.Count)
         .Concat(Node.Features.SelectMany(feature => feature.Metrics(this)));
 

@@ -39,6 +39,9 @@ internal sealed class ReplicatedLog : IReplica
         Admission = AdmissionOf(replica);
         _repair = new JournalRepair(settings, replica.PeerCalls, Actors, _fault, scope, platform.UpkeepTime);
         replica.PeerCalls.Answer(JournalRepair.Entries, (wanted, _) => _repair.OfferAsync(wanted));
+        Hold = new(settings.Raft, View, replica.PeerCalls, Actors, Disk, scope.System.Scheduler);
+        replica.PeerCalls.Answer(JournalHold.Question, _ => Hold.OwnNeed());
+        Committed = new CommittedEntries(scope.System, Actors, Hold, settings.Requests.Timeout);
         _parts = PartsOf(replica);
     }
 
@@ -57,6 +60,10 @@ internal sealed class ReplicatedLog : IReplica
     public AppliedMark Mark => _parts.Mark;
 
     public DiskReserve Disk { get; }
+
+    public JournalHold Hold { get; }
+
+    public ICommittedEntries Committed { get; }
 
     public ISnapshotFolder Snapshots => _setup.Snapshots;
 
@@ -174,8 +181,8 @@ internal sealed class ReplicatedLog : IReplica
 
         Props Bootstrap(Guid dataId, IActorRef member) => ActorProps.Of(() => new BootstrapActor(bootstrap, dataId, member));
 
-        Props Journal(bool isReread) =>
-            ActorProps.Of(() => new JournalActor(Bootstrap, start, settings, _fault, isReread, View.Writes) { Files = entries });
+        Props Journal(bool isReread) => ActorProps.Of(() =>
+            new JournalActor(Bootstrap, start, settings, _fault, isReread, View.Writes) { Files = entries, Hold = Hold });
 
         Props StateMachine(IActorRef files) => ActorProps.Of(() =>
             new StateMachineActor(replica.Node.Operations, View, Requests, _fault, settings.Snapshot, files, this, disk.ReadersOf));

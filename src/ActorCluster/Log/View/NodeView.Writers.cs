@@ -50,6 +50,8 @@ internal sealed partial class NodeView
             }
         }
 
+        public void RecordInstalledSnapshot() => Interlocked.Increment(ref view._installedSnapshots);
+
         /// <summary>Updates <see cref="Eras"/> and <see cref="CommittedMembers"/> once the latest configuration is committed.</summary>
         public void UpdateCommittedMembers(RaftLog log, LogIndex committed)
         {

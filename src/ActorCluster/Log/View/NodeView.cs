@@ -25,6 +25,7 @@ internal sealed partial class NodeView(NodeId name)
     private long _committedAt = -1;
     private long _leaderLostAt = Stopwatch.GetTimestamp();
     private int _leaderChanges;
+    private int _installedSnapshots;
 
     /// <summary>The node's name.</summary>
     public NodeId Name => name;
@@ -127,6 +128,9 @@ internal sealed partial class NodeView(NodeId name)
 
     /// <summary>The number of terms in which this node has known a leader.</summary>
     public int LeaderChanges => Volatile.Read(ref _leaderChanges);
+
+    /// <summary>The number of leaders' snapshots that have replaced this node's log since its start.</summary>
+    public int InstalledSnapshots => Volatile.Read(ref _installedSnapshots);
 
     /// <summary>Shows a warning in the status for <see cref="WarningDuration"/>, in place of the previous one.</summary>
     /// <param name="text">The problem, and what to do about it.</param>

@@ -8,7 +8,8 @@ namespace ActorCluster.MultiNode.Tests.Events;
 public sealed class EventFilesSpec
 {
     private const int Count = 1500;
-    private const string OftenCompacted = "actorcluster { snapshot.bytes = 1200KiB, raft.compaction.tail-entries = 2 }";
+    private const string OftenCompacted =
+        "actorcluster { snapshot.bytes = 1200KiB, raft.compaction.tail-entries = 2, raft.hold.max-bytes = 0 }";
 
     [Fact]
     public async Task Events_in_files_reach_a_lagging_and_a_repaired_member_survive_kill_9_and_are_deleted_with_their_topic()

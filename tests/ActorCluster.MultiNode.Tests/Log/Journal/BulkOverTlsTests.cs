@@ -13,7 +13,7 @@ public sealed class BulkOverTlsTests
         Array.ForEach(["n1", "n2", "n3"], name => authority.Issue(name));
         await using var cluster = await FaultCluster.StartAsync(settings: $$"""
             actorcluster.tls.peers { {{authority.Hocon}} }
-            actorcluster { snapshot.bytes = 8MiB, raft.compaction.tail-entries = 1 }
+            actorcluster { snapshot.bytes = 8MiB, raft.compaction.tail-entries = 1, raft.hold.max-bytes = 0 }
             """);
         var bulk = new BulkLoad(cluster);
         await bulk.PublishAsync();

@@ -14,6 +14,7 @@ public sealed class SnapshotSpec
         actorcluster {
           snapshot.entries = 100
           raft.compaction { tail-entries = 10, max-chunk-bytes = 4KiB }
+          raft.hold.max-bytes = 0
         }
         """;
 

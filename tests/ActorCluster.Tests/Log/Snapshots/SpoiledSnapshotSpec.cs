@@ -15,7 +15,7 @@ public sealed class SpoiledSnapshotSpec
     {
         // The scrub would otherwise replace the snapshot before the other member needs it.
         await using var cluster = await LocalCluster.StartAsync(
-            "snapshot.entries = 50, raft.compaction.tail-entries = 5, repair.automatic = off");
+            "snapshot.entries = 50, raft.compaction.tail-entries = 5, raft.hold.max-bytes = 0, repair.automatic = off");
         var leader = await cluster.LeaderAsync();
         var behind = cluster.Nodes.First(node => node != leader);
         await cluster.KillAsync(behind);

@@ -16,6 +16,12 @@ internal sealed record DiskProfile(TimeSpan MaxFlush, TimeSpan MaxNotice, bool L
     /// <inheritdoc cref="SeededJournalFolder.SkipsFlushes"/>
     public bool SkipsFlushes { get; init; }
 
+    /// <summary>A planted bug: hidden events are deleted.</summary>
+    public bool DropsHold { get; init; }
+
+    /// <summary>A planted bug: a purge rewrites no file.</summary>
+    public bool LeavesTraces { get; init; }
+
     public static readonly DiskProfile Good = new(TimeSpan.FromMilliseconds(2), TimeSpan.FromMilliseconds(1));
 }
 
@@ -172,9 +178,13 @@ internal sealed class SeededDisk(string name)
     }
 
     /// <returns>The failure, if there is one.</returns>
+    public IOException? Hide(string persistenceId, long through) =>
+        Profile.DropsHold ? Delete(persistenceId, through) : FailureOf(() => LogOf(persistenceId).Hide(through));
+
+    /// <returns>The failure, if there is one.</returns>
     public IOException? Delete(string persistenceId, long toSequenceNr, bool leavesNoTrace = false)
     {
-        if (FailureOf(() => LogOf(persistenceId).Delete(toSequenceNr, leavesNoTrace)) is { } failure)
+        if (FailureOf(() => LogOf(persistenceId).Delete(toSequenceNr, leavesNoTrace && !Profile.LeavesTraces)) is { } failure)
         {
             return failure;
         }

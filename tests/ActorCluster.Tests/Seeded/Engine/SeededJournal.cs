@@ -31,6 +31,9 @@ public sealed class SeededJournal : UntypedActor
                     ? new DeleteMessagesFailure(failure, delete.ToSequenceNr)
                     : new DeleteMessagesSuccess(delete.ToSequenceNr));
                 break;
+            case JournalRouter.Hide hide:
+                hide.Respond(_process.Disk.Hide(hide.PersistenceId, hide.Through));
+                break;
             case JournalRouter.Purge purge:
                 Sender.Tell(_process.Disk.Delete(purge.PersistenceId, purge.Through, leavesNoTrace: true) is null);
                 break;

@@ -29,11 +29,22 @@ internal static class Erasures
         if (operation is DeleteTopic(var name) && context.Get<EventStore>() is { Earlier.DeletesWithoutRows: false } events
             && events.TopicOf(name) is { Log.Last: > 0 } or { Delayed.Totals.Count: > 0 })
         {
-            Note(context, name);
+            events.OnlyDeletionsAfter ??= LastIndex(context.Store);
+            Record(context, name);
         }
     }
 
+    /// <summary>The index of the last entry that may have erased a key. Any erasure in the loaded snapshot counts as one.</summary>
+    public static long LastOfKey(EventStore events) => events.OnlyDeletionsAfter ?? LastIndex(events.Rows);
+
+    /// <summary>Records the erasure of a key.</summary>
     public static void Note(RuleContext context, string topic)
+    {
+        context.Get<EventStore>().OnlyDeletionsAfter = null;
+        Record(context, topic);
+    }
+
+    private static void Record(RuleContext context, string topic)
     {
         var index = context.Entry.Index.Value;
         List<(string Topic, long Index)> named = [.. Named(context.Store).Where(each => each.Topic != topic), (topic, index)];

@@ -89,6 +89,9 @@ internal sealed class MarkWriter(IActorRef plugin, DiskJournalFolder folder, str
             case DeleteMessagesTo delete:
                 plugin.Tell(delete, delete.PersistentActor);
                 break;
+            case JournalRouter.Hide hide:
+                hide.Respond(WriteMark(_mark with { Deleted = Math.Max(_mark.Deleted, hide.Through) }));
+                break;
             case ReplayMessages replay:
                 Read(replay);
                 break;
@@ -147,11 +150,41 @@ internal sealed class MarkWriter(IActorRef plugin, DiskJournalFolder folder, str
             return;
         }
 
-        Context.ActorOf(ActorProps.Of(() => new TableReader(plugin, replay.PersistenceId)));
+        if (FailureOf(ReadMark) is { } unreadable)
+        {
+            replay.PersistentActor.Tell(new ReplayMessagesFailure(unreadable));
+            return;
+        }
+
+        ReadTable(replay, first: _mark.Deleted + 1);
+    }
+
+    private void ReadMark()
+    {
+        var stored = JournalMark.Read(folder);
+        _file.Dispose();
+        _file = new(folder, isIntact: stored is not null);
+        _mark = stored ?? new(0, 0, JournalSummary.None);
+    }
+
+    /// <summary>Hidden events are read only if the others are damaged.</summary>
+    private void ReadTable(ReplayMessages replay, long first)
+    {
+        var hidden = _mark.Deleted;
+        Context.ActorOf(ActorProps.Of(() =>
+            new TableReader(plugin, replay.PersistenceId, first, long.MaxValue) { HiddenThrough = hidden }));
         _onResponse = response =>
         {
             _onResponse = null;
-            if (((response as ReplayMessagesFailure)?.Cause ?? FailureOf(() => Replay(replay, (TableContent)response))) is { } failure)
+            if (response is not TableContent table)
+            {
+                replay.PersistentActor.Tell(response);
+            }
+            else if (first > 1 && table.DamageBy(_mark, place) is not null)
+            {
+                ReadTable(replay, first: 1);
+            }
+            else if (FailureOf(() => Replay(replay, table)) is { } failure)
             {
                 replay.PersistentActor.Tell(new ReplayMessagesFailure(failure));
             }
@@ -160,10 +193,6 @@ internal sealed class MarkWriter(IActorRef plugin, DiskJournalFolder folder, str
 
     private void Replay(ReplayMessages replay, TableContent table)
     {
-        var stored = JournalMark.Read(folder);
-        _file.Dispose();
-        _file = new(folder, isIntact: stored is not null);
-        _mark = stored ?? new(0, 0, JournalSummary.None);
         var damage = table.DamageBy(_mark, place);
         damage?.Report(replay);
         _replacement = damage is null ? null : [];

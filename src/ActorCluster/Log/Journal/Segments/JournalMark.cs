@@ -10,7 +10,7 @@ namespace ActorCluster.Journal.Segments;
 /// </code>
 /// </summary>
 /// <param name="Flushed">The last sequence number that is on disk. After a power failure it may be too low, but never too high.</param>
-/// <param name="Deleted">The events through this sequence number are deleted.</param>
+/// <param name="Deleted">The events through this sequence number are deleted or hidden.</param>
 /// <param name="Summary">That of the write which ends at <paramref name="Flushed"/>.</param>
 internal readonly record struct JournalMark(long Flushed, long Deleted, JournalSummary Summary)
 {

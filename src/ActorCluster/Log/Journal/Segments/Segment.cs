@@ -43,6 +43,8 @@ internal sealed class Segment(long id, string suffix) : IDisposable
     /// <summary>Its last sequence number; 0 if it has no event.</summary>
     public long Last { get; private set; }
 
+    public RecordFinder Finder { get; } = new();
+
     public bool IsWritable => _file is not null;
 
     /// <summary>The XXH128 of the file; null unless it consists of intact records.</summary>

@@ -16,6 +16,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     private const long RewriteBytes = 1 << 20;
 
     private readonly Lock _gate = new();
+    private readonly HeldSegments _held = new(folder, new(folder, random));
     private List<Segment> _segments = [];
     private JournalMark _mark;
     private MarkFile _markFile = new(folder, isIntact: false);
@@ -42,6 +43,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         _markFile = new(folder, scan.HasMark);
         _isDamaged = scan.Damage is not null;
         _mark = scan.Mark;
+        _held.Open();
         foreach (var part in scan.Segments.Except(_segments))
         {
             folder.Delete(part.Name);
@@ -106,6 +108,37 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         }
     }
 
+    /// <inheritdoc cref="JournalRouter.Hide"/>
+    public void Hide(long through)
+    {
+        using var turn = _gate.EnterScope();
+        BeginChange();
+        WriteMark(_mark with { Deleted = Math.Clamp(through, _mark.Deleted, _mark.Flushed) }, flushes: true);
+        _isOpen = true;
+        while (_segments is [var first, ..] && first.Last <= _mark.Deleted)
+        {
+            _held.Add(first);
+            _segments.RemoveAt(0);
+        }
+    }
+
+    /// <summary>The intact events in a range of sequence numbers, hidden ones too. Writes do not wait for this read.</summary>
+    public List<EventRow> Read(long first, long last)
+    {
+        List<EventRow> rows = [];
+        while (first <= last && OpenFileOf(first) is var (file, id, end, finder))
+        {
+            using (file)
+            {
+                rows.AddRange(finder.Read(file ?? Stream.Null, id, first, Math.Min(end, last)));
+            }
+
+            first = end + 1;
+        }
+
+        return rows;
+    }
+
     /// <summary>Deletes the events through a sequence number, and the files that have no others.</summary>
     /// <param name="through">The sequence number.</param>
     /// <param name="leavesNoTrace">Also rewrites a file that has both deleted and other events, whatever that costs.</param>
@@ -122,9 +155,14 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
             _isDamaged = false;
         }
 
-        var deleted = Math.Clamp(through, _mark.Deleted, _mark.Flushed);
-        WriteMark(_mark with { Deleted = deleted }, flushes: true);
+        var deleted = Math.Min(through, _mark.Flushed);
+        WriteMark(_mark with { Deleted = Math.Max(deleted, _mark.Deleted) }, flushes: true);
         _isOpen = true;
+        _held.Delete(deleted);
+        if (leavesNoTrace)
+        {
+            _held.Purge(deleted);
+        }
 
         // A crash during a rewrite leaves two files with the same number.
         while (_segments is [var first, ..] && (first.Last <= deleted || first.Number == _segments.ElementAtOrDefault(1)?.Number))
@@ -143,7 +181,7 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
 
             if (leavesNoTrace || (dead >= RewriteBytes && oldest.Length - dead < RewriteBytes))
             {
-                Rewrite(oldest);
+                Rewrite(oldest, deleted);
             }
         }
     }
@@ -212,15 +250,32 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
         _replacement = null;
     }
 
+    private (Stream? File, long Id, long Last, RecordFinder Finder)? OpenFileOf(long sequenceNr)
+    {
+        using var turn = _gate.EnterScope();
+        RequireOpen();
+        if (_held.Find(sequenceNr) is { } held)
+        {
+            return (folder.Read(held.Name), held.Id, held.Last, held.Finder);
+        }
+
+        var segment = _segments.Find(each => each.Last >= sequenceNr);
+        return segment is null ? null : (folder.Read(segment.Name), segment.Id, segment.Last, segment.Finder);
+    }
+
     /// <summary>The log stays closed unless the caller reaches the end of its change.</summary>
     private void BeginChange()
+    {
+        RequireOpen();
+        _isOpen = false;
+    }
+
+    private void RequireOpen()
     {
         if (!_isOpen)
         {
             throw new IOException($"{folder.Path} must be read again, because an earlier write has failed");
         }
-
-        _isOpen = false;
     }
 
     private Segment Replacement()
@@ -267,42 +322,16 @@ internal sealed class SegmentLog(IJournalFolder folder, long segmentBytes, Rando
     }
 
     /// <summary>Replaces the oldest segment with a copy that lacks its deleted events.</summary>
-    private void Rewrite(Segment oldest)
+    private void Rewrite(Segment oldest, long deleted)
     {
         if (oldest.Suffix != Segment.SealedSuffix)
         {
             throw new IOException($"{oldest.Name} in {folder.Path} cannot be rewritten while another program has it open");
         }
 
-        using var copy = Segment.New(oldest.Number, random, Segment.PartSuffix);
-        try
-        {
-            copy.Create(folder);
-            using var file = folder.Read(oldest.Name) ?? Stream.Null;
-            foreach (var record in new SegmentReader(file, new(oldest.Id, oldest.Suffix), _mark.Deleted).Records())
-            {
-                if (record.Rows is [var first, ..] rows)
-                {
-                    copy.Append(first.SequenceNr, [.. rows.Select(row => new PendingEvent(row))], record.Header.End);
-                }
-            }
-
-            if (copy.First > _mark.Deleted + 1 || copy.Last < oldest.Last)
-            {
-                // A copy with a gap would hide the damage from the scrub.
-                throw new IOException($"{oldest.Name} in {folder.Path} is damaged, and cannot be rewritten");
-            }
-
-            copy.Seal(folder);
-        }
-        finally
-        {
-            if (copy.Suffix == Segment.PartSuffix)
-            {
-                folder.Delete(copy.Name);
-            }
-        }
-
+        // A copy with a gap would hide the damage from the scrub.
+        var copy = new SegmentCopy(folder, random).Write(oldest.Name, oldest.Id, deleted, oldest.Last, part => part.Seal(folder))
+            ?? throw new IOException($"{oldest.Name} in {folder.Path} is damaged, and cannot be rewritten");
         _segments.Insert(1, copy);
         folder.Delete(oldest.Name);
         _segments.RemoveAt(0);

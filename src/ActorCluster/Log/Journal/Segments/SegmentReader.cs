@@ -29,9 +29,9 @@ internal sealed class SegmentReader(Stream file, Segment segment, long deleted)
     /// <summary>Whether the last intact record is followed by bytes that may have been further events.</summary>
     public bool HasBadEnd { get; private set; }
 
-    public IEnumerable<FoundRecord> Records()
+    public IEnumerable<FoundRecord> Records(long from = 0)
     {
-        for (var position = 0L; position + RecordHeader.Bytes <= _length;)
+        for (var position = from; position + RecordHeader.Bytes <= _length;)
         {
             if (RecordHeader.Read(ReadAt(position, RecordHeader.Bytes), segment.Id, position) is not { } header)
             {

@@ -81,6 +81,9 @@ internal sealed class SegmentWriter(SegmentLog log) : UntypedActor, IWithTimers
                     ? new DeleteMessagesFailure(undeleted, delete.ToSequenceNr)
                     : new DeleteMessagesSuccess(delete.ToSequenceNr));
                 break;
+            case JournalRouter.Hide hide:
+                hide.Respond(FailureOf(() => log.Hide(hide.Through)));
+                break;
             case JournalRouter.Purge purge:
                 var failure = FailureOf(() => log.Delete(purge.Through, leavesNoTrace: true));
                 Sender.Tell(failure is null ? true : new Status.Failure(failure));

@@ -91,7 +91,7 @@ internal sealed partial class JournalActor
 
         PersistAsync(new Summarized(next, summary), _ =>
         {
-            Stored(next);
+            Recovered(next);
             WriteRebuilt(events, summary, replaced);
         });
     }

@@ -58,7 +58,6 @@ internal sealed partial class JournalActor(
     private IActorRef _bootstrap = ActorRefs.Nobody;
     private IActorRef _role = ActorRefs.Nobody;
     private bool _isWriting;
-    private long _deleted;
     private bool _isDeleting;
     private bool _hasFailed;
 
@@ -91,7 +90,7 @@ internal sealed partial class JournalActor(
         switch (message)
         {
             case JournalEvent journalEvent:
-                Stored(journalEvent);
+                Recovered(journalEvent);
                 break;
             case RecoveryCompleted when !_recovered!.Log.IsFounded:
                 OnRecoveryFailure(new SerializationException("its beginning is missing"));
@@ -145,11 +144,19 @@ internal sealed partial class JournalActor(
                 _bootstrap = ActorRefs.Nobody;
                 Write(begun.Events, () => TellRecovered(isNew: _recovered!.Log.Last != EntryId.Zero));
                 break;
-            case PurgeJournal(var through) when _isDeleting || _rows.HasEntriesThrough(through):
-                Sender.Tell(false);
+            case ReadPage read:
+                _reads.Enqueue(read);
+                BeginReads();
                 break;
-            case PurgeJournal:
-                Purge();
+            case PageReader.Done(var span, var result):
+                EndRead(span, result);
+                break;
+            case ReviewHold:
+                Release();
+                DeleteNext();
+                break;
+            case PurgeJournal purge:
+                Purge(purge);
                 break;
             case DeleteMessagesSuccess:
                 _isDeleting = false;
@@ -245,6 +252,7 @@ internal sealed partial class JournalActor(
     private void Write(IReadOnlyList<JournalEvent> events, Action written)
     {
         _isWriting = true;
+        events = Indexed(events);
         var left = events.Count;
         var began = _clock.HighResMonotonicClock;
         var hasMark = Files is not null || JournalPluginId.Length > 0;
@@ -261,9 +269,17 @@ internal sealed partial class JournalActor(
             start.ConfirmedSequenceNr = LastSequenceNr;
             writes.Record(_clock.HighResMonotonicClock - began);
             written();
+            BeginReads();
             WriteWaiting();
             DeleteNext();
         });
+    }
+
+    private void Recovered(JournalEvent journalEvent)
+    {
+        Stored(journalEvent);
+        _firstRow = _firstRow == 0 ? LastSequenceNr : _firstRow;
+        _index.Add(LastSequenceNr, journalEvent, _clock.Now.ToUnixTimeMilliseconds());
     }
 
     private void Stored(JournalEvent journalEvent)
@@ -275,11 +291,21 @@ internal sealed partial class JournalActor(
     }
 
     /// <summary>A database server removes deleted rows in its own time.</summary>
-    private void Purge()
+    private void Purge(PurgeJournal purge)
     {
-        if (settings.Journal.IsBuiltIn)
+        if (!purge.SparesHold)
         {
-            Journal.Forward(Files is null ? new SqliteJournal.Purge() : new JournalRouter.Purge(PersistenceId, _deleted));
+            _index.ReleaseThrough(purge.Through);
+        }
+
+        DeleteNext();
+        if (_isDeleting || _recovered is not null || _rows.HasEntriesThrough(purge.Through) || _index.HoldsThrough(purge.Through))
+        {
+            Sender.Tell(false);
+        }
+        else if (settings.Journal.IsBuiltIn)
+        {
+            Journal.Forward(Files is null ? new SqliteJournal.Purge() : new JournalRouter.Purge(PersistenceId, _removal.Deleted));
         }
         else if (settings.Journal.IsFile)
         {
@@ -299,18 +325,7 @@ internal sealed partial class JournalActor(
     {
         _member.Tell(new MemberMessage.Recovered(_recovered!, isNew));
         _recovered = null;
+        ResumeHold();
         DeleteNext();
-    }
-
-    /// <summary>Deletes the next few events that are not needed any more, if there are any.</summary>
-    private void DeleteNext()
-    {
-        if (!_isDeleting && _rows.NextStep() is { } through)
-        {
-            _isDeleting = true;
-            _deleted = through;
-            Files?.Deleted(through);
-            DeleteMessages(through);
-        }
     }
 }

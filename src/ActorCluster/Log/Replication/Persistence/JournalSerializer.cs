@@ -1,6 +1,7 @@
 using System.Runtime.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
 using ActorCluster.Journal.Marked;
 using ActorCluster.Journal.Segments;
 using ActorCluster.Replication.Persistence;
@@ -124,6 +125,7 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
                     Write(ref writer, met);
                 }
 
+                Write(ref writer, compacted.Held);
                 break;
             case JournalEvent.SnapshotInstalled installed:
                 EntryCoding.Write(ref writer, installed.Snapshot.Last);
@@ -160,7 +162,7 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
                 var (begin, at) = (EntryCoding.ReadId(ref reader), Configuration.Decode(reader.Bytes().Span));
                 return new JournalEvent.Compacted(
                     begin, at, ReadHardState(ref reader), ReadMemberId(ref reader))
-                { Met = ReadMet(ref reader) };
+                { Met = ReadMet(ref reader), Held = ReadHeld(ref reader) };
             case InstalledManifest:
                 return new JournalEvent.SnapshotInstalled(
                     new SnapshotId(EntryCoding.ReadId(ref reader)), Configuration.Decode(reader.Bytes().Span));
@@ -173,6 +175,26 @@ public sealed class JournalSerializer(ExtendedActorSystem system) : SerializerWi
     {
         writer.Number(state.Term.Value);
         EntryCoding.Write(ref writer, state.VotedFor);
+    }
+
+    /// <summary>The spans end the event, so that earlier releases pass over them.</summary>
+    private static void Write(ref CompactWriter writer, IReadOnlyList<RowSpan> held)
+    {
+        foreach (var span in held)
+        {
+            span.Write(ref writer);
+        }
+    }
+
+    private static RowSpan[] ReadHeld(ref CompactReader reader)
+    {
+        List<RowSpan> held = [];
+        while (!reader.IsAtEnd)
+        {
+            held.Add(RowSpan.Read(ref reader));
+        }
+
+        return [.. held];
     }
 
     private static HardState ReadHardState(ref CompactReader reader) => new(new Term(reader.Number()), EntryCoding.ReadNode(ref reader));

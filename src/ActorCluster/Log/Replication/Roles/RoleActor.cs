@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Raft.Log;
 using ActorCluster.Replication.Peers;
+using ActorCluster.Replication.Persistence;
 using ActorCluster.Snapshots;
 using Akka.Actor;
 using Akka.Event;
@@ -105,6 +106,12 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
                     : Rules.Role is { } role && role.Log.Base.Index <= after && through <= role.Committed
                         ? role.Log.Slice(after.Next, through)
                         : null));
+                break;
+            case RoleMessage.ReadAfter(var after):
+                Rules.ReadPage(after, Sender);
+                break;
+            case PageResult { Request.OfLeader: { } request } result:
+                Rules.Take(new Input.PageRead(request, result.Page));
                 break;
             case RoleMessage.ReadOffer(var wanted):
                 Sender.Tell(Rules.Role is null ? Akka.Done.Instance : LogOffer.Of(Rules.Role.Log, wanted));

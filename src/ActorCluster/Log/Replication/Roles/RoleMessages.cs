@@ -29,6 +29,9 @@ internal abstract record RoleMessage : INoSerializationVerificationNeeded
     /// <param name="Entries">Null unless the log holds them all and knows that they are committed.</param>
     public sealed record Committed(IReadOnlyList<Entry>? Entries) : RoleMessage;
 
+    /// <summary>Asks for a page of committed entries, from memory or from the journal. The reply is a <see cref="PageResult"/>.</summary>
+    public sealed record ReadAfter(LogIndex After) : RoleMessage;
+
     /// <summary>Asks for an entry that a peer has lost. The reply is a <see cref="LogOffer"/>, if this member has read its log.</summary>
     public sealed record ReadOffer(EntryId Wanted) : RoleMessage;
 

@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Raft.Log;
 using ActorCluster.Replication.Membership;
 using ActorCluster.Replication.Peers;
 using ActorCluster.Replication.Persistence;
@@ -78,6 +79,7 @@ internal sealed class RuleRunner(RoleParts parts)
         var options = settings.Raft.Options with
         {
             Priorities = settings.Priorities,
+            ReadsJournal = settings.Raft.MaxHoldBytes > 0,
             MayAddVoter = parts.Limits.MayAddVoter,
         };
         Role = Core.Raft.Raft.Start(settings.Name, begin.State, newest, options, begin.Seed, begin.IsNew);
@@ -157,6 +159,25 @@ internal sealed class RuleRunner(RoleParts parts)
         TakeInputs();
     }
 
+    /// <inheritdoc cref="RoleMessage.ReadAfter"/>
+    public void ReadPage(LogIndex after, IActorRef replyTo)
+    {
+        var request = new ReadPage(after, Role?.Log.Base.Index ?? LogIndex.Zero, replyTo);
+        if (Role is null || after > Role.Committed)
+        {
+            replyTo.Tell(new PageResult(request, null, new IOException($"this member has not reached entry {after} yet")));
+        }
+        else if (after < request.Base)
+        {
+            _journal.Tell(request, Outbox.Role);
+        }
+        else
+        {
+            var page = new EntryPage(Role.Log.IdAt(after), Role.Log.EntriesAfter(after, EntryPage.FullBytes, Entry.Overhead));
+            replyTo.Tell(new PageResult(request, page.Slice(after, Role.Committed)));
+        }
+    }
+
     /// <summary>Sends to another member. A message to this member, which is its own vote, becomes the next input.</summary>
     public void Send(Envelope envelope)
     {
@@ -210,6 +231,11 @@ internal sealed class RuleRunner(RoleParts parts)
             _journal.Tell(new JournalAppend(_earlierWrites + Role.Disk.IssuedWrites, output.Persist), Outbox.Role);
         }
 
+        foreach (var page in output.PageRequests)
+        {
+            _journal.Tell(new ReadPage(page.After, Role.Log.Base.Index, Outbox.Role, page), Outbox.Role);
+        }
+
         if (output.StoreChunk is { } chunk)
         {
             // The leader sends the next chunk only once this one is written.
@@ -247,6 +273,7 @@ internal sealed class RuleRunner(RoleParts parts)
         if (output.Restore is { } snapshot && snapshot.Last.Index > _handedOn)
         {
             _handedOn = snapshot.Last.Index;
+            _shown.RecordInstalledSnapshot();
             parts.StateMachine.Tell(new MachineMessage.Restore(snapshot), ActorRefs.NoSender);
         }
 
