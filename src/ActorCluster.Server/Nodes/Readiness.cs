@@ -63,7 +63,7 @@ public static class Readiness
     {
         try
         {
-            using var response = await http.GetAsync($"http://{node.Http}/readyz?exclude=data_corruption");
+            using var response = await http.GetAsync($"http://{node.Http}/readyz?exclude=data_corruption&exclude=replicas");
             return response.IsSuccessStatusCode;
         }
         catch (HttpRequestException)

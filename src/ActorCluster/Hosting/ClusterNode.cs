@@ -68,7 +68,7 @@ public sealed partial class ClusterNode : IReplica
     internal IEnumerable<SpaceProbe> Probes => Replica.Node.Replicas.Union([Replica]).Select(ProbeOf);
 
     /// <summary>Unlike this facade, it ignores the caller's <see cref="Client.SpaceScope"/>.</summary>
-    internal IReplica DefaultSpace => Replica;
+    internal Health.NodeReadiness Readiness => Health.StatusFeature.ReadinessOf(Replica);
 
     internal ServedReplica Served => Replica.Served;
 

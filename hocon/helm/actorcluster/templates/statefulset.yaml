@@ -89,6 +89,7 @@ spec:
             {{- if .Values.kafka.enabled }}
             - { name: kafka, containerPort: 9092 }
             {{- end }}
+          # It passes once all replicas of the pod have caught up. Updates and the disruption budget wait for that.
           readinessProbe:
             {{- include "actorcluster.probe" (dict "path" "/readyz" "tls" .Values.tls) | nindent 12 }}
             periodSeconds: 5

@@ -13,7 +13,7 @@ using static ActorCluster.Routing.AccessRule;
 namespace ActorCluster.Health;
 
 /// <summary>Whether the node lives and serves.</summary>
-internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms alarms)
+internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms alarms, NodeReadiness readiness)
 {
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(1);
     private static readonly Query Anything = new RangeQuery(KvTranslation.ToCore(new RangeRequest { Key = ByteString.CopyFrom(0), CountOnly = true }));
@@ -23,7 +23,7 @@ internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms a
         var ofCluster = ofNode with { Scope = RouteScope.Cluster };
         ofCluster.Probe("/livez", api => api.LiveAsync, Anyone, new("isLive", "Responds while the process runs", typeof(string)));
         ofNode.Probe("/readyz", api => api.ReadyAsync, Anyone,
-            new("isReady", "Returns 200 if a linearizable read works through this node", typeof(string)));
+            new("isReady", "Returns 200 if this node serves and its replicas have caught up", typeof(string)));
         (ofNode with { Place = RoutePlace.OwnServer }).Probe("/health", api => api.HealthAsync, Anyone,
             new("getHealth", "Health, as etcd reports it", typeof(RouteShapes.HealthReply))
             {
@@ -46,11 +46,18 @@ internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms a
         return context.Response.WriteAsync("ok\n");
     }
 
-    /// <summary><c>GET /readyz</c>: a linearizable read works and no CORRUPT alarm names this member; else 503 with the reason.</summary>
+    /// <summary>
+    /// <c>GET /readyz</c>: the node is ready and no CORRUPT alarm names it; else 503 with the reason. With <c>?exclude=replicas</c>, a
+    /// linearizable read is enough.
+    /// </summary>
     public async Task ReadyAsync(HttpContext context)
     {
-        var isCorrupt = !context.Request.Query["exclude"].Contains("data_corruption") && alarms.IsCorrupt;
-        if ((isCorrupt ? "alarm activated: CORRUPT" : await ProblemAsync(log, context.RequestAborted)) is { } problem)
+        var excluded = context.Request.Query["exclude"];
+        var problem = alarms.IsCorrupt && !excluded.Contains("data_corruption") ? "alarm activated: CORRUPT" : null;
+        problem ??= excluded.Contains("replicas")
+            ? await ProblemAsync(log, context.RequestAborted)
+            : await readiness.ProblemAsync(context.RequestAborted);
+        if (problem is not null)
         {
             await HttpReplies.FailAsync(context, StatusCodes.Status503ServiceUnavailable, "unavailable", problem);
             return;

@@ -7,6 +7,7 @@ using ActorCluster.ReadModels;
 using ActorCluster.Routing;
 using ActorCluster.Sagas;
 using ActorCluster.Serving;
+using ActorCluster.Spaces;
 using ActorCluster.Upkeep;
 using Grpc.Health.V1;
 
@@ -29,13 +30,16 @@ internal sealed class StatusFeature : ServedFeature
 
     public override void Declare(RouteTable routes)
     {
-        HealthApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica => new HealthApi(replica, replica.Group, replica.Alarms)));
+        HealthApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica =>
+            new HealthApi(replica, replica.Group, replica.Alarms, ReadinessOf(replica))));
         StatusApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica =>
             new StatusApi(replica.Status, replica.Group, replica.Metrics, replica.QueryService, replica.Breakers, replica.Gate)));
         HealthService.Declare(routes.Grpc(
             RouteScope.Cluster, "grpc.health.v1.Health", replica => new HealthService(replica.Group, replica.WhenServing),
             () => global::Grpc.Health.V1.Health.Descriptor));
     }
+
+    public static NodeReadiness ReadinessOf(Replica replica) => new(replica, replica.Group, replica.Services.Find<SpaceReadiness>());
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

@@ -39,6 +39,7 @@ internal sealed class SpaceHostingFeature : Feature
         var relay = services.Add(new Relay(courier, beats, root.Platform.Random));
         var pauses = services.Add(new PauseWatch(() => time.NowMs, () => plans.ReadAsync(Consistency.Linearizable)));
         var uses = new ReplicaUses(plans, pauses, root.Settings.Requests.Timeout, time);
+        services.Add(new SpaceReadiness(root.Name, plans, held, beats));
         services.Add(new SpaceAccess(root.Name, held, beats, relay, uses));
         services.Add(new RelayServer(root.Name, relay, courier, root.Served, held, uses, root.Scope.Log));
         services.Add(new GroupLookup(root.Name, plans, beats, relay, time));
@@ -55,7 +56,7 @@ internal sealed class SpaceHostingFeature : Feature
         var beat = new BeatSender(
             node.Beats, node.HostedSpaces, root.View, root.Control, node.KafkaAddress, settings.Zone, root.UpkeepTime);
         var ticks = new SpaceTicks(
-            node.Plan, ReplicasOf(root), beat, node.Relay, root.Services.Get<PauseWatch>(), balancing, root.Scope.Log);
+            node.Plan, ReplicasOf(root), node.SpaceReadiness, beat, node.Relay, root.Services.Get<PauseWatch>(), balancing, root.Scope.Log);
         var ticking = runner.Add(new("the care of the spaces", TaskRole.Replica, ticks.TickAsync));
         root.HoldFolder(() => ticks.EndAsync(ticking.WhenEnded));
         runner.On<ReplicaWaking>(_ =>
@@ -123,7 +124,8 @@ internal sealed class SpaceHostingFeature : Feature
         var running = new RunningReplica(
             replica.View, replica.Log.Requests, replica.Fault, replica.Scope, replica.Served, replica.WhenServing, replica.WhenTerminated);
         var work = new PendingWork(
-            replica, replica.View, replica.WhenServing, replica.Maintenance, replica.UpkeepBacklog, node.Settings.Workflows.KeepEndedMs);
+            replica, replica.View, replica.WhenServing, replica.Maintenance, replica.Log.Hold, replica.UpkeepBacklog,
+            node.Settings.Workflows.KeepEndedMs);
         var handover = new LeaderHandover(replica.Name, node.Beats, replica.Control, replica.UpkeepTime);
         var moves = new GroupMoves(hosted, node.Plan, node.Default.Group, replica.View, replica.MemberChanges, handover, replica.Formats);
         var duties = new GroupDuties(
@@ -150,6 +152,8 @@ internal static class SpaceHostingServices
         public HostedSpaces HostedSpaces => node.Default.Services.Get<HostedSpaces>();
 
         public SpaceAccess SpaceAccess => node.Default.Services.Get<SpaceAccess>();
+
+        public SpaceReadiness SpaceReadiness => node.Default.Services.Get<SpaceReadiness>();
 
         public Courier Courier => node.Default.Services.Get<Courier>();
 

@@ -8,7 +8,14 @@ namespace ActorCluster.Spaces;
 
 /// <summary>Drives this node's replicas, its beats and the balancer, for as long as there are spaces.</summary>
 internal sealed class SpaceTicks(
-    PlanView plans, LocalReplicas replicas, BeatSender beats, Relay relay, PauseWatch pauses, RunningTask balancing, ILoggingAdapter logger)
+    PlanView plans,
+    LocalReplicas replicas,
+    SpaceReadiness readiness,
+    BeatSender beats,
+    Relay relay,
+    PauseWatch pauses,
+    RunningTask balancing,
+    ILoggingAdapter logger)
 {
     /// <summary>While a space is created or moved.</summary>
     private const int BusyTickMs = 100;
@@ -16,6 +23,7 @@ internal sealed class SpaceTicks(
     public Task<NextRun> TickAsync(CancellationToken cancellation)
     {
         replicas.Tick(cancellation);
+        readiness.Update();
         var plan = plans.Current;
         if (plan.Spaces.Count > 0)
         {

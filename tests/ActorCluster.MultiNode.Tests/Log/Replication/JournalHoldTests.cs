@@ -3,7 +3,9 @@ using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.MultiNode.Tests.Spaces;
 using ActorCluster.MultiNode.Tests.Upkeep;
+using ActorCluster.Upkeep;
 using Xunit;
+using EventStore = ActorCluster.Core.Events.EventStore;
 
 namespace ActorCluster.MultiNode.Tests.Replication;
 
@@ -69,7 +71,7 @@ public sealed class JournalHoldTests(PostgresServer server) : IAsyncLifetime
         var deletion = Others.Max(node => node.Node.Replica.View.Member.Last);
         await Eventually.HoldsAsync("the erasure has begun", () => Others.All(node => node.Node.Replica.View.Member.Base >= deletion));
 
-        Assert.Equal(0, await Others.First().Node.InspectAsync(state => Erasures.LastOfKey(state.Get<Core.Events.EventStore>())));
+        Assert.Equal(0, await _cluster.Nodes[1].Node.Replica.InspectAsync(state => Erasures.LastOfKey(state.Get<EventStore>())));
         Assert.Equal(0, await ReturnAsync(Absent));
         await AssertErasedAsync(secret);
     }

@@ -12,6 +12,8 @@ namespace ActorCluster.Spaces.Replicas;
 internal sealed class HostedSpace(
     Space space, Seat seat, ReplicaFolder folder, ReplicaSleep sleep, ReplicaStart starter, NodeBeats beats, TimeProvider time)
 {
+    private const long NotAsleep = -1;
+
     private static readonly Backoff Restarts = Backoff.OfMilliseconds(1000, 60_000);
 
     private readonly SemaphoreSlim _turn = new(1);
@@ -22,6 +24,7 @@ internal sealed class HostedSpace(
     private int _isSalvaged;
     private long _stoppedAt;
     private long? _sleptBytes = folder.SleptBytes;
+    private long _sleptAt = folder.SleptAt ?? NotAsleep;
     private long _restartAtMs;
     private int _failures;
 
@@ -57,13 +60,23 @@ internal sealed class HostedSpace(
         : _running?.Report();
 
     public bool IsWanted => !_isRetired && _failure?.Kind != NodeFailureKind.Removed
-        && (Volatile.Read(ref _uses) > 0 || Space.Layout.Stage != SpaceStage.Settled || Sleep.IsNeeded(_running?.Work));
+        && (Volatile.Read(ref _uses) > 0 || Space.Layout.Stage != SpaceStage.Settled || Sleep.IsNeeded(_running?.Work)
+            || HasOverslept);
+
+    /// <summary>Whether it votes and has caught up with a leader, or sleeps and is not known to have missed an entry.</summary>
+    public bool IsUpToDate => Replica is { } replica
+        ? replica is { IsServing: true, IsVoter: true }
+        : _failure is null && beats.IsComplete && folder.IsAsleep && !HasOverslept;
 
     /// <summary>Whether clients' requests should come here. A replica that joins or leaves takes none.</summary>
     public bool Serves => _failure is null && !IsGivenUp
         && (Space.Layout.Stage == SpaceStage.Settled || Replica is { IsServing: true });
 
     public bool NeedsCare => _running is not null || _failure is not null || IsWantedAnywhere;
+
+    /// <summary>Whether it has slept since before this node's start, while another replica has applied further entries.</summary>
+    private bool HasOverslept => Volatile.Read(ref _sleptAt) is not NotAsleep and var own
+        && Space.Layout.All.Any(other => beats.Of(other.Node)?.Held?.GetValueOrDefault(Space.Layout.Group) > own);
 
     private bool IsGivenUp => !Space.Layout.Replicas.Contains(seat);
 
@@ -152,6 +165,11 @@ internal sealed class HostedSpace(
             : await starter.TryAsync(this, hasFailedBefore: _failure is not null);
         Shortage = outcome.Shortage;
         _running = outcome.Started;
+        if (outcome.Shortage is null)
+        {
+            Volatile.Write(ref _sleptAt, NotAsleep);
+        }
+
         if (outcome.Failure is { } failure)
         {
             Fail(failure);
@@ -171,7 +189,7 @@ internal sealed class HostedSpace(
         _sleptBytes = running?.Replica.Bytes ?? _sleptBytes;
         var stateBytes = running?.Replica.StateBytes;
         await StopAsync(running);
-        folder.MarkAsleep(stateBytes ?? 0, _sleptBytes);
+        folder.MarkAsleep(stateBytes ?? 0, _sleptBytes, Applied);
     }
 
     private async Task StopAsync(StartedReplica? running)

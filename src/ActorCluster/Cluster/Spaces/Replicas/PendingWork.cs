@@ -6,15 +6,19 @@ namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Finds the work that keeps a running replica from sleeping.</summary>
 internal sealed class PendingWork(
-    IReplica log, NodeView view, Task whenServing, LogMaintenance maintenance, UpkeepBacklog upkeep, long keepEndedMs)
+    IReplica log, NodeView view, Task whenServing, LogMaintenance maintenance, JournalHold hold, UpkeepBacklog upkeep, long keepEndedMs)
 {
     /// <summary>Waking replays the entries after the last snapshot.</summary>
     private const int MaxReplayedEntries = 1000;
+
+    /// <summary>A sleeping replica releases no entries, even if the disk fills.</summary>
+    private const long MaxSleepingHoldBytes = 4 << 20;
 
     public UpkeepBacklog Upkeep => upkeep;
 
     public bool IsBusy =>
         !whenServing.IsCompletedSuccessfully || view.LeaseDeadlines.Count > 0 || view.Damage.Problem is not null
+        || hold.Held?.Bytes > MaxSleepingHoldBytes
         || view.Counts is not { } counts || counts.SagasOf(SagaStatus.Running) + counts.SagasOf(SagaStatus.Compensating) > 0;
 
     /// <summary>Null until the replica serves.</summary>

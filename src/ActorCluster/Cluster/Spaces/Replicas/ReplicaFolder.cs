@@ -50,6 +50,9 @@ internal sealed record ReplicaFolder(string Path)
     /// <summary>The space's size when it fell asleep; null if that is unknown.</summary>
     public long? SleptBytes => NumberInMark(1);
 
+    /// <summary>The last entry that the replica had applied when it fell asleep; null if that is unknown.</summary>
+    public long? SleptAt => NumberInMark(2);
+
     private string Parent => System.IO.Path.GetDirectoryName(Path)!;
 
     private string[] Parts => System.IO.Path.GetFileName(Path).Split('.');
@@ -63,7 +66,8 @@ internal sealed record ReplicaFolder(string Path)
     public static ReplicaFolder Of(string nodeFolder, Space space, Seat replica) =>
         new(System.IO.Path.Combine(DataDirectory.SpacesFolder(nodeFolder), $"{space.Name}.{space.Layout.Group:x}.{replica.MemberId:x}"));
 
-    public void MarkAsleep(long stateBytes, long? sizeBytes) => File.WriteAllText(SleepMark, $"{stateBytes} {sizeBytes}");
+    public void MarkAsleep(long stateBytes, long? sizeBytes, long applied) =>
+        File.WriteAllText(SleepMark, $"{stateBytes} {sizeBytes} {applied}");
 
     public void MarkRetired()
     {

@@ -19,6 +19,8 @@ internal sealed class RunningReplica(
 
     public bool IsServing => whenServing.IsCompletedSuccessfully;
 
+    public bool IsVoter => view.CommittedMembers is { IsJoint: false } members && members.IsVoter(view.Name);
+
     public bool HasLeader => view.Member.Leader is not null;
 
     public bool IsLeader => view.Member.LeaderRules is not null;

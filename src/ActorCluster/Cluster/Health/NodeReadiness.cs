@@ -1,0 +1,27 @@
+using ActorCluster.Spaces;
+
+namespace ActorCluster.Health;
+
+/// <summary>Decides whether a node serves and counts toward all its majorities, so that the next node can be stopped.</summary>
+/// <param name="log">The replica that is asked.</param>
+/// <param name="group">Its members.</param>
+/// <param name="spaces">Null for the replica of a named space.</param>
+internal sealed class NodeReadiness(IReplica log, ReplicaGroup group, SpaceReadiness? spaces)
+{
+    /// <summary>Why the node is not ready; null if it is.</summary>
+    public async Task<string?> ProblemAsync(CancellationToken cancellation)
+    {
+        if (await HealthApi.ProblemAsync(log, cancellation) is { } problem)
+        {
+            return problem;
+        }
+
+        var members = group.Members;
+        if (members.IsLearner(group.Self) && members.Find(group.Self) is { IsToVote: true })
+        {
+            return "this member does not vote yet";
+        }
+
+        return spaces is null ? null : await spaces.ProblemAsync(cancellation);
+    }
+}
