@@ -48,6 +48,33 @@ public interface ISpacesClient
         CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(RebuildAsync)}");
 
+    /// <summary>
+    /// Stops a space's sagas, workflows, schedules, webhooks, forwards and retention. It can still be read and written, but consumers of a
+    /// pattern skip it. Work in flight may finish.
+    /// </summary>
+    /// <param name="name">The space, which may be "default".</param>
+    /// <param name="cancellationToken">Gives up waiting.</param>
+    /// <exception cref="ActorClusterException">The space does not exist.</exception>
+    Task<PauseStatus> PauseAsync(string name, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PauseAsync)}");
+
+    /// <summary>Ends a space's pause. All work that has become due then runs, including retention.</summary>
+    /// <exception cref="ActorClusterException">The space does not exist, or the whole cluster is paused.</exception>
+    Task<PauseStatus> ResumeAsync(string name, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ResumeAsync)}");
+
+    /// <summary>Pauses all spaces, including the default one and those that are created later.</summary>
+    Task<PauseStatus> PauseClusterAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(PauseClusterAsync)}");
+
+    /// <summary>Ends the cluster's pause. Spaces that were paused by name stay paused.</summary>
+    Task<PauseStatus> ResumeClusterAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ResumeClusterAsync)}");
+
+    /// <summary>Reads whether the cluster or any space is paused.</summary>
+    Task<PauseStatus> GetPausesAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(GetPausesAsync)}");
+
     /// <summary>Begins to move a member's replicas to the other members. <see cref="ListAsync"/> shows the progress.</summary>
     /// <exception cref="ActorClusterException">Too few members would stay.</exception>
     Task DrainAsync(string member, CancellationToken cancellationToken = default);
@@ -85,7 +112,16 @@ public interface ISpacesClient
 /// <param name="Warnings">The problems of its replicas.</param>
 public sealed record SpaceSummary(
     string Name, SpaceState State, long QuotaBytes, long? Bytes, string? Leader, IReadOnlyList<string> Nodes,
-    IReadOnlyList<string> Warnings);
+    IReadOnlyList<string> Warnings)
+{
+    /// <summary>Whether it or the whole cluster is paused.</summary>
+    public bool IsPaused { get; init; }
+}
+
+/// <summary>The pauses of a cluster.</summary>
+/// <param name="IsClusterPaused">Whether all spaces are paused.</param>
+/// <param name="PausedSpaces">The spaces that were paused by name, or restored as paused.</param>
+public sealed record PauseStatus(bool IsClusterPaused, IReadOnlyList<string> PausedSpaces);
 
 /// <summary>What a space is doing.</summary>
 public enum SpaceState

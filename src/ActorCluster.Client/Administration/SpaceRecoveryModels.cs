@@ -9,6 +9,12 @@ public sealed class SpaceRestoreOptions
     /// <summary>Whether a space of this name may exist. It keeps its permissions, and its nodes put its data aside.</summary>
     public bool Replace { get; init; }
 
+    /// <summary>
+    /// Whether the space begins paused; see <see cref="ISpacesClient.PauseAsync"/>. With null, a copy is paused if this cluster has a space
+    /// of its original name, and a replaced space keeps its pause.
+    /// </summary>
+    public bool? Paused { get; init; }
+
     /// <summary>3 or 5; null: as in the replaced space, or else 3.</summary>
     public int? Replicas { get; init; }
 

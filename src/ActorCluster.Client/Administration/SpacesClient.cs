@@ -8,6 +8,8 @@ namespace ActorCluster.Client.Administration;
 /// <inheritdoc />
 internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 {
+    private const string ClusterPause = "/v1/cluster/pause";
+
     public async Task<SpaceSummary> CreateAsync(
         string name, int replicas = 3, long quotaBytes = 0, CancellationToken cancellationToken = default)
     {
@@ -41,6 +43,7 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
         var path = $"{PathOf(name)}/restore?replace={options.Replace}&bumpRevision={options.BumpRevision}"
             + (options.FromSpace is { } source ? $"&fromSpace={Uri.EscapeDataString(source)}" : "")
             + (options.ExtractOf is { } original ? $"&extractOf={Uri.EscapeDataString(original)}" : "")
+            + (options.Paused is { } paused ? $"&paused={paused}" : "")
             + GoneParameter(options.GoneNodes)
             + (options.Replicas is { } replicas ? $"&replicas={replicas}" : "")
             + (options.QuotaBytes is { } quota ? $"&quotaBytes={quota}" : "");
@@ -57,6 +60,21 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
         var request = new ApiRequest(HttpMethod.Post, path);
         return (await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false)).Read<SpaceRebuild>();
     }
+
+    public Task<PauseStatus> PauseAsync(string name, CancellationToken cancellationToken = default) =>
+        CallPauseAsync(HttpMethod.Put, $"{PathOf(name)}/pause", cancellationToken);
+
+    public Task<PauseStatus> ResumeAsync(string name, CancellationToken cancellationToken = default) =>
+        CallPauseAsync(HttpMethod.Delete, $"{PathOf(name)}/pause", cancellationToken);
+
+    public Task<PauseStatus> PauseClusterAsync(CancellationToken cancellationToken = default) =>
+        CallPauseAsync(HttpMethod.Put, ClusterPause, cancellationToken);
+
+    public Task<PauseStatus> ResumeClusterAsync(CancellationToken cancellationToken = default) =>
+        CallPauseAsync(HttpMethod.Delete, ClusterPause, cancellationToken);
+
+    public Task<PauseStatus> GetPausesAsync(CancellationToken cancellationToken = default) =>
+        CallPauseAsync(HttpMethod.Get, ClusterPause, cancellationToken);
 
     public Task DrainAsync(string member, CancellationToken cancellationToken = default) =>
         calls.SendAsync(new(HttpMethod.Put, DrainOf(member)), Repetition.Idempotent, cancellationToken);
@@ -79,7 +97,10 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 
     private static SpaceSummary SummaryOf(SpaceReply space) => new(
         space.Name, Json.ParseWord<SpaceState>(space.State), space.QuotaBytes, space.Bytes, space.Leader,
-        [.. space.Replicas.Select(replica => replica.Node)], space.Warnings);
+        [.. space.Replicas.Select(replica => replica.Node)], space.Warnings)
+    {
+        IsPaused = space.IsPaused,
+    };
 
     private static string PathOf(string space) => $"/v1/spaces/{ApiRequest.Escape("space", space)}";
 
@@ -90,6 +111,9 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 
     private static string PathOf(TopicForward rule) => $"/v1/topics/{ApiRequest.Escape("topic", rule.Topic)}/forwards/"
         + $"{ApiRequest.Escape("space", rule.SourceSpace)}/{ApiRequest.Escape("topic", rule.SourceTopic)}";
+
+    private async Task<PauseStatus> CallPauseAsync(HttpMethod method, string path, CancellationToken cancellation) =>
+        (await calls.SendAsync(new(method, path), Repetition.Idempotent, cancellation).ConfigureAwait(false)).Read<PauseStatus>();
 
     private Task<JsonElement> PutAsync(string path, object body, CancellationToken cancellation) =>
         calls.SendAsync(new(HttpMethod.Put, path, Json.Lenient(body)), Repetition.Idempotent, cancellation);

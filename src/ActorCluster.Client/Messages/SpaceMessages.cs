@@ -8,7 +8,7 @@ internal sealed record QuotaBody(long QuotaBytes);
 
 internal sealed record SpaceReply(
     string Name, string State, int ReplicaCount, long QuotaBytes, long? Bytes, string? Leader, IReadOnlyList<ReplicaReply> Replicas,
-    IReadOnlyList<string> Warnings);
+    IReadOnlyList<string> Warnings, bool IsPaused = false);
 
 /// <param name="Node">The member that holds it.</param>
 /// <param name="Role">leader, follower, candidate, learner, recovering, asleep, failed or down.</param>
@@ -53,4 +53,5 @@ internal sealed record UsableSpaces(
 /// <param name="Name">The space.</param>
 /// <param name="Incarnation">Changes when the space is restored or rebuilt, or deleted and created again.</param>
 /// <param name="Applied">An entry of its log. It rises about a second after each write; 0 for the default space.</param>
-internal sealed record UsableSpace(string Name, string Incarnation, long Applied);
+/// <param name="IsPaused">Whether it or the cluster is paused.</param>
+internal sealed record UsableSpace(string Name, string Incarnation, long Applied, bool IsPaused = false);

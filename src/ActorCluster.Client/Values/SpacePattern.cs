@@ -30,6 +30,9 @@ internal sealed class SpacePattern
 
     public bool Matches(string space) => Array.Exists(_parts, part => Matches(part, space));
 
+    /// <summary>A wildcard skips a paused space.</summary>
+    public bool Serves(string space, bool isPaused) => isPaused ? Names.Contains(space) : Matches(space);
+
     /// <summary>Whether some name matches both.</summary>
     public bool Overlaps(SpacePattern other) => _parts.Any(own => other._parts.Any(part => Overlap(own, part)));
 

@@ -243,6 +243,7 @@ public sealed partial class ReplicatedState
         context.Add(_actors);
         context.Add<INestedCommands>(new NestedCommands(this));
         Counts.Schedules = context.Open<Schedules.ScheduleTable>().Totals;
+        Counts.Pauses = context.Open<Spaces.PauseTable>();
         Counts.KafkaGroups = context.Open<Kafka.GroupTable>().Names;
         return context;
     }

@@ -33,6 +33,8 @@ public sealed class StateCounts
 
     internal bool HasHadBatches => _events.Archive.HasHadBatches;
 
+    internal Spaces.PauseTable Pauses { get; set; } = null!;
+
     internal Schedules.ScheduleTotals Schedules { get; set; } = null!;
 
     /// <summary>The size of the rows and the events. With that of the keys, it is the size of a space. No rule may depend on it.</summary>

@@ -29,6 +29,8 @@ internal static class CommandTree
         ["alarm"] = AlarmCommand.Create,
         ["loss"] = LossCommand.Create,
         ["time"] = TimeCommand.Create,
+        ["pause"] = PauseCommands.Pause,
+        ["resume"] = PauseCommands.Resume,
         ["member"] = MemberCommand.Create,
         ["space"] = SpaceCommand.Create,
         ["snapshot"] = SnapshotCommand.Create,

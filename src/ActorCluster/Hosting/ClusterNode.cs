@@ -201,7 +201,9 @@ public sealed partial class ClusterNode : IReplica
     {
         var sagas = replica.System.ActorSelection(replica.Scope.PathOf(SagasActor.Name));
         var application = new ApplicationProbe(replica, replica.QueryService, sagas, replica.Settings.Workflows);
-        return new(replica.Group, replica.WhenServing, replica.View, replica.Background, replica.Log.Requests, replica.Leases, application);
+        return new(
+            replica.Group, replica.WhenServing, replica.View, replica.Pause, replica.Background, replica.Log.Requests, replica.Leases,
+            application);
     }
 
     private Replica? InScope() => ScopedSpace.Name is { } space ? ReplicaOf(space) : null;

@@ -20,6 +20,7 @@ using ActorCluster.Settings;
 using ActorCluster.Shared;
 using ActorCluster.Spaces;
 using ActorCluster.Spaces.Forwarding;
+using ActorCluster.Spaces.Pausing;
 using ActorCluster.Spaces.Recovery;
 using ActorCluster.Subscriptions;
 using ActorCluster.Upkeep;
@@ -50,6 +51,7 @@ internal static class FeatureList
         new MembersFeature(),
         new SpaceHostingFeature(),
         new SpacesFeature(),
+        new PauseFeature(),
         new SpaceRecoveryFeature(),
         new ForwardingFeature(),
         new BackupsFeature(),

@@ -199,6 +199,8 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, SpaceKinds.ToWire(new SetSpaceQuota("none", 1))),
         new(Nothing, SpaceKinds.ToWire(new PlaceSpace("none", 1, new(1, 1, 1, SpaceStage.Moving, [new(new("n1"), 1)], [], new("n1"))))),
         new(Nothing, SpaceKinds.ToWire(new SetDraining("n9", IsDraining: false))),
+        new(Nothing, SpaceKinds.ToWire(new SetPause("none", IsPaused: true))),
+        new(Nothing, WireOperations.Of(LogKind.CopyPause, new CopyPause(IsPaused: false).Encode())),
         new(Nothing, SpaceKinds.ToWire(new DeleteSpace("none"))),
         new(Nothing, TimeKinds.ToWire(new ResetTime(DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds()))),
         new(Nothing, WireOperations.Of(LogKind.Format6Workflow, WorkflowCoding.Encode(new DisconnectWorker(1, 0)).Span)),

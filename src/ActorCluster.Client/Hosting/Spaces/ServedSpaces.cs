@@ -23,7 +23,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan PollTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<(string Name, string Incarnation), Tenant> _tenants = [];
+    private readonly ConcurrentDictionary<(string Name, string Incarnation, bool IsPaused), Tenant> _tenants = [];
     private readonly List<Task> _running = [];
     private readonly SemaphoreSlim _turn = new(1);
     private readonly SemaphoreSlim _questions = new(MaxQuestions);
@@ -163,7 +163,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
 
     private void Follow(IReadOnlyList<UsableSpace> spaces, UsableSpaces list)
     {
-        foreach (var key in list.HasLeader ? _tenants.Keys.Except(spaces.Select(space => (space.Name, space.Incarnation))) : [])
+        foreach (var key in list.HasLeader ? _tenants.Keys.Except(spaces.Select(KeyOf)) : [])
         {
             _tenants.TryRemove(key, out var gone);
             gone!.Gone.Cancel();
@@ -172,7 +172,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         _running.RemoveAll(task => task.IsCompleted);
         foreach (var space in spaces)
         {
-            var tenant = _tenants.GetOrAdd((space.Name, space.Incarnation), _ => Begin(space, list.SleepAfterMs));
+            var tenant = _tenants.GetOrAdd(KeyOf(space), _ => Begin(space, list.SleepAfterMs));
             if (space.Applied > tenant.Applied)
             {
                 tenant.Applied = space.Applied;
@@ -181,6 +181,8 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         }
     }
 
+    private static (string, string, bool) KeyOf(UsableSpace space) => (space.Name, space.Incarnation, space.IsPaused);
+
     private Tenant Begin(UsableSpace space, long sleepAfterMs)
     {
         // The default space never sleeps, and a test's clock must find each job running.
@@ -188,7 +190,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         TimeSpan? idle = mayRest ? TimeSpan.FromMilliseconds(Math.Clamp(sleepAfterMs / 2, MinIdleMs, MaxIdleMs)) : null;
         var client = _cluster.BoundTo(new(space.Name, Incarnation.Parse(space.Incarnation)));
         var served = new ServedSpace(space.Name, client, IsNew: _hasListedAll);
-        var runners = _definitions.FindAll(each => each.Spaces.Matches(space.Name))
+        var runners = _definitions.FindAll(each => each.Spaces.Serves(space.Name, space.IsPaused))
             .ConvertAll(each => new SpaceJobRunner(each, served, idle, _questions, _log));
         var tenant = new Tenant(runners, new()) { Applied = space.Applied };
         _running.AddRange(runners.Select(runner => Task.Run(() => runner.RunAsync(_stop.Token, _abort.Token, tenant.Gone.Token))));

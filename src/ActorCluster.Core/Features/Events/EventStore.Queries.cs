@@ -128,7 +128,7 @@ public sealed partial class EventStore
         var duties = new TopicDuties([], [.. groups.Select(each => HookOf(each.Topic, each.Group)).OfType<WebhookGroup>()])
         {
             RedeliveryAtUnixMs = groups.Select(each => each.Group.Backlog.NextDue?.DueUnixMs)
-                .Concat(_topics.Values.Select(topic => (long?)topic.Delayed.NextDueUnixMs)).Min() ?? long.MaxValue,
+                .Concat(_topics.Values.Select(topic => (long?)topic.NextDelayedUnixMs)).Min() ?? long.MaxValue,
             AwaitedAtUnixMs = _topics.Values.Min(topic => (long?)topic.AwaitedAtUnixMs) ?? long.MaxValue,
             Pauses =
             [

@@ -48,6 +48,9 @@ public sealed partial class EventStore
 
     internal EarlierRules Earlier => new(Format);
 
+    /// <summary>Whether the space is paused, so that retention, compaction and delayed events wait.</summary>
+    internal bool IsPaused { get; set; }
+
     internal IEnumerable<Topic> AllTopics => _topics.Values;
 
     internal ProjectionPositions Projections { get; } = new();

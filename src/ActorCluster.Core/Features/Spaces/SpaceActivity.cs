@@ -15,6 +15,9 @@ internal sealed record SpaceActivity(bool HasWork, long DueUnixMs) : QueryResult
 {
     /// <summary>Whether workflows have work, and no worker is connected.</summary>
     public bool LacksWorker { get; init; }
+
+    /// <summary>Whether the space's own log is paused. The space then reports no work, and must wake when it is resumed.</summary>
+    public bool IsPaused { get; init; }
 }
 
 /// <summary>Asks for the <see cref="SpaceActivity"/>. It leaves out sagas and leases, which the node counts anyway.</summary>
@@ -33,6 +36,12 @@ internal sealed record SpaceActivityQuery(long KeepEndedMs = 0) : RuleQuery
             || SubscriptionTable.All(context.Store).Any()
             || ForwardTable.All(context.Store).Any()
             || topics.Any(topic => topic.Groups.Values.Any(group => group.Options.Webhook is not null));
+
+        if (context.Open<PauseTable>().IsOwnLogPaused)
+        {
+            return (new SpaceActivity(HasWork: false, long.MaxValue) { IsPaused = true }, null);
+        }
+
         var activity = new SpaceActivity(hasWork, WorkflowTimes.DueUnixMs(workflows, KeepEndedMs))
         {
             LacksWorker = counts is { Workers: 0, Queued: > 0 },

@@ -51,6 +51,7 @@ internal static class SpaceTable
             tenant.Number(since);
         }
 
+        context.Open<PauseTable>().Set(name, isPaused: false);
         context.Store.Delete(Spaces, KeyOf(name));
         context.Store.Put(Deleted, KeyOf(name), tenant.Written.Span);
         return Changed(context);

@@ -10,7 +10,7 @@ using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli.Administration;
 
-/// <summary><c>actorcluster space create|list|update|delete|restore|rebuild</c>.</summary>
+/// <summary><c>actorcluster space create|list|update|delete|pause|resume|restore|rebuild</c>.</summary>
 internal static class SpaceCommand
 {
     private static readonly Argument<string> Name = new("name") { Description = "The space" };
@@ -22,6 +22,8 @@ internal static class SpaceCommand
             .Calling((cluster, _) => cluster.Spaces.ListAsync(), Print),
         Quota(),
         new Command("delete", "Deletes a space with all its data and permissions") { Name, Confirmation.Yes }.Printing(DeleteAsync),
+        PauseCommands.PauseSpace(),
+        PauseCommands.ResumeSpace(),
         SpaceRecoveryCommands.Restore(),
         SpaceRecoveryCommands.Rebuild(),
     };
@@ -93,7 +95,7 @@ internal static class SpaceCommand
         {
             var replicas = string.Join(", ", space.Replicas.Select(replica => Shown(replica, space)));
             var (size, quota) = (space.Bytes is { } bytes ? $"{bytes}" : "-", space.QuotaBytes > 0 ? SizeText.Of(space.QuotaBytes) : "-");
-            return [space.Name, space.State, space.Leader ?? "-", replicas, size, quota];
+            return [space.Name, space.State + (space.IsPaused ? ", paused" : ""), space.Leader ?? "-", replicas, size, quota];
         });
         Tables.Print(["node", "zone", "state", "replicas", "leaders"], nodes, node =>
         {

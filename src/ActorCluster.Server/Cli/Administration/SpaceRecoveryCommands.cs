@@ -19,6 +19,13 @@ internal static class SpaceRecoveryCommands
         Description = "Add this to the revision of the keys and compact them there, so that no revision is used twice",
     };
 
+    private static readonly Option<bool> Paused = new("--paused")
+    {
+        Description = "Run no automatic work until 'space resume'. The default for a copy of a space that exists",
+    };
+
+    private static readonly Option<bool> Resume = new("--resume") { Description = "Run its automatic work at once, even as a copy" };
+
     public static Option<string?> Gone { get; } = new("--gone")
     {
         Description = "States that these members, like n2,n3, are stopped and not cut off. Needed if most of the space's nodes are silent",
@@ -35,7 +42,7 @@ internal static class SpaceRecoveryCommands
         var quota = EventOptions.Text("--quota", "The limit of all its data, like 10GiB. Default: as in the replaced space, else none");
         var command = new Command("restore", "Restores one space from a backup into the running cluster")
         {
-            Name, file, from, replace, replicas, quota, Bump, Gone, Confirmation.Yes,
+            Name, file, from, replace, replicas, quota, Paused, Resume, Bump, Gone, Confirmation.Yes,
         };
         return command.Printing(async (client, parsed, cancellation) =>
         {
@@ -51,6 +58,7 @@ internal static class SpaceRecoveryCommands
                 ExtractOf = chosen,
                 GoneNodes = GoneIn(parsed),
                 Replace = parsed.GetValue(replace),
+                Paused = PauseIn(parsed),
                 Replicas = parsed.GetValue(replicas),
                 QuotaBytes = parsed.Size(quota),
                 BumpRevision = parsed.GetValue(Bump),
@@ -61,7 +69,9 @@ internal static class SpaceRecoveryCommands
             }
 
             var space = await SendAsync(source, chosen, body => new SpacesClient(client).RestoreAsync(name, body, options, cancellation));
-            return new Printout(new { space.Name, space.Nodes }, $"space {space.Name} is restored on {string.Join(", ", space.Nodes)}");
+            return new Printout(
+                new { space.Name, space.Nodes, space.IsPaused },
+                [$"space {space.Name} is restored on {string.Join(", ", space.Nodes)}", .. PauseCommands.NoteOn(space)]);
         });
     }
 
@@ -89,6 +99,13 @@ internal static class SpaceRecoveryCommands
                 [$"space {name} {verb} rebuilt from its replica at {rebuild.Survivor}", .. rebuild.Warnings.Select(text => $"- {text}")];
         });
     }
+
+    private static bool? PauseIn(ParseResult parsed) => (parsed.GetValue(Paused), parsed.GetValue(Resume)) switch
+    {
+        (true, true) => throw new FormatException("give --paused or --resume, not both"),
+        (false, false) => null,
+        var (isPaused, _) => isPaused,
+    };
 
     private static void Warn(string text) => Stdio.Error.WriteLine($"warning: {PlainText.OneLine(text)}");
 

@@ -78,11 +78,18 @@ internal sealed class PlanView(IReplica log, ReplicaGroup cluster, Task whenServ
     }
 
     /// <exception cref="CommandFailedException">The change was rejected, or its outcome is unknown.</exception>
-    public async Task ChangeAsync(SpaceOperation change, CancellationToken cancellation = default)
-    {
-        var command = CommandBytes.Of(time.GetUtcNow(), SpaceKinds.ToWire(change));
-        (await log.ExecuteAsync(command, cancellation)).EnsureSuccess();
-    }
+    public Task ChangeAsync(SpaceOperation change, CancellationToken cancellation = default) =>
+        ExecuteAsync([SpaceKinds.ToWire(change)], cancellation);
+
+    /// <summary>Changes a space and its pause in one entry.</summary>
+    /// <inheritdoc cref="ChangeAsync"/>
+    public Task ChangeWithPauseAsync(SpaceOperation change, bool isPaused) =>
+        ExecuteAsync([SpaceKinds.ToWire(change), SpaceKinds.ToWire(new SetPause(change.Name, isPaused))], CancellationToken.None);
+
+    /// <summary>Pauses or resumes a space, or for null the cluster.</summary>
+    /// <inheritdoc cref="ChangeAsync"/>
+    public Task PauseAsync(string? space, bool isPaused, CancellationToken cancellation) =>
+        ExecuteAsync([SpaceKinds.ToWire(new SetPause(space, isPaused))], cancellation);
 
     /// <summary>Returns false if the space has changed meanwhile.</summary>
     /// <inheritdoc cref="ChangeAsync"/>
@@ -98,4 +105,7 @@ internal sealed class PlanView(IReplica log, ReplicaGroup cluster, Task whenServ
             return false;
         }
     }
+
+    private async Task ExecuteAsync(Machine.Wire.Operation[] operations, CancellationToken cancellation) =>
+        (await log.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operations), cancellation)).EnsureSuccess();
 }

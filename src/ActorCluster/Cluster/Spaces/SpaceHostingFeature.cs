@@ -52,7 +52,7 @@ internal sealed class SpaceHostingFeature : Feature
         var runner = root.Background;
         var settings = root.Settings.Spaces;
         var balancer = new Balancer(node.Plan, node.Beats, root.Group, settings, root.Scope.Log);
-        var balancing = runner.Add(new("the placing of spaces", TaskRole.Leader, balancer.RunAsync));
+        var balancing = runner.Add(new("the placing of spaces", TaskRole.LeaderEvenIfPaused, balancer.RunAsync));
         var beat = new BeatSender(
             node.Beats, node.HostedSpaces, root.View, root.Control, node.KafkaAddress, settings.Zone, root.UpkeepTime);
         var ticks = new SpaceTicks(
@@ -96,7 +96,9 @@ internal sealed class SpaceHostingFeature : Feature
         former.Start(root.Background);
         return new(root.Group, settings.DataDirectory, node.Plan, held, care, former, (space, seat, folder) =>
         {
-            var sleep = new ReplicaSleep(folder, settings.Spaces.SleepAfter, settings.Repair.CompareEvery, root.UpkeepTime, root.Time);
+            var sleep = new ReplicaSleep(
+                folder, settings.Spaces.SleepAfter, settings.Repair.CompareEvery, root.UpkeepTime, root.Time,
+                () => root.Pause.Covers(space.Name));
             return new(space, seat, folder, sleep, starter, node.Beats, root.UpkeepTime) { Predecessor = former.WhenStopped(folder.Group) };
         });
     }

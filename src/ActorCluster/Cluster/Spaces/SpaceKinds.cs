@@ -15,7 +15,11 @@ internal sealed class SpaceKinds : IOperationSet
         new HandCodedKind<SpaceOperation>(LogKind.SpacePlan, SpaceCoding.Decode, CostOf),
         new HandCodedKind<ForwardOperation>(LogKind.Forward, ForwardTable.Decode, CostOf),
         new HandCodedKind<RefoundSpace>(LogKind.RefoundSpace, RefoundSpace.Decode, CostOf),
+        new HandCodedKind<SetPause>(LogKind.SetPause, SetPause.Decode, _ => StoresNothing),
+        new HandCodedKind<CopyPause>(LogKind.CopyPause, CopyPause.Decode, _ => StoresNothing),
     ];
+
+    public static Machine.Wire.Operation ToWire(SetPause pause) => WireOperations.Of(LogKind.SetPause, pause.Encode().Span);
 
     public static Machine.Wire.Operation ToWire(SpaceOperation operation) => operation is RefoundSpace refound
         ? WireOperations.Of(LogKind.RefoundSpace, refound.Encode().Span)

@@ -25,7 +25,7 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
 
         replica.Services.Add<IRevocations>(new Revocations(replica, node.Plan, node.Beats, replica.Name));
         replica.Services.Add(new SpaceHealth(node.Plan, node.Beats, node.HostedSpaces, replica.Group));
-        replica.Services.Add(new SpaceReplies(node.Plan, node.Beats, node.SpaceHealth, replica.Group));
+        replica.Services.Add(new SpaceReplies(node.Plan, node.Beats, node.SpaceHealth, replica.Group, replica.Pause));
         replica.Services.Add(
             new GroupRetirement(node.Plan, node.Beats, node.Relay, node.HostedSpaces, node.Settings.Requests, replica.UpkeepTime));
         node.Offer(RelayProtocol.Retire, _ => node.GroupRetirement.ServeAsync);
@@ -42,7 +42,8 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
             return new SpacesApi(root, node.Plan, node.SpaceReplies, deletion, node.SpaceHealth, root.Group, root.Settings.Spaces);
         }));
         UsableSpacesApi.Declare(routes.Http(RouteScope.Cluster, root => new UsableSpacesApi(
-            root.Node.Plan, root.Node.Beats, root.Node.HostedSpaces, root.Group, root.View.Auth, root.Settings.Spaces, root.Time)));
+            root.Node.Plan, root.Node.Beats, root.Node.HostedSpaces, root.Group, root.View.Auth, root.Pause, root.Settings.Spaces,
+            root.Time)));
         SpreadApi.Declare(routes.Http(RouteScope.Space, replica =>
             new SpreadApi(new TopicSpreading(replica.Node.Plan, replica.Node.SpaceAccess), replica.IsDefault)));
     }

@@ -38,7 +38,7 @@ internal sealed class KafkaUpkeep(IReplica replica, GroupCalls calls, NodeView v
         });
         runner.On<KafkaGroupChanged>(_ => expiry.WakeAfter(ExpiryPause));
 
-        var timeouts = runner.Add(new("the timeouts of Kafka transactions", TaskRole.Leader, ExpireTransactionsAsync)
+        var timeouts = runner.Add(new("the timeouts of Kafka transactions", TaskRole.LeaderEvenIfPaused, ExpireTransactionsAsync)
         {
             First = NextRun.After(Second),
         });

@@ -1,6 +1,7 @@
 using ActorCluster.Background;
 using ActorCluster.Client.Values;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Spaces;
 using ActorCluster.Events.Webhooks;
 using ActorCluster.Machine;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -23,12 +24,14 @@ internal sealed class TopicUpkeep(GroupCalls calls, WebhookSenders senders)
 
     public void Start(BackgroundRunner runner)
     {
-        var task = runner.Add(new("the upkeep of topics", TaskRole.Leader, RunAsync)
+        // Readers of a paused space need indexes and redelivery. The rules and the senders hold back everything else.
+        var task = runner.Add(new("the upkeep of topics", TaskRole.LeaderEvenIfPaused, RunAsync)
         {
             First = NextRun.After(AfterChange),
             Retry = Backoff.OfMilliseconds(250, LongestPauseMs),
             FollowsTestClock = true,
         });
+        runner.On<PauseChanged>(_ => task.Wake());
         runner.On<TopicAdvanced>(_ => task.WakeAfter(AfterChange));
     }
 

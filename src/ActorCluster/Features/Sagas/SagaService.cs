@@ -40,6 +40,9 @@ internal sealed class SagaService
     /// <summary>Counts the HTTP calls of all sagas, each as 1; null: no limit.</summary>
     internal MemoryBudget? Connections { get; init; }
 
+    /// <inheritdoc cref="Background.BackgroundRunner.HoldsWork"/>
+    internal Func<bool> HoldsWork { get; init; } = () => false;
+
     /// <summary>Why sagas must stop multiplying; null if they may go on.</summary>
     internal Func<string?> CapacityProblem { get; init; } = () => null;
 

@@ -51,6 +51,7 @@ internal sealed class SagasFeature : ServedFeature
             Warnings = warnings,
             Memory = shared?.Memory ?? new MemoryBudget(replica.Settings.Memory.TransferBytes, time),
             Connections = shared?.Connections ?? new MemoryBudget(OpenFiles.ForCalls, time),
+            HoldsWork = () => replica.Background.HoldsWork,
             CapacityProblem = () => replica.Log.Admission.Capacity.SagasProblem,
         });
         ActionsQuestion.Answer(replica.PeerCalls, sagas.Calls.Actions, replica.View, time);

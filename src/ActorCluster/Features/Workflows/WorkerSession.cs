@@ -48,9 +48,10 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
             var id = Id = BitConverter.ToInt64(RandomNumberGenerator.GetBytes(sizeof(long))) & long.MaxValue;
             service.Sessions[id] = this;
             _lastSentLease = 0;
-            _isPingDue = 1; // The first ping tells the worker that it is registered.
             try
             {
+                await WaitWhilePausedAsync(send, cancellation);
+                _isPingDue = 1; // The first ping tells the worker that it is registered.
                 await service.ExecuteAsync(new ConnectWorker(worker with { Id = id }), cancellation);
                 await SendLeasesAsync(id, send, cancellation);
             }
@@ -58,6 +59,16 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
             {
                 await DisconnectAsync(id, judgeEnd());
             }
+        }
+    }
+
+    /// <summary>The log leases nothing to a worker that is not registered. Pings keep the worker from trying other nodes.</summary>
+    private async Task WaitWhilePausedAsync(Sender send, CancellationToken cancellation)
+    {
+        while (service.IsPaused())
+        {
+            await send([], cancellation);
+            await _wakes.Reader.ReadAsync(cancellation);
         }
     }
 
@@ -101,7 +112,7 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
     {
         var query = new LeasedWorkQuery(id, AfterLease: 0, streamsHistory) { Kept = Kept };
         while (await service.AskAsync<LeasedWork>(query with { AfterLease = _lastSentLease }, Consistency.Local, cancellation)
-            is { IsGone: false } leased)
+            is { IsGone: false } leased && !service.IsPaused())
         {
             if (Interlocked.Exchange(ref _isPingDue, 0) == 1)
             {

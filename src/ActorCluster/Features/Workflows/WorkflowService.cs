@@ -38,6 +38,9 @@ internal sealed class WorkflowService(
     /// <summary>The workers whose streams are open at this node.</summary>
     public ConcurrentDictionary<long, WorkerSession> Sessions { get; } = new();
 
+    /// <summary>Whether the space is paused, so that workers get no work.</summary>
+    public Func<bool> IsPaused { get; init; } = () => false;
+
     /// <summary>At most a few seconds old; null before the node has a state.</summary>
     public WorkflowCounts? Counts { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

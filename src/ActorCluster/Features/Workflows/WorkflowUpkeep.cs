@@ -1,5 +1,6 @@
 using ActorCluster.Background;
 using ActorCluster.Client.Values;
+using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Machine;
 
@@ -40,6 +41,11 @@ internal sealed class WorkflowUpkeep(WorkflowService service, TimeProvider realT
             service.Sessions.Values.ToList().ForEach(session => session.Wake());
             task.Wake();
         });
+        runner.On<PauseChanged>(_ =>
+        {
+            service.Sessions.Values.ToList().ForEach(session => session.Wake());
+            task.Wake();
+        });
         runner.On<LeadershipChanged>(changed =>
         {
             _leadership = changed;
@@ -58,6 +64,11 @@ internal sealed class WorkflowUpkeep(WorkflowService service, TimeProvider realT
         var keepEndedMs = service.Settings.KeepEndedMs;
         var duties = await service.AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(keepEndedMs), Consistency.Local, cancellation);
         service.Counts = duties.Counts;
+        if (service.IsPaused())
+        {
+            duties = duties with { DueUnixMs = long.MaxValue };
+        }
+
         if (_leadership is { } leadership && !ReferenceEquals(leadership, _followed))
         {
             _followed = leadership;

@@ -22,6 +22,7 @@ internal sealed class WorkflowsFeature : ServedFeature
             new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers)
             {
                 AreMembersUpgraded = () => replica.Formats.IsUpToDate,
+                IsPaused = () => replica.Pause.IsPaused,
             });
         var health = replica.Services.Add(new WorkflowHealth(
             workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));
@@ -41,9 +42,9 @@ internal sealed class WorkflowsFeature : ServedFeature
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
-        replica.WorkflowHealth.Warnings().Select(warning => warning.Text);
+        Concerns(replica).Select(warning => warning.Text);
 
-    public override IEnumerable<Concern> Concerns(Replica replica) => replica.WorkflowHealth.Warnings();
+    public override IEnumerable<Concern> Concerns(Replica replica) => replica.Pause.IsPaused ? [] : replica.WorkflowHealth.Warnings();
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         WorkflowMonitoring.Metrics(replica.WorkflowService, replica.WorkflowHealth);

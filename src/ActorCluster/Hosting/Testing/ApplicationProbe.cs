@@ -15,11 +15,17 @@ internal sealed class ApplicationProbe(IReplica replica, QueryService queries, I
     /// <summary>An actor that is stopping does not answer.</summary>
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
 
-    public async Task RunAsync(WorkSurvey survey)
+    public async Task RunAsync(WorkSurvey survey, bool isPaused)
     {
+        await SurveyConsumersAsync(survey);
+        await SurveyReadModelsAsync(survey);
+        if (isPaused)
+        {
+            return;
+        }
+
         // A read comes before the sagas: the state machine answers it after notifying them of all that it has applied.
         await SurveyGroupsAsync(survey);
-        await SurveyReadModelsAsync(survey);
         await SurveySagasAsync(survey);
         await SurveyWorkersAsync(survey);
     }
@@ -35,7 +41,10 @@ internal sealed class ApplicationProbe(IReplica replica, QueryService queries, I
         {
             await SurveyMemberAsync(survey, each.Topic, each.Group, Subscription.Member, running: 0, hasRoom: true);
         }
+    }
 
+    private async Task SurveyConsumersAsync(WorkSurvey survey)
+    {
         foreach (var each in survey.Consumers.Where(each => each is { IsRunning: true, Problem: null }))
         {
             await SurveyMemberAsync(

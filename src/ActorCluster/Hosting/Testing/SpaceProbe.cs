@@ -9,6 +9,7 @@ internal sealed class SpaceProbe(
     ReplicaGroup group,
     Task whenServing,
     NodeView view,
+    PauseView pause,
     BackgroundRunner background,
     InFlightRequests requests,
     KeyLeases leases,
@@ -37,13 +38,14 @@ internal sealed class SpaceProbe(
     {
         var before = (view.Machine.Applied, survey.Time.Activity);
         survey.Note(survey.Time.MayHaveQueuedWork(), "an idle thread pool after a timer's callback");
+        survey.Note(pause.IsOrdered != pause.IsRecorded, "the recording of a pause");
         survey.Note(survey.Time.IsBusy(), "code that a timer has woken");
         foreach (var (task, dueUnixMs) in await background.RunForTestClockAsync().WaitAsync(survey.Cancellation))
         {
             survey.DueAt(dueUnixMs, $"{task} (due at {dueUnixMs})");
         }
 
-        await application.RunAsync(survey);
+        await application.RunAsync(survey, pause.IsPaused);
         foreach (var lease in leases.Ids().Except(survey.Time.KeptLeases()))
         {
             survey.DueAt(survey.NowUnixMs + (long)leases.Remaining(lease).TotalMilliseconds, $"the end of lease {lease}");

@@ -37,6 +37,9 @@ internal sealed class LogAdmission
 
     public FormatGate Formats { get; }
 
+    /// <summary>Null in the default space.</summary>
+    public PauseGate? Pauses { get; init; }
+
     /// <summary>Refuses an oversized command before decoding takes memory for it.</summary>
     public bool TryParse(
         ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Answer? refusal)
@@ -57,10 +60,13 @@ internal sealed class LogAdmission
             : Capacity.ExecuteAsync(command, command.FindLimits(), token);
 
     private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token) =>
-        Formats.IsOpenFor(command) ? SubmitAsync(command, token) : AgreeFirstAsync(command, token);
+        Formats.IsOpenFor(command) && Pauses is not { IsOpen: false } ? SubmitAsync(command, token) : AgreeFirstAsync(command, token);
 
-    private async Task<Answer> AgreeFirstAsync(ParsedCommand command, CancellationToken token) =>
-        await Formats.AdmitAsync(command, token) ?? await SubmitAsync(command, token);
+    private async Task<Answer> AgreeFirstAsync(ParsedCommand command, CancellationToken token)
+    {
+        var refusal = Pauses is { IsOpen: false } ? await Pauses.AdmitAsync(token) : null;
+        return refusal ?? await Formats.AdmitAsync(command, token) ?? await SubmitAsync(command, token);
+    }
 
     private Task<Answer> SubmitAsync(ParsedCommand command, CancellationToken token) =>
         _requests.ExecuteAsync(command.Bytes, token, isStrict: true, command);

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
 using Akka.Actor;
 
@@ -18,6 +19,7 @@ internal sealed class BackgroundRunner
 
     private readonly LogScope _scope;
     private readonly INodeDisk _disk;
+    private readonly Func<bool> _isPaused;
     private readonly IActorRef _listener;
     private readonly Lock _gate = new();
     private readonly List<RunningTask> _tasks = [];
@@ -25,15 +27,25 @@ internal sealed class BackgroundRunner
     private readonly Dictionary<TaskRole, CancellationTokenSource> _roles = [];
     private volatile Action<object>? _handlers;
     private Term? _ledTerm;
+    private Term? _workedTerm;
+    private volatile bool _isServing;
 
-    public BackgroundRunner(LogScope scope, INodeDisk disk)
+    public BackgroundRunner(LogScope scope, INodeDisk disk, Func<bool> isPaused)
     {
         _scope = scope;
         _disk = disk;
+        _isPaused = isPaused;
         _listener = scope.ActorOf(Props.Create<Listener>(this), "background");
-        On<TaskRole>(Enter);
+        On<TaskRole>(Reach);
         On<LeadershipChanged>(Follow);
+        On<PauseChanged>(_ => FollowPause());
     }
+
+    /// <summary>
+    /// Whether the application's work must wait: the space is paused, or the replica does not serve yet and so cannot know.
+    /// <see cref="PauseChanged"/> follows each change.
+    /// </summary>
+    public bool HoldsWork => !_isServing || _isPaused();
 
     private RunningTask[] All
     {
@@ -105,7 +117,7 @@ internal sealed class BackgroundRunner
     public async Task<(string Name, long DueUnixMs)[]> RunForTestClockAsync()
     {
         List<(string, long)> due = [];
-        foreach (var task in All.Where(each => each.Declaration.FollowsTestClock))
+        foreach (var task in All.Where(each => each.Declaration.FollowsTestClock && !IsPaused(each.Declaration)))
         {
             due.Add((task.Declaration.Name, (await task.RunNowAsync()).DueUnixMs));
         }
@@ -133,16 +145,35 @@ internal sealed class BackgroundRunner
         }
     }
 
+    private bool IsPaused(BackgroundTask task) => task.Role == TaskRole.Leader && _isPaused();
+
+    private void Reach(TaskRole role)
+    {
+        Enter(role);
+        if (role == TaskRole.ServingReplica)
+        {
+            _isServing = true;
+            _scope.Events.Publish(new PauseChanged());
+        }
+    }
+
     private void Follow(LeadershipChanged changed)
     {
-        Term? term = changed.IsSelf ? changed.Term : null;
-        if (term != _ledTerm)
+        ChangeTerm(TaskRole.LeaderEvenIfPaused, ref _ledTerm, changed.IsSelf ? changed.Term : null);
+        FollowPause();
+    }
+
+    private void FollowPause() => ChangeTerm(TaskRole.Leader, ref _workedTerm, HoldsWork ? null : _ledTerm);
+
+    private void ChangeTerm(TaskRole role, ref Term? current, Term? next)
+    {
+        if (next != current)
         {
-            _ledTerm = term;
-            Leave(TaskRole.Leader);
-            if (changed.IsSelf)
+            current = next;
+            Leave(role);
+            if (next is not null)
             {
-                Enter(TaskRole.Leader);
+                Enter(role);
             }
         }
     }

@@ -11,8 +11,11 @@ internal enum TaskRole
     /// <summary>On every replica, once it has confirmed a linearizable read.</summary>
     ServingReplica,
 
-    /// <summary>On the leader. The task is cancelled when the term ends, and begins anew in this node's next term.</summary>
+    /// <summary>On the leader, unless the space is paused. A pause or the term's end cancels the task, and it later begins anew.</summary>
     Leader,
+
+    /// <summary>On the leader, also of a paused space. For upkeep that neither acts for the application nor deletes its data.</summary>
+    LeaderEvenIfPaused,
 }
 
 /// <summary>Declares work for the <see cref="BackgroundRunner"/>.</summary>

@@ -31,7 +31,7 @@ internal sealed class RunningTask(BackgroundTask task, LogScope scope, INodeDisk
     /// A replica's own tasks look after its files, so they stay off the thread pool. A leader's tasks use only the log and the network,
     /// and there may be thousands.
     /// </summary>
-    private bool MayUseDisk => task.Role != TaskRole.Leader;
+    private bool MayUseDisk => task.Role is TaskRole.Replica or TaskRole.ServingReplica;
 
     private TimeSpan Now => _time.GetElapsedTime(0);
 

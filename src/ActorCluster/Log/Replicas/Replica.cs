@@ -45,7 +45,8 @@ internal sealed class Replica : IClientCommands
         Scope.OnStop(() => View.Heap.MoveTo(null));
         Group = new ReplicaGroup(View, Settings);
         Fault = new NodeFault(Scope);
-        Background = new BackgroundRunner(Scope, Platform.Disk);
+        Pause = new PauseView(View, ofDefault?.View ?? View);
+        Background = new BackgroundRunner(Scope, Platform.Disk, () => Pause.IsPaused);
         Peers = new(Settings, setup.Peers.Resolve) { Courier = setup.Peers.Courier };
         PeerCalls = new PeerCalls(Group, Peers, Scope);
         Log = new ReplicatedLog(this);
@@ -65,6 +66,8 @@ internal sealed class Replica : IClientCommands
     public ReplicatedLog Log { get; }
 
     public BackgroundRunner Background { get; }
+
+    public PauseView Pause { get; }
 
     public NodeMetrics Metrics { get; }
 

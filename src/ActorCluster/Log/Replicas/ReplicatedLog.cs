@@ -146,7 +146,10 @@ internal sealed class ReplicatedLog : IReplica
             () => node.Checkup.Heap?.Problem,
             _setup.QuotaBytes is { } quota ? new(View.SpaceName!, quota, View, Requests.BytesInFlight) : null,
             new(replica.Settings.Keys.QuotaBytes, Snapshots.LoadsToHeap ? Settings.HeapLimit.Bytes : null));
-        return new(replica.Settings, View, node.Operations, Requests, formats, room);
+        return new(replica.Settings, View, node.Operations, Requests, formats, room)
+        {
+            Pauses = replica.IsDefault ? null : new(replica.Pause, node.Default.Log, formats, Requests, node.Time),
+        };
     }
 
     private MemberParts PartsOf(Replica replica)

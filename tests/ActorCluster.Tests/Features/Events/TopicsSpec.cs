@@ -23,7 +23,8 @@ public class TopicsSpec : PatientTestKit
         replica = new FakeReplica(Sys);
         var signals = new Signals();
         topics = new Topics(new(replica, signals, new EventSettings(TimeSpan.FromSeconds(30), MaxFetchEvents: 3, MaxFetchBytes: 1000), TimeProvider.System));
-        new BackgroundRunner(LogScope.Of(Sys), new InstantDisk()).On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
+        new BackgroundRunner(LogScope.Of(Sys), new InstantDisk(), () => false)
+            .On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
     }
 
     [Fact]

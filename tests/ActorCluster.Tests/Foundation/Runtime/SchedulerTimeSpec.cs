@@ -27,7 +27,8 @@ public class SchedulerTimeSpec : PatientTestKit
         time = new SchedulerTime(Sys.Scheduler);
         var signals = new Signals();
         topics = new Topics(new(new FakeReplica(Sys), signals, new EventSettings(TimeSpan.FromSeconds(30), 500, 1 << 20), time));
-        new BackgroundRunner(LogScope.Of(Sys), new InstantDisk()).On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
+        new BackgroundRunner(LogScope.Of(Sys), new InstantDisk(), () => false)
+            .On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
     }
 
     private HandScheduler Clock => (HandScheduler)Sys.Scheduler;

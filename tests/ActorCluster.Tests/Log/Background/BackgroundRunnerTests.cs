@@ -17,7 +17,7 @@ public sealed class BackgroundRunnerTests
     public void A_task_runs_only_in_its_role() => Simulate(node =>
     {
         List<TaskRole> ran = [];
-        foreach (var role in Enum.GetValues<TaskRole>())
+        foreach (var role in Enum.GetValues<TaskRole>().Except([TaskRole.LeaderEvenIfPaused]))
         {
             node.Runner.Add(BackgroundTask.Once("a task", role, () => ran.Add(role)));
         }
@@ -30,6 +30,37 @@ public sealed class BackgroundRunnerTests
         node.Lead(term: 2);
         node.Lead(term: 3);
         Assert.Equal([TaskRole.Replica, TaskRole.ServingReplica, TaskRole.Leader, TaskRole.Leader], ran);
+    });
+
+    [Fact]
+    public void A_leaders_task_runs_only_while_the_replica_knows_that_it_is_not_paused() => Simulate(node =>
+    {
+        var work = RunsOf(TaskRole.Leader);
+        var upkeep = RunsOf(TaskRole.LeaderEvenIfPaused);
+        node.Lead(term: 1, serves: false);
+        node.IsPaused = true;
+        node.Lead(term: 1);
+        Assert.Empty(work);
+
+        foreach (var isPaused in new[] { false, true, false, false })
+        {
+            node.IsPaused = isPaused;
+            node.Publish(new Core.Spaces.PauseChanged());
+        }
+
+        Assert.Equal([true, false], work.Select(run => run.IsCancellationRequested));
+        Assert.False(Assert.Single(upkeep).IsCancellationRequested);
+
+        List<CancellationToken> RunsOf(TaskRole role)
+        {
+            List<CancellationToken> runs = [];
+            node.Runner.Add(new("a task", role, cancellation =>
+            {
+                runs.Add(cancellation);
+                return Task.FromResult(NextRun.WhenWoken);
+            }));
+            return runs;
+        }
     });
 
     [Fact]
@@ -209,7 +240,7 @@ public sealed class BackgroundRunnerTests
             Runner = process.Start(() =>
             {
                 System.EventStream.Subscribe(System.ActorOf(Props.Create<Witness>(Logged)), typeof(Warning));
-                var runner = new BackgroundRunner(LogScope.Of(System), new InstantDisk());
+                var runner = new BackgroundRunner(LogScope.Of(System), new InstantDisk(), () => IsPaused);
                 runner.Start(Serving.Task);
                 return runner;
             });
@@ -225,10 +256,19 @@ public sealed class BackgroundRunnerTests
 
         public List<Warning> Logged { get; } = [];
 
+        public bool IsPaused { get; set; }
+
         public int Seconds => (int)Loop.Now.TotalSeconds;
 
-        public void Lead(long term, bool isSelf = true) =>
+        public void Lead(long term, bool isSelf = true, bool serves = true)
+        {
+            if (isSelf && serves)
+            {
+                Serving.TrySetResult();
+            }
+
             Publish(new LeadershipChanged(new(isSelf ? "n1" : "n2"), new Term(term), isSelf));
+        }
 
         public void Publish(object notification)
         {

@@ -90,7 +90,13 @@ internal sealed partial class Topic(string name, EventStore store)
         {
             var ofGroups = _groups.IsEmpty ? long.MaxValue : _groups.Values.Min(group => group.DueUnixMs);
             var ofIds = (Ids.NextToForgetUnixMs + Options.DuplicateWindowMs) ?? long.MaxValue;
-            var due = Math.Min(Math.Min(AwaitedAtUnixMs, Compactor.DueUnixMs), Math.Min(ofGroups, ofIds));
+            var due = Math.Min(AwaitedAtUnixMs, Math.Min(ofGroups, ofIds));
+            if (store.IsPaused)
+            {
+                return new(name, due);
+            }
+
+            due = Math.Min(due, Compactor.DueUnixMs);
             return !CanExpire ? new(name, due)
                 : Log.KnownOldestUnixMs is { } oldest ? new(name, Math.Min(due, oldest + Options.MaxAgeMs))
                 : new(name, due, Log.Freeze(), Options.MaxAgeMs);
@@ -98,7 +104,9 @@ internal sealed partial class Topic(string name, EventStore store)
     }
 
     /// <inheritdoc cref="TopicDuties.AwaitedAtUnixMs"/>
-    public long AwaitedAtUnixMs => Keys.IsBehind || Compactor.IsBehind || HasExcess ? 0 : Delayed.NextDueUnixMs;
+    public long AwaitedAtUnixMs => Keys.IsBehind || (!store.IsPaused && (Compactor.IsBehind || HasExcess)) ? 0 : NextDelayedUnixMs;
+
+    public long NextDelayedUnixMs => store.IsPaused ? long.MaxValue : Delayed.NextDueUnixMs;
 
     private bool HasExcess => _partitions is { HasExcess: true } || _transactions is { HasExcess: true };
 
@@ -178,6 +186,12 @@ internal sealed partial class Topic(string name, EventStore store)
     /// <summary>Removes what the options do not keep, and moves groups past it. It stops at an open transaction.</summary>
     public void Retain(long nowUnixMs)
     {
+        if (store.IsPaused)
+        {
+            Reweigh();
+            return;
+        }
+
         var first = Log.First;
         var through = Options.MaxEvents > 0 ? Log.Last - Options.MaxEvents : 0;
         if (CanExpire && Log.OldestUnixMs + Options.MaxAgeMs <= nowUnixMs)
@@ -260,6 +274,12 @@ internal sealed partial class Topic(string name, EventStore store)
         }
 
         Keys.CatchUp();
+        if (store.IsPaused)
+        {
+            _transactions?.DropAborted();
+            return;
+        }
+
         Compactor.Step(nowUnixMs);
         _transactions?.DropAborted();
         foreach (var due in Delayed.TakeDue(nowUnixMs))

@@ -28,6 +28,7 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
                 Query =
                 [
                     "fromSpace", new("replace", typeof(bool)), new("replicas", typeof(int)), new("quotaBytes", typeof(long)), Bump, Gone,
+                    new("paused", typeof(bool)) { Description = "Whether it begins paused. Default: if it is a copy of an existing space" },
                     new("extractOf", typeof(string)) { Description = "The space's original name, if the body no longer has it" },
                 ],
             });
@@ -51,6 +52,7 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
             ExtractOf = context.Request.Query["extractOf"],
             GoneNodes = GoneIn(context),
             Replace = QueryParameters.Flag(context.Request, "replace") == true,
+            Paused = QueryParameters.Flag(context.Request, "paused"),
             Replicas = (int?)NumberOf(context, "replicas", int.MaxValue),
             QuotaBytes = NumberOf(context, "quotaBytes", long.MaxValue),
             BumpRevision = NumberOf(context, Bump.Name, RevisionBump.MaxRevision) ?? 0,

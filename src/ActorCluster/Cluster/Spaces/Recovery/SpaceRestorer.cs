@@ -9,7 +9,7 @@ namespace ActorCluster.Spaces.Recovery;
 
 /// <summary>Restores a space from a backup. A refusal is a <see cref="CommandFailedException"/>.</summary>
 internal sealed class SpaceRestorer(
-    PlanView plans, SeedFiles seeds, GroupRetirement retirement, Refounding refounding, ILoggingAdapter logger)
+    PlanView plans, SeedFiles seeds, GroupRetirement retirement, Refounding refounding, PauseView pause, ILoggingAdapter logger)
 {
     private const int UploadPieceBytes = 64 << 10;
 
@@ -23,16 +23,17 @@ internal sealed class SpaceRestorer(
         {
             var refound = new RefoundSpace(settings, draft.Seed, replaced?.Id ?? 0, replaced?.Layout.Group ?? 0);
             await plans.CheckAsync(refound, Consistency.Local, cancellation);
-            await BlockingThreads.RunAsync(async () =>
-            {
-                refound = refound with { SavedAtUnixMs = await ReceiveAsync(name, backup, draft, options, cancellation) };
-            });
+            var (original, lastWrite) = await BlockingThreads.RunAsync(() => ReceiveAsync(name, backup, draft, options, cancellation));
+            refound = refound with { SavedAtUnixMs = original == name ? lastWrite?.ToUnixTimeMilliseconds() ?? 0 : null };
 
             // The replaced space may have moved during the upload.
             plan = await plans.ReadAsync(Consistency.Linearizable, cancellation);
             var old = plan.Find(name);
             await (old is null ? Task.CompletedTask : retirement.RequirePossibleAsync(old, options.GoneNodes, cancellation));
-            await plans.ChangeAsync(refound, CancellationToken.None);
+
+            // An etcd snapshot records no write, and has no original here.
+            var isCopy = original != name && lastWrite is not null && (original == Space.Default || plan.Find(original) is not null);
+            await RecordAsync(refound, options.Paused, isCopy);
             await (old is null ? Task.CompletedTask : retirement.ConfirmAsync(old, options.GoneNodes, cancellation));
         }
 
@@ -40,8 +41,16 @@ internal sealed class SpaceRestorer(
         await refounding.WaitUntilServedAsync(name, cancellation);
     }
 
-    /// <returns>The seed's <see cref="RefoundSpace.SavedAtUnixMs"/>.</returns>
-    private static async Task<long?> ReceiveAsync(
+    /// <summary>Leaves an unchanged pause out, so that a restore also works beside members of the previous release.</summary>
+    private Task RecordAsync(RefoundSpace refound, bool? askedPause, bool isCopy)
+    {
+        var wasPaused = pause.Spaces.Contains(refound.Name);
+        var isPaused = askedPause ?? (isCopy || wasPaused);
+        return isPaused == wasPaused ? plans.ChangeAsync(refound) : plans.ChangeWithPauseAsync(refound, isPaused);
+    }
+
+    /// <returns>The space's name in its backup, and the time of its last write.</returns>
+    private static async Task<(string Original, DateTimeOffset? LastWrite)> ReceiveAsync(
         string name, Stream backup, SeedFiles.Draft draft, SpaceRestoreOptions options, CancellationToken cancellation)
     {
         try
@@ -57,7 +66,7 @@ internal sealed class SpaceRestorer(
             var chosen = SpaceExtract.Choose(source.Spaces, options.FromSpace, name, options.Replace);
             await draft.ReplaceAsync(write => SpaceExtract.WriteAsync(source, chosen, write));
             var lastWrite = await draft.CompleteAsync(options.BumpRevision);
-            return (options.ExtractOf ?? chosen) == name ? lastWrite?.ToUnixTimeMilliseconds() ?? 0 : null;
+            return (options.ExtractOf ?? chosen, lastWrite);
         }
         catch (FormatException wrong)
         {

@@ -17,7 +17,7 @@ internal sealed class GroupMoves(
     LeaderHandover handover,
     FormatGate formats)
 {
-    public BackgroundTask Declaration => new("the moving of the space", TaskRole.Leader, async _ =>
+    public BackgroundTask Declaration => new("the moving of the space", TaskRole.LeaderEvenIfPaused, async _ =>
     {
         await FollowPlanAsync();
         return NextRun.WhenWoken;

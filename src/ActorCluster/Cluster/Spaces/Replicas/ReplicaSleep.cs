@@ -4,7 +4,7 @@ namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>Knows whether a replica has a reason of its own to be awake. Create it before the replica's first start. Thread-safe.</summary>
 internal sealed class ReplicaSleep(
-    ReplicaFolder folder, TimeSpan sleepAfter, TimeSpan checkEvery, TimeProvider time, TimeProvider timeOfDay)
+    ReplicaFolder folder, TimeSpan sleepAfter, TimeSpan checkEvery, TimeProvider time, TimeProvider timeOfDay, Func<bool> isPaused)
 {
     private const int MinIdleMs = 1000;
 
@@ -41,6 +41,7 @@ internal sealed class ReplicaSleep(
     public bool IsNeeded(PendingWork? work) =>
         _isChecking || _isErasing || _isReclaiming || _activity.HasWork || time.NowMs < Volatile.Read(ref _usedUntilMs)
         || _activity.DueUnixMs <= timeOfDay.GetUtcNow().ToUnixTimeMilliseconds()
+        || (_activity.IsPaused && !isPaused())
         || work?.IsBusy == true;
 
     public async Task LookAsync(PendingWork work)

@@ -6,7 +6,7 @@ using ActorCluster.Spaces.Transport;
 namespace ActorCluster.Spaces.Routes;
 
 /// <summary>Describes spaces to an operator, from the plan and the latest beats.</summary>
-internal sealed class SpaceReplies(PlanView plans, NodeBeats beats, SpaceHealth health, ReplicaGroup cluster)
+internal sealed class SpaceReplies(PlanView plans, NodeBeats beats, SpaceHealth health, ReplicaGroup cluster, PauseView pause)
 {
     public SpaceList ListOf(SpacePlan plan)
     {
@@ -36,6 +36,6 @@ internal sealed class SpaceReplies(PlanView plans, NodeBeats beats, SpaceHealth 
         var bytes = reports.Max(each => each.Report?.Bytes) ?? reports.Max(each => beats.SleptBytesOf(each.Replica.Node, layout.Group));
         return new(
             space.Name, health.StateOf(space), space.ReplicaCount, space.QuotaBytes, bytes,
-            beats.LeaderOf(layout)?.Name, [.. replicas], [.. warnings]);
+            beats.LeaderOf(layout)?.Name, [.. replicas], [.. warnings], pause.Covers(space.Name));
     }
 }

@@ -14,7 +14,8 @@ namespace ActorCluster.Spaces.Routes;
 
 /// <summary>Tells an application which spaces it can serve, and which of them have changed. It wakes none of them.</summary>
 internal sealed class UsableSpacesApi(
-    PlanView plans, NodeBeats beats, HostedSpaces held, ReplicaGroup cluster, AuthView auth, SpaceSettings settings, TimeProvider time)
+    PlanView plans, NodeBeats beats, HostedSpaces held, ReplicaGroup cluster, AuthView auth, PauseView pause, SpaceSettings settings,
+    TimeProvider time)
 {
     public static void Declare(HttpRoutes<UsableSpacesApi> web) => web.Strict(
         "GET", UsableSpaces.Path, api => api.ListAsync, AccessRule.Local(AccessRule.AnyUser),
@@ -22,7 +23,7 @@ internal sealed class UsableSpacesApi(
         {
             Query =
             [
-                new("match", typeof(string)) { Description = "Names, separated by commas; * stands for any characters" },
+                new("match", typeof(string)) { Description = "Names, separated by commas. * is a wildcard that skips paused spaces" },
                 new("known", typeof(string)) { Description = "The digest of an earlier response. An unchanged list is left out" },
             ],
         });
@@ -49,7 +50,11 @@ internal sealed class UsableSpacesApi(
             from space in plan.Spaces
             where plans.IsServed(space.Layout) && IsListed(space.Name)
             select new UsableSpace(space.Name, $"{space.Incarnation}", AppliedIn(space.Layout)));
-        var digest = $"{StableId.Of([.. usable.Select(space => $"{space.Incarnation}/{space.Applied}")]):x}";
+
+        // Clients of release 0.7 know no pauses, so the node leaves out the spaces that only a wildcard matches.
+        usable = usable.ConvertAll(space => space with { IsPaused = pause.Covers(space.Name) })
+            .FindAll(space => pattern.Serves(space.Name, space.IsPaused));
+        var digest = $"{StableId.Of([.. usable.Select(space => $"{space.Incarnation}/{space.Applied}/{space.IsPaused}")]):x}";
         await HttpReplies.WriteAsync(context, new UsableSpaces(
             context.Request.Query["known"] == digest ? null : usable,
             digest,

@@ -12,6 +12,11 @@ internal sealed class WebhookSenders(BackgroundRunner runner, GroupCalls calls, 
 
     public void Follow(TopicDuties duties, CancellationToken term)
     {
+        if (runner.HoldsWork)
+        {
+            duties = duties with { Webhooks = [], Pauses = [] };
+        }
+
         shared.Troubles.Pauses = duties.Pauses;
         foreach (var changed in _groups.Except(duties.Webhooks))
         {

@@ -1,4 +1,5 @@
 using ActorCluster.Breakers;
+using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
 using ActorCluster.Sagas.Calls;
 using ActorCluster.Sagas.Children;
@@ -7,7 +8,7 @@ using Akka.Actor;
 
 namespace ActorCluster.Sagas.Running;
 
-/// <summary>/user/sagas: wakes the callers that wait for a saga, and has sagas run while this node leads.</summary>
+/// <summary>/user/sagas: wakes the callers that wait for a saga, and has sagas run while this node leads an unpaused space.</summary>
 internal sealed class SagasActor : ReceiveActor, IWithTimers
 {
     public const string Name = "sagas";
@@ -16,6 +17,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     private readonly CancellationTokenSource _stopping = new();
     private SagaLeader _leader;
     private IActorRef? _running;
+    private long _ledTerm;
 
     public SagasActor(IReplica replica, SagaService service, SagaSettings settings, Signals signals, CircuitBreakers breakers)
     {
@@ -33,15 +35,10 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
         });
         Receive<LeadershipChanged>(changed =>
         {
-            if ((changed.IsSelf ? changed.Term.Value : 0) is var term && term != _leader.Term)
-            {
-                Lead(term);
-                if (term == 0)
-                {
-                    breakers.ResetAfterLeading();
-                }
-            }
+            _ledTerm = changed.IsSelf ? changed.Term.Value : 0;
+            FollowTerm(breakers);
         });
+        Receive<PauseChanged>(_ => FollowTerm(breakers));
         Receive<BreakerStateChanged>(changed =>
         {
             if (changed.To == BreakerState.Closed)
@@ -70,6 +67,7 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     protected override void PreStart()
     {
         LogScope.Of(Context).Events.Subscribe(Self, typeof(LeadershipChanged));
+        LogScope.Of(Context).Events.Subscribe(Self, typeof(PauseChanged));
         LogScope.Of(Context).Events.Subscribe(Self, typeof(SagaTouched));
         LogScope.Of(Context).Events.Subscribe(Self, typeof(Contracts.StateReplaced));
         Context.System.EventStream.Subscribe(Self, typeof(BreakerStateChanged));
@@ -85,7 +83,20 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     // A failed child is replaced after a pause, not restarted: its mailbox holds answers that only the failed instance understands.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Stop);
 
-    /// <param name="term">0: this node does not lead.</param>
+    private void FollowTerm(CircuitBreakers breakers)
+    {
+        var term = _leader.Service.HoldsWork() ? 0 : _ledTerm;
+        if (term != _leader.Term)
+        {
+            Lead(term);
+            if (term == 0)
+            {
+                breakers.ResetAfterLeading();
+            }
+        }
+    }
+
+    /// <param name="term">0: this node runs no sagas.</param>
     private void Lead(long term)
     {
         Timers.CancelAll();

@@ -1,0 +1,47 @@
+using System.CommandLine;
+using ActorCluster.Client.Administration;
+using ActorCluster.Client.Wire;
+using ActorCluster.Server.Terminal;
+
+namespace ActorCluster.Server.Cli.Administration;
+
+/// <summary><c>actorcluster pause|resume</c> and <c>actorcluster space pause|resume</c>.</summary>
+internal static class PauseCommands
+{
+    private const string Work = "sagas, workflows, schedules, webhooks, forwards and retention";
+
+    private static readonly Argument<string> Name = new("name") { Description = "The space" };
+
+    public static Command Pause() => new Command("pause", $"Stops the {Work} of the cluster, or of --space")
+        .Printing((client, _, cancellation) => PauseAsync(client, client.Space, cancellation));
+
+    public static Command Resume() => new Command("resume", "Ends the pause of the cluster, or of --space")
+        .Printing((client, _, cancellation) => ResumeAsync(client, client.Space, cancellation));
+
+    public static Command PauseSpace() => new Command("pause", $"Stops a space's {Work}") { Name }
+        .Printing((client, parsed, cancellation) => PauseAsync(client, parsed.GetValue(Name), cancellation));
+
+    public static Command ResumeSpace() => new Command("resume", "Ends a space's pause") { Name }
+        .Printing((client, parsed, cancellation) => ResumeAsync(client, parsed.GetValue(Name), cancellation));
+
+    /// <summary>The line that a restore adds for a paused space.</summary>
+    public static string[] NoteOn(SpaceSummary space) =>
+        space.IsPaused ? [$"It is paused. To start its {Work}: actorcluster space resume {space.Name}"] : [];
+
+    private static async Task<Printout> PauseAsync(ClusterCalls client, string? space, CancellationToken cancellation)
+    {
+        var spaces = new SpacesClient(client);
+        var status = await (space is null ? spaces.PauseClusterAsync(cancellation) : spaces.PauseAsync(space, cancellation));
+        return new(status, $"{Describe(space)} is paused; work in flight may still finish");
+    }
+
+    private static async Task<Printout> ResumeAsync(ClusterCalls client, string? space, CancellationToken cancellation)
+    {
+        var spaces = new SpacesClient(client);
+        var status = await (space is null ? spaces.ResumeClusterAsync(cancellation) : spaces.ResumeAsync(space, cancellation));
+        var others = status.PausedSpaces is [] ? "" : $"; these spaces stay paused: {string.Join(", ", status.PausedSpaces)}";
+        return new(status, $"{Describe(space)} is resumed{others}");
+    }
+
+    private static string Describe(string? space) => space is null ? "the cluster" : $"space {space}";
+}
