@@ -55,7 +55,7 @@ public static class ForeignProgram
         "systemd-analyze" => WhyMissing(name, "systemd"),
         "wine" => WhyMissing(name, "wine wine64")
             ?? (File.Exists(WindowsDotnet) ? null : "WINDOWS_DOTNET does not name a dotnet.exe (see tests/README.md)"),
-        "helm" or "kubectl" or "kube-apiserver" or "kube-controller-manager" or "docker-compose" =>
+        "helm" or "kubectl" or "kube-apiserver" or "kube-controller-manager" or "docker-compose" or "weed" or "azurite-blob" =>
             Find(name) is null ? $"{name} is not installed (see .ci/run)" : null,
         "mount" => WhyMissing(name, "mount") ?? WhyMountsAreRefused(),
         _ => throw new ArgumentOutOfRangeException(nameof(program), program, "a program that no test is known to need"),
