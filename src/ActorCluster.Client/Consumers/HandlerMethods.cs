@@ -69,9 +69,6 @@ internal sealed class HandlerMethods : IHandlerMethods
 
     public IReadOnlyCollection<string> ExpectedTypes { get; }
 
-    /// <summary>Whether the only method's class is certainly an event, and not a view of several.</summary>
-    public bool TakesEventClass => _forForeignTypes is not null && _takesEventClass.Value;
-
     public HandlerMethod? Choose(Event received, Action<string> warn)
     {
         var method = Find(received);

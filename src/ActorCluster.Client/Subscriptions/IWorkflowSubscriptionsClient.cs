@@ -1,3 +1,5 @@
+using ActorCluster.Client.Topics.Declarations;
+
 namespace ActorCluster.Client;
 
 /// <summary>
@@ -42,6 +44,23 @@ public sealed record WorkflowSubscription(string Topic, string Group, string Wor
 
     /// <summary>Whether a new subscription begins with the topic's first event, instead of the next one. It is not stored.</summary>
     public bool FromFirst { get; init; }
+
+    /// <summary>A subscription to one class that a <see cref="TopicAttribute"/> declares.</summary>
+    /// <exception cref="InvalidOperationException">
+    /// The class is not declared, or has subclasses or upcasts. The cluster passes on the stored JSON, and runs no application code.
+    /// </exception>
+    public static WorkflowSubscription For<TEvent>(string group, string workflow, EventAction action = EventAction.Start)
+    {
+        var topic = DeclaredTopic.NameOf(typeof(TEvent));
+        if (EventReaders<TEvent>.Strict!.Classes.ToList() is not [{ HasUpcasts: false } only] || only.Type != typeof(TEvent))
+        {
+            throw new InvalidOperationException(
+                $"{typeof(TEvent).Name} has subclasses or upcasts, which a subscription in the cluster cannot read: "
+                + "use a handler whose commit calls StartWorkflow or RaiseEvent");
+        }
+
+        return new(topic, group, workflow, action) { EventType = only.Name };
+    }
 }
 
 /// <summary>What an event does to a workflow.</summary>

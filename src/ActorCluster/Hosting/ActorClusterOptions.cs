@@ -9,6 +9,7 @@ using ActorCluster.Sagas.Typed;
 using Akka.Configuration;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Hosting;
 
@@ -87,7 +88,7 @@ public sealed class ActorClusterOptions
     public ActorClusterOptions AddProjection<T>()
         where T : Projection
     {
-        var declaration = typeof(T).GetCustomAttribute<ProjectionAttribute>()
+        var declaration = ProjectionReader.Of(typeof(T)).Declaration()
             ?? throw new ArgumentException($"{typeof(T).Name} has no attribute that names it: write [Projection(\"name\", topic: \"topic\")] before the class");
         if (declaration is not ({ Source: ProjectionSource.Keys } or { Source: ProjectionSource.Sagas, Topic: "*" })
             && Names.Check(declaration.Source == ProjectionSource.Topic ? "topic" : "definition", declaration.Topic) is { } rejection)
@@ -99,10 +100,12 @@ public sealed class ActorClusterOptions
         {
             ScopedInstance.EnsureServicesOf<T>(services);
             var scopes = services.GetRequiredService<IServiceScopeFactory>();
+            var log = services.GetService<ILoggerFactory>()?.CreateLogger("ActorCluster.ReadModels");
             return new ProjectionClass(
                 declaration, work => RunOnDefaultScheduler(() => ScopedInstance.UseAsync<T, bool>(scopes, Run(work))))
             {
                 Values = ValueSerializer.For(Json),
+                Warn = doubt => log?.LogWarning("Read model {Name}: {Doubt}", declaration.Name, doubt),
             }.CheckedAs(typeof(T));
         });
         return this;

@@ -8,6 +8,8 @@ namespace ActorCluster.Client.Topics.Declarations;
 /// <summary>The event classes under one <see cref="TopicAttribute"/>, by the stored type names that they read.</summary>
 internal sealed class DeclaredTopic
 {
+    private const int MaxNameLength = 200;
+
     private static readonly ConcurrentDictionary<Type, DeclaredTopic> s_byRoot = new();
     private static readonly ConcurrentDictionary<Type, DeclaredTopic?> s_byClass = new();
 
@@ -97,9 +99,9 @@ internal sealed class DeclaredTopic
 
     private void CheckRoot(List<Type> ofAssembly)
     {
-        if (string.IsNullOrWhiteSpace(Name))
+        if (Name.Length is 0 or > MaxNameLength || !Name.All(each => char.IsAsciiLetterOrDigit(each) || ".-_:".Contains(each)))
         {
-            _mistakes.Add($"the [Topic] of {Root.Name} is empty: give the topic's name");
+            _mistakes.Add($"the [Topic] of {Root.Name} is '{Name}': use 1 to {MaxNameLength} ASCII letters, digits and . - _ :");
         }
 
         if (Classes.Count == 0)

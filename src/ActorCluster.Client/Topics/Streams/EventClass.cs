@@ -48,6 +48,8 @@ internal sealed class EventClass
     /// <summary>What is wrong with one of its upcasts; null if nothing is.</summary>
     public string? Problem { get; }
 
+    public bool HasUpcasts => _olderClasses.Count > 0;
+
     public IReadOnlyCollection<string> StoredTypes => _readers.Keys;
 
     /// <exception cref="InvalidOperationException">One of the class's upcasts is malformed.</exception>

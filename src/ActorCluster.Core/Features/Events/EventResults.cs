@@ -133,6 +133,9 @@ public sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : Qu
 
     /// <summary>See <see cref="TopicTransactions.AwaitedOffset"/>; 0 while no transaction is open.</summary>
     internal long Awaited { get; init; }
+
+    /// <summary>Whether a tombstone deletes its key from the topic.</summary>
+    internal bool IsCompacted { get; init; }
 }
 
 /// <summary>Which topics there are.</summary>

@@ -50,6 +50,7 @@ public sealed partial class EventStore
 
         var from = Math.Max(log.First, query.From.Value);
         var awaited = log.Stable < log.Last ? TopicOf(query.Topic).Transactions.AwaitedOffset : 0;
+        var isCompacted = TopicOf(query.Topic).Options.Compact;
         return (log.Read(from, Page), null);
 
         EventsResult Page(EventLog read) => new(read.Slice(from, query), new(read.Stable))
@@ -57,6 +58,7 @@ public sealed partial class EventStore
             First = new(read.First),
             LostThrough = read.LostThrough,
             Awaited = awaited,
+            IsCompacted = isCompacted,
         };
     }
 

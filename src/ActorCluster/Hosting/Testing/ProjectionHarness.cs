@@ -1,7 +1,8 @@
-using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Testing;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.ReadModels;
 using ActorCluster.ReadModels.Projecting;
@@ -35,7 +36,7 @@ public sealed class ProjectionHarness : IDisposable
     /// <exception cref="ArgumentException">Its class has no <see cref="ProjectionAttribute"/>.</exception>
     public ProjectionHarness(Projection projection, JsonSerializerOptions? json = null)
     {
-        var declaration = projection.GetType().GetCustomAttribute<ProjectionAttribute>()
+        var declaration = ProjectionReader.Of(projection.GetType()).Declaration()
             ?? throw new ArgumentException($"{projection.GetType().Name} has no [Projection] attribute", nameof(projection));
         _model = new ProjectionClass(declaration, work => work(projection)) { Values = ValueSerializer.For(json) };
 
@@ -57,17 +58,19 @@ public sealed class ProjectionHarness : IDisposable
     /// Applies the next event, or the next version of a key or a saga after retracting its previous one. If the projection throws, the
     /// exception passes through and the tables are unchanged.
     /// </summary>
-    /// <param name="data">An object, or JSON as <see cref="Bytes"/>.</param>
+    /// <param name="data">An object, or JSON as <see cref="Bytes"/>. The JSON <c>null</c> with a key is a tombstone.</param>
     /// <param name="key">The event's key, the key's name or the saga's ID.</param>
-    /// <param name="type">The event's type; null: the one that the projection takes.</param>
+    /// <param name="type">The event's type; null: the projection's <c>EventType</c>, or the name of the object's class.</param>
     /// <param name="at">When it was published.</param>
     /// <exception cref="JsonException">The data do not fit the projection's type. A node would skip the event.</exception>
     public void Apply(object data, string key = "", string? type = null, DateTimeOffset at = default)
     {
         var isKey = _model.Declaration.Source == ProjectionSource.Keys;
-        type ??= _model.Declaration.EventType ?? (isKey ? "put" : "");
+        var isNamedByClass = (type ?? _model.Declaration.EventType) is null && TypeOf(data).Length > 0;
+        var headers = isNamedByClass ? ClassHeader.HeadersOf(data.GetType()) : new Dictionary<string, string>();
+        type ??= _model.Declaration.EventType ?? (isKey ? "put" : TypeOf(data));
         var bytes = isKey && data is string text ? text : _model.Values.Write(data);
-        var next = new StoredEvent(_last.Next, at.ToUnixTimeMilliseconds(), type, key, bytes.Memory);
+        var next = new StoredEvent(_last.Next, at.ToUnixTimeMilliseconds(), type, key, bytes.Memory) { Headers = headers };
         _database.Write(() =>
         {
             Project(_versions.GetValueOrDefault(key), retracts: true, isDeleted: false);
@@ -114,11 +117,17 @@ public sealed class ProjectionHarness : IDisposable
         SqliteDatabase.DeleteFiles(_file);
     }
 
+    private string TypeOf(object? data)
+    {
+        var isObject = data is not (null or Bytes) && !TypeFields.IsOfFramework(data.GetType());
+        return isObject && _model.Declaration.Source == ProjectionSource.Topic ? StreamEvents.TryTypeOf(data!.GetType()) ?? "" : "";
+    }
+
     private void Project(StoredEvent? source, bool retracts, bool isDeleted)
     {
-        if (source is not null && (_model.Declaration.EventType ?? source.Type) == source.Type)
+        if (source is not null && _projection.Read(source, _model, retracts, isDeleted) is { } call)
         {
-            _database.Lend(mayCreate: false, _projection.Read(source, _model, retracts, isDeleted));
+            _database.Lend(mayCreate: false, call);
         }
     }
 }

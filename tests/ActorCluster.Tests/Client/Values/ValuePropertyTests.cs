@@ -91,7 +91,7 @@ public sealed class ValuePropertyTests(SagaHost host)
 
         var projection = new Last<Held<T>>();
         var model = new ProjectionClass(new(name, name), work => work(projection)) { Values = node.Values };
-        projection.Read(new(new(1), 0, "t", "k", stored.Data.Memory), model, retracts: false, isDeleted: false)(null!);
+        projection.Read(new(new(1), 0, "t", "k", stored.Data.Memory), model, retracts: false, isDeleted: false)!(null!);
         Same("projection", value, projection.Data);
 
         List<Held<T>> seen = [];

@@ -111,10 +111,10 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
         {
             try
             {
-                if (model.Declaration.EventType is not { } type || source.Type == type)
+                var isDeleted = retracts && changes[index] is { IsDeletion: true } or { FollowsDeletion: true };
+                if (projection.Read(source, model, retracts, isDeleted) is { } call)
                 {
-                    var isDeleted = retracts && changes[index] is { IsDeletion: true } or { FollowsDeletion: true };
-                    calls.Add((index, projection.Read(source, model, retracts, isDeleted)));
+                    calls.Add((index, call));
                 }
 
                 return null;
@@ -148,7 +148,8 @@ internal sealed class ClassProjector(ProjectionClass model) : IProjector
         : $"{cause.GetType().Name}: {cause.Message}");
 
     private static string ProblemOf(Event source, JsonException unfit) =>
-        JsonText.ProblemIn(source.Data.Span, JsonText.MaxDepth) is { } problem ? $"its data is not JSON: {problem}"
+        source is { Data.IsEmpty: true, Form.HasNullValue: true } ? unfit.Message
+        : JsonText.ProblemIn(source.Data.Span, JsonText.MaxDepth) is { } problem ? $"its data is not JSON: {problem}"
         : unfit.Path is null ? unfit.Message
         : PlainText.OneLine($"{JsonText.ProblemOf(unfit)} at {unfit.Path}");
 }

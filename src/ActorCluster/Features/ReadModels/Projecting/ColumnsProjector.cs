@@ -53,6 +53,16 @@ internal sealed class ColumnsProjector(ReadModelSettings model, bool isPostgres)
 
     private string? Read(Change change, List<RowEdit> edits)
     {
+        if (change.IsTombstone && _rules.IsKeyedByEventKey)
+        {
+            return _rules.Read(change.Event, EditKind.Delete, edits);
+        }
+
+        if (change.IsTombstone && _rules.IsKeyedByData)
+        {
+            return "it is a tombstone, which can delete a row only if the table's key is @key";
+        }
+
         if (!model.Rules.IsMirror)
         {
             var source = change.IsDeletion ? change.Event with { Data = change.Previous!.Data } : change.Event;

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Settings;
 
@@ -22,9 +23,9 @@ public abstract class Projection
         isAsync ? tables => AsyncVoidCall.Run(() => call(tables)) : call;
 
     /// <summary>Reads an event, outside of the transaction.</summary>
-    /// <returns>What the event changes.</returns>
+    /// <returns>What the event changes; null if it is passed over.</returns>
     /// <exception cref="JsonException">Its data are no such object.</exception>
-    internal abstract Action<ProjectionTables> Read(Event source, ProjectionClass model, bool retracts, bool isDeleted);
+    internal abstract Action<ProjectionTables>? Read(Event source, ProjectionClass model, bool retracts, bool isDeleted);
 }
 
 /// <summary>
@@ -32,7 +33,7 @@ public abstract class Projection
 /// <see cref="ProjectionAttribute"/>. What it writes and its position in the topic are committed together, so that each event counts once,
 /// whatever crashes.
 /// </summary>
-/// <typeparam name="T">What the events' data are read as, with the application's JSON options.</typeparam>
+/// <typeparam name="T">The class of the events, or their base type. The application's JSON options apply.</typeparam>
 /// <example>
 /// <code>
 /// [Projection("sales", topic: "orders", EventType = "placed")]
@@ -71,18 +72,61 @@ public abstract class Projection<T> : Projection
     {
     }
 
-    internal sealed override Action<ProjectionTables> Read(Event source, ProjectionClass model, bool retracts, bool isDeleted)
+    /// <summary>
+    /// Deletes the rows of a key for a tombstone: a topic's event that has a key, and whose data is <c>null</c> or empty. Without an
+    /// override, tombstones count as skipped, and a rebuild from a compacted topic gives other rows.
+    /// </summary>
+    /// <param name="key">The deleted key.</param>
+    /// <param name="tables">The open transaction.</param>
+    protected virtual void ApplyTombstone(string key, ProjectionTables tables)
     {
-        if (!Utf8.IsValid(source.Data.Span))
+    }
+
+    internal sealed override Action<ProjectionTables>? Read(Event source, ProjectionClass model, bool retracts, bool isDeleted)
+    {
+        var isTopic = model.Source.Kind == SourceKind.Topic;
+        var hasType = (model.Declaration.EventType ?? source.Type) == source.Type;
+        if (isTopic && source.Key.Length > 0 && Compactor.IsTombstone(source))
         {
-            throw new JsonException("its data is not UTF-8");
+            return ReadTombstone(source.Key, isWanted: hasType || source.Type.Length == 0);
         }
 
-        var data = Deserialize(ParsedEvent.WithoutMark(source.Data), model, retracts) ?? throw new JsonException("its data is null");
+        if (!isTopic && !hasType)
+        {
+            return null;
+        }
+
+        var data = isTopic ? ProjectionReader.Of(GetType()).Read(source, model, ReadPlain) : ReadPlain();
+        if (data is null)
+        {
+            return null;
+        }
+
         var at = DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs);
-        var next = new ProjectedEvent<T>(data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
+        var next = new ProjectedEvent<T>((T)data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
         _isAsync ??= AsyncVoidCall.IsNeededFor(Apply) || AsyncVoidCall.IsNeededFor(Retract);
         return Awaited(retracts ? tables => Retract(next, tables) : tables => Apply(next, tables), _isAsync.Value);
+
+        object ReadPlain()
+        {
+            if (!Utf8.IsValid(source.Data.Span))
+            {
+                throw new JsonException("its data is not UTF-8");
+            }
+
+            return Deserialize(ParsedEvent.WithoutMark(source.Data), model, retracts) ?? throw new JsonException("its data is null");
+        }
+    }
+
+    private Action<ProjectionTables>? ReadTombstone(string key, bool isWanted)
+    {
+        var apply = ApplyTombstone;
+        if (apply.Method.DeclaringType != typeof(Projection<T>))
+        {
+            return Awaited(tables => apply(key, tables), AsyncVoidCall.IsNeededFor(apply));
+        }
+
+        return isWanted ? throw new JsonException($"its data is null: override {nameof(ApplyTombstone)} to delete its key's rows") : null;
     }
 
     /// <summary>Reads only the public setters and the constructor; null if they do not fit either.</summary>

@@ -6,6 +6,11 @@ namespace ActorCluster.ReadModels;
 [AttributeUsage(AttributeTargets.Class, Inherited = false)]
 public sealed class ProjectionAttribute(string name, string topic) : Attribute
 {
+    /// <summary>A read model of the topic that declares its events.</summary>
+    /// <param name="name">The read model's name.</param>
+    public ProjectionAttribute(string name)
+        : this(name, topic: "") => NamesTopic = false;
+
     /// <summary>A read model of any source.</summary>
     /// <param name="name">The read model's name.</param>
     /// <param name="source">What it follows.</param>
@@ -20,9 +25,9 @@ public sealed class ProjectionAttribute(string name, string topic) : Attribute
     public string Name => name;
 
     /// <summary>The topic, the prefix of the keys, or the definition of the sagas.</summary>
-    public string Topic => topic;
+    public string Topic { get; private set; } = topic;
 
-    /// <summary>Only events with this type are taken; null: all of the topic.</summary>
+    /// <summary>Only events with this type are taken, whatever their class; null: those that the class picks.</summary>
     public string? EventType { get; set; }
 
     /// <summary>
@@ -35,6 +40,18 @@ public sealed class ProjectionAttribute(string name, string topic) : Attribute
     /// the old tables then stay until a rebuild is forced. Set it if the class needs only what exists now.
     /// </summary>
     public bool RebuildsWithGaps { get; set; }
+
+    /// <summary>Whether events of an unknown type are passed over. By default they stop a read model of declared events.</summary>
+    public bool SkipOtherTypes { get; set; }
+
+    internal bool NamesTopic { get; } = true;
+
+    internal ProjectionAttribute WithTopic(string declared)
+    {
+        var copy = (ProjectionAttribute)MemberwiseClone();
+        copy.Topic = declared;
+        return copy;
+    }
 }
 
 /// <summary>What a projection follows.</summary>

@@ -67,6 +67,13 @@ internal sealed class RowRules
     /// <summary>The first columns of the key, by which rows are deleted: for a list, those that say whose list it is.</summary>
     public int[] Scope { get; }
 
+    /// <summary>Whether an event's key alone finds the rows to delete.</summary>
+    public bool IsKeyedByEventKey => Array.TrueForAll(Scope, i => _model.Columns[i].Path == "@key");
+
+    /// <summary>Whether that needs the event's data.</summary>
+    public bool IsKeyedByData =>
+        Array.Exists(Scope, i => _model.Columns[i].Path.StartsWith('$') || ConditionText.IsOfItem(_model.Columns[i].Path));
+
     public int[][] Indexes { get; }
 
     /// <summary>The column that counts all writes of a row; -1 if there is none.</summary>
@@ -92,7 +99,7 @@ internal sealed class RowRules
 
     private void Read(ParsedEvent view, EditKind kind, List<RowEdit> edits)
     {
-        var deletes = _delete?.Takes(view) == true;
+        var deletes = kind == EditKind.Delete || _delete?.Takes(view) == true;
         if (deletes ? _model.Rules.IsMirror : _filter?.Takes(view, withItem: false) == false)
         {
             return;

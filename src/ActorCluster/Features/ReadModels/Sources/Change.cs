@@ -14,6 +14,9 @@ internal sealed record Change(Event Event, long Stamp, Checkpoint? After)
     /// <summary>The key or the saga is gone.</summary>
     public bool IsDeletion { get; init; }
 
+    /// <summary>The event deletes its key from a compacted topic.</summary>
+    public bool IsTombstone { get; init; }
+
     /// <summary>The version of the key or the saga that the read model took last.</summary>
     public Event? Previous { get; init; }
 

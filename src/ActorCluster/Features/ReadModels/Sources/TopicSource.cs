@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Cleanup;
 
 namespace ActorCluster.ReadModels.Sources;
 
@@ -23,7 +24,7 @@ internal sealed class TopicSource(string topic, ReadModelParts parts) : ChangeSo
         var at = table.Record.At;
         var found = await ReadAsync(at.Position + 1, maxChanges);
         var removed = found.First.Value - 1;
-        List<Change> changes = [.. found.Events.Where(each => !each.IsErased).Select(Change.Of)];
+        List<Change> changes = [.. found.Events.Where(each => !each.IsErased).Select(each => ChangeOf(each, found.IsCompacted))];
         var after = found.Events is [.., { IsErased: true } erased] ? new Checkpoint(erased.Offset.Value)
             : changes.LastOrDefault()?.After ?? (removed > at.Position ? new Checkpoint(removed) : at);
         return new ChangeBatch(changes, after, HasMore: after.Position < found.Last.Value)
@@ -42,6 +43,9 @@ internal sealed class TopicSource(string topic, ReadModelParts parts) : ChangeSo
             : at.Mark == 0 || found.First.Value > at.Position || found.Events[0].Offset.Value > at.Position
                 || found.Events[0].IsErased || Change.Of(found.Events[0]).Stamp == at.Mark;
     }
+
+    private static Change ChangeOf(Event source, bool isCompacted) =>
+        isCompacted && Compactor.IsTombstone(source) ? Change.Of(source) with { IsTombstone = true } : Change.Of(source);
 
     private async Task<EventsResult> ReadAsync(long from, int maxEvents) =>
         (await Parts.ReadAsync<EventsResult>(new EventsQuery(topic, new(from), maxEvents, MaxBatchBytes) { SkipsRemoved = true })).Result;
