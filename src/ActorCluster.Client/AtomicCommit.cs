@@ -208,6 +208,49 @@ public sealed class AtomicCommit
             captured is null ? null : Json.Parse("input", captured.WriteWith(values.ForWorkflows));
     }
 
+    /// <summary>Raises an external event in a workflow instance. The commit fails unless the instance was running before it.</summary>
+    /// <param name="instanceId">The instance's ID.</param>
+    /// <param name="name">The name that the workflow waits for.</param>
+    /// <param name="data">The event's data; null for none.</param>
+    public AtomicCommit RaiseEvent(string instanceId, string name, object? data = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(instanceId);
+        ArgumentException.ThrowIfNullOrEmpty(name);
+        var captured = data is null ? null : new CapturedValue(data);
+        return Add(values => new RaiseEventBody(instanceId, name, DataBy(values)));
+
+        JsonElement? DataBy(ValueSerializer values) =>
+            captured is null ? null : Json.Parse("data", captured.WriteWith(values.ForWorkflows));
+    }
+
+    /// <summary>
+    /// Cancels a key's delayed events of a declared class, if they still wait. Events that this commit delays are not affected.
+    /// </summary>
+    /// <typeparam name="TEvent">The class, or a base type of several. The types that it upcasts count too.</typeparam>
+    /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
+    public AtomicCommit CancelDelayed<TEvent>(string key)
+    {
+        var topic = DeclaredTopic.NameOf(typeof(TEvent));
+        var reader = EventReaders<TEvent>.Strict!;
+        reader.Mistakes.ThrowIfAny();
+        foreach (var type in reader.Classes.SelectMany(each => each.StoredTypes).Order(StringComparer.Ordinal))
+        {
+            CancelDelayed(topic, key, type);
+        }
+
+        return this;
+    }
+
+    /// <summary>Cancels a key's delayed events, if they still wait. Events that this commit delays are not affected.</summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="key">The key.</param>
+    /// <param name="type">Only events of this type; null or empty: all.</param>
+    public AtomicCommit CancelDelayed(string topic, string key, string? type = null)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        return Add(_ => new CancelDelayedBody(topic, key, type));
+    }
+
     /// <summary>
     /// Throws if the commit relies on another space, or would leave a stream that its aggregate cannot load. Call it before sending.
     /// </summary>
@@ -259,7 +302,8 @@ public sealed class AtomicCommit
 
     internal ReadOnlyMemory<byte> ToBody(ValueSerializer values, AcknowledgeBody? acknowledge) => Json.Of(new CommitBody(
         Items<ConditionBody>(values), Items<KeyPutBody>(values), Items<KeyDeleteBody>(values), Items<BatchBody>(values),
-        Items<CommitSagaBody>(values), Items<CommitWorkflowBody>(values), Items<StreamConditionBody>(values), acknowledge));
+        Items<CommitSagaBody>(values), Items<CommitWorkflowBody>(values), Items<StreamConditionBody>(values), acknowledge,
+        Items<RaiseEventBody>(values), Items<CancelDelayedBody>(values)));
 
     /// <summary>Escapes can make a string six times as long, so only plain text is sent as one.</summary>
     private static bool IsPlain(Bytes bytes) =>

@@ -59,10 +59,16 @@ public static class ReceivedEventCommits
 
             throw;
         }
-        catch (ActorClusterException unknown)
-            when (unknown.Code == ErrorCodes.Invalid && unknown.Message.Contains("has \"acknowledge\", which", StringComparison.Ordinal))
+        catch (ActorClusterException unknown) when (IsUnknownField(unknown, "acknowledge"))
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, "a handler's commit needs release 0.7: upgrade the nodes");
         }
+        catch (ActorClusterException unknown) when (IsUnknownField(unknown, "raiseEvents") || IsUnknownField(unknown, "cancelDelayed"))
+        {
+            throw new ActorClusterException(ErrorCodes.Unavailable, "RaiseEvent and CancelDelayed need release 0.8: upgrade the nodes");
+        }
     }
+
+    private static bool IsUnknownField(ActorClusterException refusal, string field) =>
+        refusal.Code == ErrorCodes.Invalid && refusal.Message.Contains($"has \"{field}\", which", StringComparison.Ordinal);
 }

@@ -6,7 +6,12 @@ namespace ActorCluster.Client.Messages;
 internal sealed record CommitBody(
     ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
     CommitSagaBody[]? Start = null, CommitWorkflowBody[]? StartWorkflows = null,
-    StreamConditionBody[]? StreamConditions = null, AcknowledgeBody? Acknowledge = null);
+    StreamConditionBody[]? StreamConditions = null, AcknowledgeBody? Acknowledge = null,
+    RaiseEventBody[]? RaiseEvents = null, CancelDelayedBody[]? CancelDelayed = null);
+
+internal sealed record RaiseEventBody(string Id, string Name, JsonElement? Data = null);
+
+internal sealed record CancelDelayedBody(string Topic, string Key, string? Type = null);
 
 internal sealed record ConditionBody(
     string? Key = null, string? KeyBase64 = null, bool? Exists = null, long? Version = null, long? ModRevision = null,

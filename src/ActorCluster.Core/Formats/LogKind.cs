@@ -68,4 +68,6 @@ internal static class LogKind
     public const int AcceptLoss = 1830;
     public const int SetPause = 1850;
     public const int CopyPause = 1851;
+    public const int CancelDelayed = 1860;
+    public const int RaiseInCommit = 1861; // earlier releases would raise the event again when the commit is repeated
 }

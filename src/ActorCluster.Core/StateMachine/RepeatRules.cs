@@ -28,6 +28,8 @@ internal static class RepeatRules
         Publish = 3,
         StartSaga = 4,
         StartWorkflow = 5,
+        RaiseEvent = 6,
+        CancelDelayed = 7,
     }
 
     /// <summary>A saga's transition is exempt: the saga's own state lets it happen once.</summary>
@@ -36,11 +38,11 @@ internal static class RepeatRules
         && Array.Exists(prepared, static each => each is Publish publish && publish.Events.Any(added => added.MessageId.Length > 0))
         && prepared[0] is not AdvanceSaga;
 
-    /// <summary>Prepares without a check what a repeat skips: plain writes, a stream's condition or a workflow's start.</summary>
+    /// <summary>Prepares without a check what a repeat skips: plain writes, a stream's condition or a workflow's start or event.</summary>
     public static Operation? Unchecked(Operation operation) => operation switch
     {
         Txn([], var writes, []) when writes.All(each => each is Put or DeleteRange) => new DecidedTxn(Succeeded: true, writes),
-        RequireStreamVersion => operation,
+        RequireStreamVersion or RaiseWorkflowEvent => operation,
         _ => operation as StartWorkflow,
     };
 
@@ -63,7 +65,7 @@ internal static class RepeatRules
             {
                 Publish publish => isRepeat ? new RepeatedPublish(publish) : publish with { CommandDigest = digest },
                 KvOperation keys when isRepeat => WithoutWrites(keys),
-                StartWorkflow when isRepeat => new SkippedWrite(PutResult.Plain),
+                StartWorkflow or RaiseWorkflowEvent or CancelDelayed when isRepeat => new SkippedWrite(PutResult.Plain),
                 var other => other,
             };
         }
@@ -112,7 +114,8 @@ internal static class RepeatRules
     }
 
     private static bool Writes(Operation operation) =>
-        operation is Put or DeleteRange or StartSaga or StartWorkflow || (operation is DecidedTxn txn && txn.Steps.Any(Writes));
+        operation is Put or DeleteRange or StartSaga or StartWorkflow or RaiseWorkflowEvent or CancelDelayed
+        || (operation is DecidedTxn txn && txn.Steps.Any(Writes));
 
     private static KvOperation WithoutWrites(KvOperation operation) => operation switch
     {
@@ -149,6 +152,14 @@ internal static class RepeatRules
                 case StartWorkflow start:
                     effects.Octet((byte)Effect.StartWorkflow);
                     effects.Number((long)StableId.Of([start.Id, start.Name, start.Version ?? "", start.Input ?? ""]));
+                    break;
+                case RaiseWorkflowEvent raise:
+                    effects.Octet((byte)Effect.RaiseEvent);
+                    effects.Number((long)StableId.Of([raise.Id, raise.Name, raise.Input ?? ""]));
+                    break;
+                case CancelDelayed cancel:
+                    effects.Octet((byte)Effect.CancelDelayed);
+                    effects.Number((long)StableId.Of([cancel.Topic, cancel.Key, cancel.Type]));
                     break;
                 case Publish { Events: [{ Type: "saga.started", MessageId: "" }] }:
                     break; // A node adds this event to the start of a new saga, and leaves it out of a repeat.

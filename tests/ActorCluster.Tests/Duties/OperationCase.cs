@@ -95,6 +95,8 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new DeleteTopic("none"))),
         new(Nothing, EventKinds.Projections("n9", [])),
         new(Nothing, WireOperations.Of(LogKind.RequireStreamVersion, new RequireStreamVersion("t", "k", 0).Encode().Span)),
+        new(Nothing, WireOperations.Of(LogKind.CancelDelayed, new CancelDelayed("t", "k", "").Encode().Span)),
+        new(Data, WireOperations.Of(LogKind.RaiseInCommit, WorkflowCoding.Encode(new RaiseWorkflowEvent("none", "e", null)).Span)),
         new(Data, Of(new SaveStreamSnapshot("t", "k", 1, new("n", 1, "tag", default)))),
         new(Nothing, Of(new EraseStream("none", "k"))),
     ];

@@ -35,4 +35,7 @@ internal static class EventTables
 
     /// <summary>Topic → the progress of its <see cref="Compactor"/>.</summary>
     public static readonly Table Compactions = new(137);
+
+    /// <summary>Topic, hash of a key, due time, number → nothing. A row with the topic alone says that the topic has this index.</summary>
+    public static readonly Table DelayedByKey = new(138);
 }

@@ -19,14 +19,15 @@ internal sealed class CommitApi(SagaService sagas, WorkflowService workflowServi
         var request = await CommitRequest.ReadAsync(context);
         var ((conditions, writes, batches, starts), workflows) = (request, request.WorkflowStarts);
         var most = limits.MaxOperations;
-        if (conditions.Count + request.StreamConditions.Count > most || writes.Count > most
-            || starts.Count + workflows.Count > most)
+        if (conditions.Count + request.StreamConditions.Count > most || writes.Count + request.Cancellations.Count > most
+            || starts.Count + workflows.Count + request.Raises.Count > most)
         {
             throw new BadRequestException(
                 $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
         }
 
-        var oversized = workflows.Select(start => workflowService.CheckPayload("input", start.Input));
+        var oversized = workflows.Select(start => workflowService.CheckPayload("input", start.Input))
+            .Concat(request.Raises.Select(raise => workflowService.CheckPayload("event", raise.Input)));
         if (oversized.FirstOrDefault(each => each is not null) is { } large)
         {
             throw new BadRequestException(large.Message);
@@ -41,6 +42,8 @@ internal sealed class CommitApi(SagaService sagas, WorkflowService workflowServi
             .. request.StreamConditions.Select(each => WireOperations.Of(LogKind.RequireStreamVersion, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),
             .. workflows.Select(WorkflowCommands.ToWire),
+            .. request.Raises.Select(each => WireOperations.Of(LogKind.RaiseInCommit, Core.Workflows.WorkflowCoding.Encode(each).Span)),
+            .. request.Cancellations.Select(each => WireOperations.Of(LogKind.CancelDelayed, each.Encode().Span)),
             .. IdempotencyKeys.WithIds(context.Request, batches, limits).Select(TopicService.OperationOf),
         ];
         var answer = (await sagas.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();

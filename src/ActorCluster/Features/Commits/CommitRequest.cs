@@ -10,7 +10,9 @@ using ActorCluster.Kv.Wire;
 using ActorCluster.Workflows.Routes;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
+using CancelDelayed = ActorCluster.Core.Events.Topics.CancelDelayed;
 using Publish = ActorCluster.Core.Events.Publish;
+using RaiseWorkflowEvent = ActorCluster.Core.Workflows.RaiseWorkflowEvent;
 using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
 using RequireStreamVersion = ActorCluster.Core.Events.Streams.RequireStreamVersion;
 using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
@@ -26,6 +28,10 @@ internal sealed record CommitRequest(
     public IReadOnlyList<StartWorkflow> WorkflowStarts { get; private init; } = [];
 
     public IReadOnlyList<RequireStreamVersion> StreamConditions { get; private init; } = [];
+
+    public IReadOnlyList<RaiseWorkflowEvent> Raises { get; private init; } = [];
+
+    public IReadOnlyList<CancelDelayed> Cancellations { get; private init; } = [];
 
     /// <summary>The delivery whose event the commit acknowledges; null for none.</summary>
     public RequireDelivery? Delivery { get; private init; }
@@ -49,6 +55,9 @@ internal sealed record CommitRequest(
         {
             StreamConditions = Items<StreamConditionBody, RequireStreamVersion>(body, "streamConditions", (item, _) =>
                 new(JsonBodies.Text(item, "topic"), JsonBodies.Text(item, "key"), JsonBodies.Number(item, "version", 0, long.MaxValue))),
+            Raises = Items<RaiseEventBody, RaiseWorkflowEvent>(body, "raiseEvents", (item, _) =>
+                new(JsonBodies.Text(item, "id"), JsonBodies.Text(item, "name"), JsonBodies.Optional(item, "data")?.GetRawText())),
+            Cancellations = Items<CancelDelayedBody, CancelDelayed>(body, "cancelDelayed", (item, _) => CancellationOf(item)),
             Delivery = JsonBodies.Optional(body, "acknowledge") is { } acknowledge ? DeliveryOf(acknowledge) : null,
             WorkflowStarts = Items<CommitWorkflowBody, StartWorkflow>(body, "startWorkflows", (item, index) =>
                 WorkflowStartOf(TypedBodies.Read<CommitWorkflowBody>(item), NewId(idempotencyKey, index))),
@@ -64,7 +73,7 @@ internal sealed record CommitRequest(
             throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
         }
 
-        return request is ([], [], [], []) { WorkflowStarts: [], StreamConditions: [], Delivery: null }
+        return request is ([], [], [], []) { WorkflowStarts: [], StreamConditions: [], Raises: [], Cancellations: [], Delivery: null }
             ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish, start or startWorkflows")
             : request;
     }
@@ -126,6 +135,12 @@ internal sealed record CommitRequest(
             JsonBodies.Number(item, "generation", null),
             JsonBodies.Number(item, "offset", null),
             (int)JsonBodies.Number(item, "delivery", 1, int.MaxValue));
+    }
+
+    private static CancelDelayed CancellationOf(JsonElement item)
+    {
+        var type = JsonBodies.Optional(item, "type") is null ? "" : JsonBodies.Text(item, "type");
+        return new(JsonBodies.Text(item, "topic"), JsonBodies.Text(item, "key"), type);
     }
 
     private static PutRequest PutOf(JsonElement item) =>

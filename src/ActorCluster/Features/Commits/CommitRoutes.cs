@@ -49,6 +49,16 @@ internal static class CommitRoutes
             caller.Require(Write, Named($"+topics/{batch.Topic}"));
         }
 
+        foreach (var cancellation in commit.Cancellations)
+        {
+            caller.Require(Write, Named($"+topics/{cancellation.Topic}"));
+        }
+
+        foreach (var raise in commit.Raises)
+        {
+            await ActorCluster.Workflows.WorkflowPermissions.RequireInstanceAsync(caller, Write, raise.Id);
+        }
+
         foreach (var condition in commit.StreamConditions)
         {
             caller.Require(Read, Named($"+topics/{condition.Topic}"));

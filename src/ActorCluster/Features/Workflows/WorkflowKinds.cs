@@ -12,6 +12,7 @@ internal sealed class WorkflowKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds =>
     [
+        new HandCodedKind<WorkflowOperation>(LogKind.RaiseInCommit, WorkflowCoding.Decode, CostOf),
         RetiredWorkflowKinds.Workflow(CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.Workflow, WorkflowCoding.Decode, CostOf),
     ];

@@ -8,6 +8,7 @@ namespace ActorCluster.Core.Events.Topics;
 internal readonly record struct DelayTotals(long Count, long NextNumber, long DueUnixMs);
 
 /// <summary>The events of a topic that wait for their time. They have no offset yet, so they hold up neither a key nor a group.</summary>
+/// <remarks>A topic's first cancellation indexes them by key, so that later ones need no scan.</remarks>
 internal sealed class DelayedEvents(IStore store, string topic)
 {
     private const int MaxTaken = 2000;
@@ -20,9 +21,16 @@ internal sealed class DelayedEvents(IStore store, string topic)
 
     private StoreKey Prefix => new StoreKey().Text(topic);
 
+    private bool IsIndexed => store.Get(EventTables.DelayedByKey, Prefix) is not null;
+
     public void Add(Publish single, long dueUnixMs)
     {
         store.Put(EventTables.Delayed, Prefix.Number(dueUnixMs).Number(Totals.NextNumber), PublishCoding.Encode(single).Span);
+        if (IsIndexed)
+        {
+            store.Put(EventTables.DelayedByKey, IndexPrefixOf(single.Events[0].Key).Number(dueUnixMs).Number(Totals.NextNumber), []);
+        }
+
         Totals = new(Totals.Count + 1, Totals.NextNumber + 1, Math.Min(NextDueUnixMs, dueUnixMs));
     }
 
@@ -59,6 +67,31 @@ internal sealed class DelayedEvents(IStore store, string topic)
         return before - Totals.Count;
     }
 
+    /// <summary>Removes a key's events of one type, or all if the type is empty.</summary>
+    /// <returns>How many were removed.</returns>
+    public long Cancel(string key, string type)
+    {
+        var before = Totals.Count;
+        if (before > 0 && !IsIndexed)
+        {
+            BuildIndex();
+        }
+
+        var first = IndexPrefixOf(key).Span.ToArray();
+        foreach (var entry in store.Rows(EventTables.DelayedByKey, first, StoreKey.PrefixEnd(first)))
+        {
+            var rowKey = Prefix.Number(DueOf(entry)).Number(NumberOf(entry)).Span.ToArray();
+            var row = new StoreRow(rowKey, store.Get(EventTables.Delayed, rowKey)!);
+            var delayed = PublishCoding.Decode(row.Value).Events[0];
+            if (delayed.Key == key && (type.Length == 0 || delayed.Type == type))
+            {
+                Remove(row);
+            }
+        }
+
+        return before - Totals.Count;
+    }
+
     /// <summary>A delay was added to the wrong time of the log. A time that the publisher has named is right.</summary>
     public void Shift(TimeShift shift)
     {
@@ -67,7 +100,7 @@ internal sealed class DelayedEvents(IStore store, string topic)
             var (publish, dueUnixMs) = (PublishCoding.Decode(row.Value), DueOf(row));
             if (publish.DelayMs > 0 && dueUnixMs - publish.DelayMs > shift.ToUnixMs)
             {
-                store.Delete(EventTables.Delayed, row.Key);
+                Delete(row);
                 Totals = Totals with { Count = Totals.Count - 1 };
                 Add(publish, shift.OfDeadline(dueUnixMs));
             }
@@ -76,6 +109,11 @@ internal sealed class DelayedEvents(IStore store, string topic)
 
     public void Clear()
     {
+        if (IsIndexed)
+        {
+            store.DeletePrefix(EventTables.DelayedByKey, Prefix);
+        }
+
         if (Totals.Count > 0)
         {
             store.DeletePrefix(EventTables.Delayed, Prefix);
@@ -85,6 +123,31 @@ internal sealed class DelayedEvents(IStore store, string topic)
 
     private static long DueOf(StoreRow row) => new StoreKeyReader(row.Key.AsSpan(^(2 * sizeof(long)))).Number();
 
+    private static long NumberOf(StoreRow row) => new StoreKeyReader(row.Key.AsSpan(^sizeof(long))).Number();
+
+    private StoreKey IndexPrefixOf(string key) => Prefix.Number((long)(StableId.Of([key]) >> 1));
+
+    private StoreKey IndexKeyOf(StoreRow row) =>
+        IndexPrefixOf(PublishCoding.Decode(row.Value).Events[0].Key).Number(DueOf(row)).Number(NumberOf(row));
+
+    private void BuildIndex()
+    {
+        store.Put(EventTables.DelayedByKey, Prefix, []);
+        foreach (var row in Rows())
+        {
+            store.Put(EventTables.DelayedByKey, IndexKeyOf(row), []);
+        }
+    }
+
+    private void Delete(StoreRow row)
+    {
+        store.Delete(EventTables.Delayed, row.Key);
+        if (IsIndexed)
+        {
+            store.Delete(EventTables.DelayedByKey, IndexKeyOf(row));
+        }
+    }
+
     /// <summary>Begins at the earliest time, because a store on disk must step over each deleted row.</summary>
     private IEnumerable<StoreRow> Rows() => Totals.Count == 0
         ? []
@@ -92,7 +155,7 @@ internal sealed class DelayedEvents(IStore store, string topic)
 
     private void Remove(StoreRow row)
     {
-        store.Delete(EventTables.Delayed, row.Key);
+        Delete(row);
         Totals = Totals.Count > 1 ? Totals with { Count = Totals.Count - 1 } : default;
     }
 }
