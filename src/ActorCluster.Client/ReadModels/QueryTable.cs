@@ -49,7 +49,7 @@ public sealed class QueryTable
         if (IsTruncated && Rows.Count < WantedRows)
         {
             throw new InvalidOperationException(
-                $"the query has more than {Rows.Count} rows: pass maxRows to ReadModels.QueryAsync, or read pages with LIMIT");
+                $"the query has more than {Rows.Count} rows: read pages with LIMIT, or raise actorcluster.queries.max-rows");
         }
 
         return SqlValues.Of(Values).Rows<T>(Columns, _rows.EnumerateArray().Select(row => row.EnumerateArray().Cast<object?>()));

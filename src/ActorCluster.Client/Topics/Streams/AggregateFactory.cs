@@ -14,9 +14,8 @@ internal sealed class AggregateFactory<T>
     public AggregateFactory()
     {
         var constructors = typeof(T).IsAbstract ? [] : typeof(T).GetConstructors(TypeFields.Declared);
-        var factories = typeof(T).WithBaseClasses().SelectMany(type => type.GetMethods(TypeFields.Declared | BindingFlags.Static))
-            .Where(method => method is { Name: "Create", IsStatic: true, IsGenericMethod: false })
-            .Where(method => method.ReturnType.IsAssignableTo(typeof(T)));
+        var factories = NamedCreate()
+            .Where(method => method is { IsStatic: true, IsGenericMethod: false } && method.ReturnType.IsAssignableTo(typeof(T)));
         _parameterless = Array.Find(constructors, each => each.GetParameters().Length == 0);
         foreach (var method in factories.Concat<MethodBase>(constructors))
         {
@@ -37,6 +36,13 @@ internal sealed class AggregateFactory<T>
 
     public bool TakesMetadata => _byEventType.Values.Any(method => method.GetParameters().Length > 1);
 
+    /// <summary>A line for each <c>Create</c> that takes a declared event, but has a signature that cannot be called.</summary>
+    public IEnumerable<string> Mistakes() => NamedCreate()
+        .SelectMany(method => method.GetParameters(), (_, parameter) => parameter.ParameterType)
+        .Where(type => DeclaredTopic.Of(type) is not null && !_byEventType.ContainsKey(type))
+        .Select(type => $"{typeof(T).Name}.Create never gets a {type.Name}: it must be static, take only the event "
+            + $"(and optionally a StreamEvent), and return a {typeof(T).Name}");
+
     /// <summary>Null if the class has no parameterless constructor.</summary>
     public T? MakeEmpty() => (T?)_parameterless?.Invoke(BindingFlags.DoNotWrapExceptions, null, [], null);
 
@@ -49,6 +55,10 @@ internal sealed class AggregateFactory<T>
             : method.Invoke(null, BindingFlags.DoNotWrapExceptions, null, arguments, null);
         return (T?)made ?? throw new InvalidOperationException($"{typeof(T).Name}.Create({eventType.Name}) returned null");
     }
+
+    private static IEnumerable<MethodInfo> NamedCreate() => typeof(T).WithBaseClasses()
+        .SelectMany(type => type.GetMethods(TypeFields.Declared | BindingFlags.Static))
+        .Where(method => method.Name == "Create");
 
     private static bool CanBeEvent(Type type) =>
         type != typeof(T) && type is { IsEnum: false, HasElementType: false } && !TypeFields.IsOfFramework(type);

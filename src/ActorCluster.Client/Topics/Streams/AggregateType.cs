@@ -201,6 +201,7 @@ internal sealed class AggregateType<T>
 
     private void CheckMethods(bool hasCreate)
     {
+        _mistakes.AddRange(_factory.Mistakes());
         if (!hasCreate && _methods.Count == 0)
         {
             _mistakes.Add($"{typeof(T).Name} needs a method Apply for each class of event");

@@ -48,6 +48,8 @@ internal sealed record AccessCase(string Way, string Needs, string Body = "{}")
             "{conditions:[{key:'a',version:0}],put:[{key:'b',value:1}],delete:[{key:'c'}],publish:[{topic:'a',events:[1]}],"
             + "start:[{definition:'order'}]}"),
         new("POST /v1/commit", "write +workflows/w", "{startWorkflows:[{name:'w'}]}"),
+        new("POST /v1/commit", "write +workflows/order", "{raiseEvents:[{id:'id',name:'go'}]}"),
+        new("POST /v1/commit", "write +topics/a", "{cancelDelayed:[{topic:'a',key:'k'}]}"),
         new("POST /v1/commit", "read +topics/a", "{streamConditions:[{topic:'a',key:'k',version:0}]}"),
 
         new("GET /v1/topics?prefix=t", "read +topics/t*"),

@@ -129,6 +129,48 @@ public sealed class DispatchTests : ConsumerTestBase
         Assert.All(nameless, data => Assert.Throws<ArgumentException>(() => NewEvent.For("k", data)));
     }
 
+    [Theory]
+    [InlineData(true, "Shop.OrderShipped, Ordering", null)]
+    [InlineData(true, "", "skips events of type 'OrderShipped'")]
+    [InlineData(false, "Shop.OrderShipped, Ordering", "reads events of type 'OrderShipped' as AmountView")]
+    public void An_event_of_another_name_is_skipped_on_request_and_otherwise_read_with_one_warning(bool skips, string by, string? warning)
+    {
+        var methods = new HandlerMethods(typeof(Recorder<AmountView>)) { SkipsOtherTypes = skips };
+        var headers = new Dictionary<string, string> { [ClassHeader.Name] = by };
+        var other = ClusterModelFactory.Event(new("OrderShipped", "k", Amount) { Headers = headers });
+        List<string> warnings = [];
+
+        Assert.All([other, other], each => Assert.Equal(skips, methods.Choose(each, warnings.Add) is null));
+        Assert.NotNull(methods.Choose(ClusterModelFactory.Event(new(nameof(AmountView), "k", Amount)), warnings.Add));
+        Assert.NotNull(methods.Choose(ClusterModelFactory.Event(new("", "k", Amount)), warnings.Add));
+        Assert.Equal(warning is null ? 0 : 1, warnings.Count);
+        Assert.All(warnings, line => Assert.Contains(warning!, line));
+    }
+
+    [Fact]
+    public void Setting_headers_does_not_change_the_method()
+    {
+        var published = NewEvent.For("k", new Debited(5)) with { Headers = new Dictionary<string, string> { ["user"] = "ann" } };
+
+        Assert.Equal("ann", published.Headers["user"]);
+        Assert.Null(Find<Recorder<AmountView>>(published));
+        Assert.Null(Find<Recorder<AmountView>>(published with { Headers = null }));
+    }
+
+    [Fact]
+    public void A_method_for_a_base_class_gets_each_of_two_namesakes_as_its_own_class()
+    {
+        Assert.Equal(typeof(Carts.Opened), Find<Recorder<Opening>>(NewEvent.For("k", new Carts.Opened("a")))?.Reader?.Type);
+        Assert.Equal(typeof(Tickets.Opened), Find<Recorder<Opening>>(NewEvent.For("k", new Tickets.Opened("a")))?.Reader?.Type);
+    }
+
+    [Fact]
+    public void A_method_for_tombstones_gets_only_deletions()
+    {
+        Assert.NotNull(Find<Recorder<Tombstone>>(new("", "k", "null")));
+        Assert.Null(Find<Recorder<Tombstone>>(new("", "k", Amount)));
+    }
+
     private static HandlerMethod? Find<THandler>(NewEvent published) =>
         new HandlerMethods(typeof(THandler)).Find(ClusterModelFactory.Event(published));
 
@@ -145,14 +187,16 @@ public sealed class DispatchTests : ConsumerTestBase
         public void Apply(Stocked stocked) => Amount += stocked.Amount;
     }
 
+    private record Opening;
+
     private static class Carts
     {
-        public sealed record Opened(string Id);
+        public sealed record Opened(string Id) : Opening;
     }
 
     private static class Tickets
     {
-        public sealed record Opened(string Id);
+        public sealed record Opened(string Id) : Opening;
     }
 
     private sealed record CrateStacked(string Shelf);

@@ -55,13 +55,30 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
     }
 
     [Fact]
-    public async Task A_general_method_that_may_be_a_dispatcher_is_neither_called_nor_skipped()
+    public async Task A_general_method_is_told_from_a_dispatcher_whatever_else_the_class_has()
     {
-        await AppendAsync(new CashIn(100));
-        Assert.Equal(100, (await LoadAsync<Raising>()).State.Balance);
-        await Cluster.Streams.AppendAsync(Topic, "k", 1, [new CashOut(30)]);
-        await AssertInvalidAsync("give it a StreamEvent parameter", LoadAsync<Raising>);
+        await AppendAsync(new CashIn(100), new CashOut(30));
+        Assert.Equal(70, (await LoadAsync<Raising>()).State.Balance);
         Assert.Equal(70, (await LoadAsync<RaisingWithMetadata>()).State.Balance);
+        Assert.Equal(70, (await LoadAsync<Delegating>()).State.Balance);
+        Assert.Equal(100, (await LoadAsync<Commanded<object>>()).State.Balance);
+        Assert.Equal(100, (await LoadAsync<Commanded<IMovement>>()).State.Balance);
+    }
+
+    [Fact]
+    public async Task A_method_for_a_base_class_is_refused_only_if_trying_it_tells_nothing()
+    {
+        await AppendAsync(new GearUp(), new GearStuck());
+        Assert.Equal(1, (await LoadAsync<DispatchingGears>()).State.Gear);
+        Assert.Equal(0, (await LoadAsync<ResettingGears>()).State.Gear);
+        await AssertInvalidAsync("give it a StreamEvent parameter", LoadAsync<ReadingGears>);
+    }
+
+    [Fact]
+    public async Task An_aggregate_that_skips_other_types_may_have_helpers_that_take_one_value()
+    {
+        await AppendAsync(new CashIn(100), new CashOut(30));
+        Assert.Equal(100, (await LoadAsync<SkippingWithHelpers>()).State.Balance);
     }
 
     [Fact]
@@ -228,6 +245,96 @@ public sealed class FoldingTests(StreamsHost fixture) : StreamsSuite(fixture)
         public void Apply(IMovement data, StreamEvent stored) => Balance += data.Change;
 
         public void Apply(CashIn data) => Balance += data.Amount;
+    }
+
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class Commanded<TBase>
+    {
+        public decimal Balance { get; set; }
+
+        public void Raise(TBase data) => Apply(data);
+
+        public void Apply(TBase data)
+        {
+            ArgumentNullException.ThrowIfNull(data);
+            Apply((dynamic)data);
+        }
+
+        public void Apply(CashIn data) => Balance += data.Amount;
+    }
+
+    private sealed class Delegating
+    {
+        public decimal Balance { get; set; }
+
+        public void Apply(object data) => When((dynamic)data);
+
+        public void Apply(CashIn data) => Balance += data.Amount;
+
+        public void When(CashOut data) => Balance -= data.Amount;
+    }
+
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class SkippingWithHelpers
+    {
+        public decimal Balance { get; set; }
+
+        public void Apply(CashIn data) => Apply<CashIn>(data);
+
+        public void Apply<TEvent>(TEvent data)
+            where TEvent : IMovement => Balance += Apply(data.Change).Balance;
+
+        private static SkippingWithHelpers Apply(decimal change) => new() { Balance = change };
+    }
+
+    private abstract record GearEvent(int Steps = 0);
+
+    private sealed record GearUp : GearEvent;
+
+    private sealed record GearDown : GearEvent;
+
+    private sealed record GearStuck : GearEvent;
+
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class DispatchingGears
+    {
+        public int Gear { get; set; }
+
+        public void Raise(GearEvent data) => Apply(data);
+
+        public void Apply(GearEvent data) => Apply((dynamic)data);
+
+        public void Apply(GearUp data) => Gear++;
+
+        public void Apply(GearDown data) => Gear--;
+    }
+
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class ResettingGears
+    {
+        public int Gear { get; set; }
+
+        public void Raise(GearEvent data) => Apply((dynamic)data);
+
+        public void Apply(GearEvent data) => Gear = 0;
+
+        public void Apply(GearUp data) => Gear++;
+
+        public void Apply(GearDown data) => Gear--;
+    }
+
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class ReadingGears
+    {
+        public int Gear { get; set; }
+
+        public void Raise(GearEvent data) => Apply((dynamic)data);
+
+        public void Apply(GearEvent data) => Gear += data.Steps;
+
+        public void Apply(GearUp data) => Gear++;
+
+        public void Apply(GearDown data) => Gear--;
     }
 
     private sealed class Audited
