@@ -46,7 +46,8 @@ internal sealed class LogAdmission
     {
         if (bytes.Length > _maxBytes)
         {
-            (command, refusal) = (null, Failures.TooLarge(bytes.Length, _maxBytes));
+            command = null;
+            refusal = Failures.TooLarge(bytes.Length, _maxBytes);
             return false;
         }
 

@@ -60,7 +60,12 @@ internal sealed class SpacesApi(
         await plans.ReadAsync(Consistency.Local, context.RequestAborted);
         for (var waited = TimeSpan.Zero; !plans.IsServed(replies.Find(name).Layout); waited += LookAgain)
         {
-            await Task.Delay(waited < CreateWithin ? LookAgain : throw NotReady(replies.Of(name)), context.RequestAborted);
+            if (waited >= CreateWithin)
+            {
+                throw NotReady(replies.Of(name));
+            }
+
+            await Task.Delay(LookAgain, context.RequestAborted);
         }
 
         await HttpReplies.WriteAsync(context, replies.Of(name));
