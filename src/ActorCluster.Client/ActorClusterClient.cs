@@ -49,9 +49,12 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Shared = new SharedClient(unscoped);
         Members = new MembersClient(unscoped);
         Auth = new AuthClient(unscoped);
-        Backups = new BackupsClient(calls);
         Breakers = new BreakersClient(unscoped);
-        Spaces = new SpacesClient(calls);
+
+        // Administration needs no tenant.
+        var unguarded = calls with { Guard = new() };
+        Backups = new BackupsClient(unguarded);
+        Spaces = new SpacesClient(unguarded);
     }
 
     /// <summary>The transport, for packages that speak another protocol to the same nodes.</summary>

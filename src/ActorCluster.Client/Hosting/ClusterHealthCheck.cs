@@ -27,6 +27,8 @@ internal sealed class ClusterHealthCheck(IActorCluster cluster) : IHealthCheck
 
     public async Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
+        // A probe has no tenant.
+        using var scope = SpaceScope.Replace(SpaceScope.Current);
         try
         {
             await cluster.Keys.GetAsync("health", level: null, cancellationToken).ConfigureAwait(false);

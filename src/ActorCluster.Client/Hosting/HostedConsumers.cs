@@ -27,6 +27,7 @@ internal sealed class HostedConsumers : IHostedLifecycleService, IHealthCheck, I
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
+        using var ownSpace = SpaceScope.Replace(SpaceScope.Current);
         All.ForEach(consumer => consumer.Start());
         return Task.CompletedTask;
     }

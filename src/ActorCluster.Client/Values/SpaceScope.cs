@@ -13,6 +13,9 @@ public static class SpaceScope
 
     private static readonly AsyncLocal<Frame?> Ambient = new();
 
+    /// <summary>Work that belongs to the client's own space, unlike code that has lost its scope.</summary>
+    private static readonly Frame OwnSpace = new(Space: null, Work: null);
+
     /// <summary>The space; null outside any scope, where each client uses its own.</summary>
     public static string? Current => Active?.Space;
 
@@ -27,11 +30,11 @@ public static class SpaceScope
         return Activate(new(Checked(space), Active?.Work));
     }
 
-    /// <summary>With null, the code runs outside any scope.</summary>
-    internal static IDisposable Replace(string? space) => space is null ? Activate(null) : Enter(space);
+    /// <summary>With null, the code runs in each client's own space.</summary>
+    internal static IDisposable Replace(string? space) => space is null ? Activate(OwnSpace) : Enter(space);
 
     /// <summary>Runs work that comes from a space; with null, from the default space.</summary>
-    internal static IDisposable Begin(SpaceBinding? work) => Activate(work is null ? null : new(work.Space, work));
+    internal static IDisposable Begin(SpaceBinding? work) => Activate(work is null ? OwnSpace : new(work.Space, work));
 
     /// <summary>The binding of the running work, if that came from this space.</summary>
     internal static SpaceBinding? WorkIn(string? space) =>
@@ -44,9 +47,12 @@ public static class SpaceScope
         return exit;
     }
 
+    internal static bool IsName(string space) =>
+        space is [>= 'a' and <= 'z', ..] && space.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-' or '_');
+
     /// <exception cref="FormatException">No space can have this name.</exception>
     internal static string Checked(string space) =>
-        space is [>= 'a' and <= 'z', ..] && space.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9') or '-' or '_')
+        IsName(space)
             ? space
             : throw new FormatException($"'{space}' is no space's name, which has lower-case letters, digits, '-' and '_'");
 

@@ -92,7 +92,22 @@ internal sealed record ClusterCalls : IDisposable
     public bool FollowsScope { get; init; }
 
     /// <summary>The space that a request names now; null for none.</summary>
-    public string? Space => (FollowsScope ? SpaceScope.Current : null) ?? OwnSpace;
+    /// <exception cref="MissingScopeException">The <see cref="Guard"/> refuses the caller.</exception>
+    public string? Space
+    {
+        get
+        {
+            if (!FollowsScope)
+            {
+                return OwnSpace;
+            }
+
+            Guard.Check();
+            return SpaceScope.Current ?? OwnSpace;
+        }
+    }
+
+    public ScopeGuard Guard { get; init; } = new();
 
     /// <summary>The tenant that requests need while they have no <see cref="Binding"/>; null for any.</summary>
     public Incarnation? Tenant { get; init; }

@@ -40,6 +40,7 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         200 POST /v1/topics/kept/groups/g/resume
         201 POST /v1/topics/indexed/events?envelope=true {"events": [{"key": "k", "data": 1}], "expectedVersions": {"k": 0}}
         201 POST /v1/topics/indexed/events?envelope=true {"events": [{"key": "k", "data": "/w==", "encoding": "base64"}]}
+        200 GET /v1/topics/indexed/erasures
         200 PUT /v1/topics/indexed/stream/snapshot?key=k {"name": "s", "version": 1, "offset": 1, "data": "MQ=="}
         200 GET /v1/topics/indexed/stream?key=k
         200 GET /v1/topics/indexed/stream?key=k&snapshot=s

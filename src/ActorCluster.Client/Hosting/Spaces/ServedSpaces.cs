@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -39,7 +40,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
     private bool _hasListedAll;
     private volatile string? _problem;
 
-    public ServedSpaces(IEnumerable<SpaceJobDefinition> definitions, IServiceProvider services, ILoggerFactory loggers)
+    public ServedSpaces(IEnumerable<SpaceJobDefinition[]> definitions, IServiceProvider services, ILoggerFactory loggers)
     {
         if (services.GetService<IActorCluster>() is not ActorClusterClient { Calls.FollowsScope: true } cluster)
         {
@@ -48,15 +49,29 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
         }
 
         _cluster = cluster;
-        _definitions = [.. definitions];
+        _definitions = [.. definitions.SelectMany(jobs => jobs)];
         _pattern = new(string.Join(',', _definitions.Select(each => $"{each.Spaces}").Distinct()));
         _polls = cluster.Calls.InSpace(null).WithOwnChoice().WithTimeout(PollTimeout);
         _log = loggers.CreateLogger("ActorCluster.Spaces");
+
+        var ownSpace = cluster.Calls.OwnSpace ?? SpaceScope.Default;
+        var hasOwnWork = _pattern.Matches(ownSpace) || services.GetService<HostedWorker>() is not null
+            || services.GetServices<ConsumerDefinition>().Any(consumer => consumer.Spaces is null);
+        if (!hasOwnWork)
+        {
+            cluster.Calls.Guard.WarnOnce(() => _log.LogWarning(
+                "This host serves '{Spaces}', but a call without a SpaceScope goes to space '{Own}'. {Advice}. "
+                + "RequireSpaceScope() makes this an error",
+                _pattern, ownSpace, ScopeGuard.Advice));
+        }
     }
 
     public IEnumerable<SpaceJobRunner> Runners => _tenants.Values.SelectMany(tenant => tenant.Runners);
 
-    public static IServiceCollection AddJob(IServiceCollection services, Func<IServiceProvider, SpaceJobDefinition> job)
+    public static IServiceCollection AddJob(IServiceCollection services, Func<IServiceProvider, SpaceJobDefinition> job) =>
+        AddJobs(services, host => [job(host)]);
+
+    public static IServiceCollection AddJobs(IServiceCollection services, Func<IServiceProvider, SpaceJobDefinition[]> jobs)
     {
         if (services.All(service => service.ServiceType != typeof(ServedSpaces)))
         {
@@ -64,7 +79,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
             services.AddHealthChecks().AddCheck<ServedSpaces>(HealthCheck, HealthStatus.Degraded);
         }
 
-        return services.AddSingleton(job);
+        return services.AddSingleton(jobs);
     }
 
     public Task StartedAsync(CancellationToken cancellationToken)

@@ -16,6 +16,10 @@ internal static class Erasures
     /// <summary>The index of the last entry that erased something; 0 if there is none.</summary>
     public static long LastIndex(IStoreReader store) => store.Get(EventTables.LastErasure, []) is { } row ? BitConverter.ToInt64(row) : 0;
 
+    /// <summary>The index of the last entry that may have erased something of a topic; 0 if there is none.</summary>
+    public static long LastIndexOf(IStoreReader store, string topic) =>
+        Named(store).LastOrDefault(each => each.Topic == topic || each.Topic == AnyTopic).Index;
+
     /// <summary>The topics with an erasure after an entry; null if they could be any.</summary>
     public static List<string>? TopicsAfter(IStoreReader store, long index)
     {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Serialization;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Auth;
@@ -14,6 +15,7 @@ namespace ActorCluster.Events.Routes;
 internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSettings limits)
 {
     private const string Path = "/v1/topics/{topic}/stream";
+    private const int MaxErasuresPerPage = 1000;
 
     private static readonly QueryParameter Key = QueryParameter.Required("key");
 
@@ -35,11 +37,22 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
             new("eraseStream", "Erases one key's events, also from the disks", typeof(ErasedReply)) { Query = [Key] });
         web.Strict("PUT", Path + "/snapshot", api => api.SaveAsync, Needs(KeyAccess.ReadWrite, "+topics/{topic}"),
             new("saveStreamSnapshot", "Stores the state after a key's event", typeof(SavedReply), typeof(SnapshotBody)) { Query = [Key] });
+        web.Strict("GET", "/v1/topics/{topic}/erasures", api => api.ListErasuresAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+            new("listErasures", "Lists the hashes of erased keys", typeof(ErasuresReply))
+            {
+                Query = ["from", new("max", typeof(int))],
+                IsRead = true,
+            });
     }
 
     private static string KeyOf(HttpContext context) => context.Request.Query["key"] is [{ Length: > 0 } key]
         ? key
         : throw new BadRequestException("give the query parameter key, once");
+
+    private static long HashOf(string text) =>
+        long.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var hash)
+            ? hash
+            : throw new BadRequestException("from must be the field next of an earlier response");
 
     public async Task ReadAsync(HttpContext context)
     {
@@ -68,6 +81,24 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
     {
         var erased = await topics.ChangeAsync(new EraseStream(context.Topic(), KeyOf(context)), context.RequestAborted);
         await HttpReplies.WriteAsync(context, new ErasedReply(erased));
+    }
+
+    public async Task ListErasuresAsync(HttpContext context)
+    {
+        var from = context.Request.Query["from"].ToString();
+        var max = (int)Math.Clamp(context.QueryNumber("max") ?? MaxErasuresPerPage, 1, MaxErasuresPerPage);
+        var query = new ErasedStreamsQuery(context.Topic(), from.Length > 0 ? HashOf(from) : null, max);
+        var answer = await replica.ReadAsync(query, HttpReads.LevelOf(context), context.RequestAborted);
+        if (answer.Rejection is { } refused)
+        {
+            throw new CommandFailedException(Failures.Of(refused));
+        }
+
+        var page = (ErasedStreamsPage)answer.Result!;
+        var streams = page.Streams.Select(each => new ErasedStream($"{each.KeyHash:x16}", each.Version)).ToList();
+        var next = page.NextHash?.ToString("x16", CultureInfo.InvariantCulture);
+        ReadHeaders.Prove(context.Response.Headers, answer);
+        await HttpReads.WriteAsync(context, answer, new ErasuresReply(page.LastErasure, streams, next));
     }
 
     public async Task SaveAsync(HttpContext context)

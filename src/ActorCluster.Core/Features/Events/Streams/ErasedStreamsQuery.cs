@@ -1,0 +1,48 @@
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Records;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Events.Streams;
+
+/// <summary>Lists a page of a topic's erased keys, for readers that keep copies. Only the keys' hashes are still known.</summary>
+/// <param name="Topic">The topic.</param>
+/// <param name="FromHash">The <see cref="ErasedStreamsPage.NextHash"/> of the page before; null for the first page.</param>
+/// <param name="MaxStreams">The size of the page.</param>
+internal sealed record ErasedStreamsQuery(string Topic, long? FromHash, int MaxStreams) : RuleQuery
+{
+    public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
+    {
+        if (Names.Check("topic", Topic) is { } rejection)
+        {
+            return (null, rejection);
+        }
+
+        var lastErasure = Erasures.LastIndexOf(context.Store, Topic);
+        return (new DeferredResult(context.Store, rows => (Read(rows, lastErasure), null)) { IsBrief = true }, null);
+    }
+
+    private ErasedStreamsPage Read(IStoreReader rows, long lastErasure)
+    {
+        var prefix = new StoreKey().Text(Topic).Span.ToArray();
+        var from = FromHash is { } first ? new StoreKey().Text(Topic).Number(first).Span.ToArray() : prefix;
+        List<(long KeyHash, long Version)> streams = [];
+        foreach (var row in rows.Rows(EventTables.ErasedVersions, from, StoreKey.PrefixEnd(prefix)))
+        {
+            var hash = new StoreKeyReader(row.Key.AsSpan(prefix.Length)).Number();
+            if (streams.Count == MaxStreams)
+            {
+                return new(lastErasure, streams, hash);
+            }
+
+            streams.Add((hash, new CompactReader(row.Value).Number()));
+        }
+
+        return new(lastErasure, streams, NextHash: null);
+    }
+}
+
+/// <param name="LastErasure">Changes with each erasure in the topic.</param>
+/// <param name="Streams">Each key's hash, and the version of its last erasure.</param>
+/// <param name="NextHash">Where the next page begins; null if this is the last.</param>
+internal sealed record ErasedStreamsPage(long LastErasure, IReadOnlyList<(long KeyHash, long Version)> Streams, long? NextHash)
+    : QueryResult;
