@@ -1,9 +1,12 @@
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata.Builders;
 
 namespace ActorCluster.EntityFrameworkCore;
 
-/// <summary>Adds the tables of the outbox, the inbox and projections to an application's model.</summary>
+/// <summary>Adds the tables of the outbox, the inbox, projections and aggregates to an application's model.</summary>
 public static class ActorClusterTables
 {
     internal const int MaxNameLength = 200;
@@ -14,6 +17,7 @@ public static class ActorClusterTables
     public static ModelBuilder AddActorClusterTables(this ModelBuilder model, string? schema = null)
     {
         ArgumentNullException.ThrowIfNull(model);
+        SpaceColumn.RefuseFrozenFilters(model.Model);
 
         // Writes must pass the row's setters, which protect a message from the application's interceptors.
         var outbox = model.Entity<OutboxRow>().ToTable("ActorClusterOutbox", schema).UsePropertyAccessMode(PropertyAccessMode.Property);
@@ -28,5 +32,38 @@ public static class ActorClusterTables
         projections.HasKey(row => row.Name);
         projections.Property(row => row.Name).HasMaxLength(MaxNameLength);
         return model;
+    }
+
+    /// <summary>
+    /// Adds a read-only table with one row for each stream of an aggregate, and a column for each member that holds data.
+    /// <see cref="DbContextServices.AddAggregateTables"/> keeps it up to date. The table's key is the stream's key.
+    /// </summary>
+    /// <param name="model">The builder in <c>OnModelCreating</c>.</param>
+    /// <param name="topic">The source; null: the topic that the aggregate's events declare.</param>
+    /// <returns>The entity's builder, for indexes and names.</returns>
+    /// <exception cref="InvalidOperationException">The class is no aggregate, or cannot be a row.</exception>
+    public static EntityTypeBuilder<TAggregate> AggregateTable<TAggregate>(this ModelBuilder model, string? topic = null)
+        where TAggregate : class
+    {
+        ArgumentNullException.ThrowIfNull(model);
+        var entity = model.Entity<TAggregate>();
+        AggregateModel.Configure(entity, topic);
+        return entity;
+    }
+
+    /// <summary>
+    /// Gives each space its own rows. A new row gets the space of the caller's <see cref="SpaceScope"/>, and queries see only that
+    /// space's rows. Both throw outside a scope. Unless the entity's key is generated, the space becomes the key's first part.
+    /// </summary>
+    /// <param name="entity">The entity, with its key configured.</param>
+    /// <param name="column">The property that holds the space. The class need not have it; if it does, leave it null in new rows.</param>
+    public static EntityTypeBuilder<TEntity> PerSpace<TEntity>(this EntityTypeBuilder<TEntity> entity, string column = "TenantSpace")
+        where TEntity : class
+    {
+        ArgumentNullException.ThrowIfNull(entity);
+        ArgumentException.ThrowIfNullOrWhiteSpace(column);
+        SpaceColumn.AddTo(entity, column);
+        AggregateModel.IndexBySpace(entity, column);
+        return entity;
     }
 }

@@ -1,10 +1,12 @@
 using System.Diagnostics.Metrics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
+using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Deduplication;
 using ActorCluster.EntityFrameworkCore.Projecting;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
@@ -60,6 +62,53 @@ public static class DbContextServices
             new InboxCleaner(DatabaseOf<TContext>(provider), ClusterOf(provider), age, TimeOf(provider), loggers));
     }
 
+    /// <summary>
+    /// Keeps each <see cref="ActorClusterTables.AggregateTable"/> of the context's model up to date, and adds
+    /// <see cref="DbProjections{TContext}"/>. Any number of instances may share the database.
+    /// </summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="spaces">For example <c>tenant-*,demo</c>; null: the space of the host's client.</param>
+    /// <exception cref="InvalidOperationException">It was called for this context already.</exception>
+    public static IServiceCollection AddAggregateTables<TContext>(this IServiceCollection services, string? spaces = null)
+        where TContext : DbContext
+    {
+        var pattern = spaces is null ? null : new SpacePattern(spaces);
+        services.AddOnce(host =>
+        {
+            var tables = new AggregateTables<TContext>([]);
+            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern)));
+            return tables;
+        });
+        return services.RunProjections<TContext>(pattern, host => host.GetRequiredService<AggregateTables<TContext>>().All);
+    }
+
+    /// <summary>Adds a projection of declared events, which one instance runs at a time, and <see cref="DbProjections{T}"/>.</summary>
+    /// <typeparam name="TContext">The application's context.</typeparam>
+    /// <typeparam name="TProjection">A class that implements <see cref="IDbProjection{TContext, TEvent}"/>.</typeparam>
+    /// <param name="services">The host's services.</param>
+    /// <param name="name">Identifies the projection's position in the database; at most 159 characters.</param>
+    /// <param name="configure">Changes the projection's options.</param>
+    /// <exception cref="InvalidOperationException">The context has a projection of this name already.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static IServiceCollection AddDbProjection<TContext, TProjection>(
+        this IServiceCollection services, string name, Action<DbProjectionOptions>? configure = null)
+        where TContext : DbContext
+        where TProjection : class
+    {
+        var options = new DbProjectionOptions();
+        configure?.Invoke(options);
+        var methods = new ProjectionMethods<TContext>(typeof(TProjection), options.SkipOtherTypes);
+        DeclarationChecks.Add(services, methods.Reader.Topic, methods.Reader.Mistakes);
+        if (methods.Reader.Topic is not { } topic)
+        {
+            // The reader has named the mistake, which fails the host's start.
+            return services;
+        }
+
+        var spaces = options.Spaces is null ? null : new SpacePattern(options.Spaces);
+        return services.AddProjection<TContext, TProjection>(name, topic.Name, spaces, methods.Bind);
+    }
+
     /// <summary>Adds a projection, which one instance runs at a time, and <see cref="DbProjections{TContext}"/>.</summary>
     /// <param name="services">The host's services.</param>
     /// <param name="name">Identifies the projection's position in the database; at most 200 characters.</param>
@@ -67,7 +116,8 @@ public static class DbContextServices
     /// <exception cref="InvalidOperationException">The context has a projection of this name already.</exception>
     public static IServiceCollection AddDbProjection<TContext, TProjection>(this IServiceCollection services, string name, string topic)
         where TContext : DbContext
-        where TProjection : class, IDbProjection<TContext> => services.AddProjection<TContext, TProjection>(name, topic, spaces: null);
+        where TProjection : class, IDbProjection<TContext> =>
+        services.AddProjection<TContext, TProjection>(name, topic, spaces: null, Bind);
 
     /// <summary>Adds a projection that has a position for each space, and runs in that space's <see cref="SpaceScope"/>.</summary>
     /// <param name="services">The host's services.</param>
@@ -78,57 +128,50 @@ public static class DbContextServices
     public static IServiceCollection AddDbProjection<TContext, TProjection>(
         this IServiceCollection services, string name, string topic, string spaces)
         where TContext : DbContext
-        where TProjection : class, IDbProjection<TContext> => services.AddProjection<TContext, TProjection>(name, topic, new(spaces));
+        where TProjection : class, IDbProjection<TContext> =>
+        services.AddProjection<TContext, TProjection>(name, topic, new(spaces), Bind);
+
+    private static ProjectionCalls Bind<TContext>(IDbProjection<TContext> projection, TContext db)
+        where TContext : DbContext =>
+        new((each, token) => projection.ApplyAsync(db, each, token), token => projection.ResetAsync(db, token));
 
     private static IServiceCollection AddProjection<TContext, TProjection>(
-        this IServiceCollection services, string name, string topic, SpacePattern? spaces)
+        this IServiceCollection services, string name, string topic, SpacePattern? spaces, Func<TProjection, TContext, ProjectionCalls> bind)
         where TContext : DbContext
-        where TProjection : class, IDbProjection<TContext>
+        where TProjection : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentException.ThrowIfNullOrWhiteSpace(topic);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, ActorClusterTables.MaxNameLength - (spaces is null ? 0 : SpaceSuffix));
-        var others = services.Where(each => each.ServiceType == typeof(ProjectionDefinition))
-            .Select(each => (ProjectionDefinition)each.ImplementationInstance!);
+        var others = services.Where(each => each.ServiceType == typeof(ProjectionDefinition) && Equals(each.ServiceKey, typeof(TContext)))
+            .Select(each => (ProjectionDefinition)each.KeyedImplementationInstance!);
         var comparison = spaces is null ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase;
-        if (others.Any(other => other.Context == typeof(TContext) && other.Name.Equals(name, comparison)))
+        if (others.Any(other => other.Name.Equals(name, comparison)))
         {
             throw new InvalidOperationException($"{typeof(TContext).Name} has two projections named '{name}'");
         }
 
-        var definition = new ProjectionDefinition(typeof(TContext), name, topic, (db, scope) =>
-        {
-            var (projection, context) = (scope.GetRequiredService<TProjection>(), (TContext)db);
-            return new((each, token) => projection.ApplyAsync(context, each, token), token => projection.ResetAsync(context, token));
-        });
-        definition = definition with { Spaces = spaces };
-        services.AddSingleton(definition).TryAddScoped<TProjection>();
-        services.TryAddSingleton(provider => new DbProjections<TContext>(
-            DatabaseOf<TContext>(provider), provider.GetServices<ProjectionDefinition>(), ClusterOf(provider)));
-        if (spaces is not null)
-        {
-            return ServedSpaces.AddJob(
-                services, host => new($"projection '{name}'", spaces, space => JobOf(definition, space, DatabaseOf<TContext>(host), host)));
-        }
-
-        services.AddKeyedSingleton(definition, (provider, _) =>
-        {
-            var database = DatabaseOf<TContext>(provider);
-            var table = new ProjectionTable(database, definition, provider.GetServices<ProjectionDefinition>());
-            return new ProjectionRunner(database, table, ClusterOf(provider), TimeOf(provider), LoggersOf(provider));
-        });
-        return services.AddWorker((provider, _) => RunnerIn(provider)).AddWorker((provider, loggers) =>
-            new ProjectionWatch(RunnerIn(provider), ClusterOf(provider).Topics, TimeOf(provider), loggers));
-
-        ProjectionRunner RunnerIn(IServiceProvider provider) => provider.GetRequiredKeyedService<ProjectionRunner>(definition);
+        var definition = new ProjectionDefinition(typeof(TProjection), name, topic, spaces, site =>
+            new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), (TContext)db)));
+        services.AddKeyedSingleton(typeof(TContext), implementationInstance: definition).TryAddScoped<TProjection>();
+        return services.RunProjections<TContext>(spaces, _ => [definition]);
     }
 
-    private static ProjectionJob JobOf(ProjectionDefinition definition, ServedSpace space, Database database, IServiceProvider host)
+    private static IServiceCollection RunProjections<TContext>(
+        this IServiceCollection services, SpacePattern? spaces, Func<IServiceProvider, List<ProjectionDefinition>> definitions)
+        where TContext : DbContext
     {
-        var ofSpace = definition.In(space.Name, new(ClusterOf(host), definition.Spaces));
-        var table = new ProjectionTable(database, ofSpace, host.GetServices<ProjectionDefinition>());
-        var runner = new ProjectionRunner(database, table, space.Cluster, TimeOf(host), LoggersOf(host));
-        return new(runner, new(runner, space.Cluster.Topics, TimeOf(host), LoggersOf(host)), space.Cluster.Topics);
+        services.TryAddSingleton(host => new DbProjections<TContext>(SetOf(host), ClusterOf(host)));
+        return spaces is null
+            ? services.AddWorkers(host => [.. definitions(host).SelectMany(SetOf(host).WorkersOf)])
+            : ServedSpaces.AddJobs(services, host => [.. definitions(host).Select(SetOf(host).JobOf)]);
+
+        static ProjectionSet SetOf(IServiceProvider host)
+        {
+            var classes = host.GetKeyedServices<ProjectionDefinition>(typeof(TContext));
+            var tables = host.GetService<AggregateTables<TContext>>()?.All ?? [];
+            return new([.. classes, .. tables], DatabaseOf<TContext>(host), ClusterOf(host), TimeOf(host), LoggersOf(host));
+        }
     }
 
     private static IServiceCollection AddRelays<TContext>(this IServiceCollection services, SpacePattern? spaces, TimeSpan? pollInterval)
@@ -172,7 +215,10 @@ public static class DbContextServices
         services.AddSingleton(create);
     }
 
-    private static IServiceCollection AddWorker(this IServiceCollection services, Func<IServiceProvider, ILoggerFactory, Worker> create)
+    private static IServiceCollection AddWorker(this IServiceCollection services, Func<IServiceProvider, ILoggerFactory, Worker> create) =>
+        services.AddWorkers(host => [create(host, LoggersOf(host))]);
+
+    private static IServiceCollection AddWorkers(this IServiceCollection services, Func<IServiceProvider, Worker[]> create)
     {
         if (services.All(each => each.ServiceType != typeof(HostedWorkers)))
         {
@@ -180,7 +226,7 @@ public static class DbContextServices
             services.AddHealthChecks().AddCheck<HostedWorkers>(HealthCheck, HealthStatus.Degraded);
         }
 
-        return services.AddSingleton(provider => create(provider, LoggersOf(provider)));
+        return services.AddSingleton(create);
     }
 
     private static Database DatabaseOf<TContext>(IServiceProvider provider) =>
@@ -198,4 +244,6 @@ public static class DbContextServices
         ?? throw new InvalidOperationException("the host has no cluster: call AddActorCluster() or AddActorClusterClient()");
 
     private static TimeProvider TimeOf(IServiceProvider provider) => provider.GetService<TimeProvider>() ?? TimeProvider.System;
+
+    private sealed record AggregateTables<TContext>(List<ProjectionDefinition> All);
 }

@@ -8,8 +8,8 @@ using Microsoft.EntityFrameworkCore;
 namespace ActorCluster.EntityFrameworkCore;
 
 /// <summary>
-/// Awaits and rebuilds a context's projections, in whichever instance they run. <c>AddDbProjection</c> registers one instance for all
-/// threads. An unknown name throws an <see cref="ArgumentException"/>. Each call concerns the caller's <see cref="SpaceScope"/>.
+/// Awaits and rebuilds a context's projections and aggregate tables, in whichever instance they run. One object serves all threads. An
+/// unknown name or class throws an <see cref="ArgumentException"/>. Each call concerns the caller's <see cref="SpaceScope"/>.
 /// </summary>
 /// <typeparam name="TContext">The application's context.</typeparam>
 public sealed class DbProjections<TContext>
@@ -17,15 +17,13 @@ public sealed class DbProjections<TContext>
 {
     private static readonly TimeSpan SourceCheckInterval = TimeSpan.FromSeconds(1);
 
-    private readonly Dictionary<string, ProjectionDefinition> _definitions;
-    private readonly Database _database;
+    private readonly ProjectionSet _projections;
     private readonly IActorCluster _cluster;
     private readonly ITopicsClient _topics;
 
-    internal DbProjections(Database database, IEnumerable<ProjectionDefinition> definitions, IActorCluster cluster)
+    internal DbProjections(ProjectionSet projections, IActorCluster cluster)
     {
-        _definitions = definitions.Where(each => each.Context == typeof(TContext)).ToDictionary(each => each.Name);
-        _database = database;
+        _projections = projections;
         _cluster = cluster;
         _topics = cluster.Topics;
     }
@@ -47,7 +45,48 @@ public sealed class DbProjections<TContext>
     public async Task WaitAsync(string name, CancellationToken cancellationToken = default)
     {
         using var scope = Enter(name, out var table);
-        var position = await GetPositionAsync(name, cancellationToken).ConfigureAwait(false);
+        await WaitForEventsAsync(table, cancellationToken).ConfigureAwait(false);
+        await table.WaitForRefreshAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until the rows include every write that was acknowledged before this call.</summary>
+    /// <typeparam name="T">An aggregate that has a table, or a projection's class.</typeparam>
+    /// <inheritdoc cref="WaitAsync(string, CancellationToken)"/>
+    public Task WaitAsync<T>(CancellationToken cancellationToken = default) => WaitAsync(NameOf<T>(), cancellationToken);
+
+    /// <summary>
+    /// Builds the rows again, while queries see the old ones. An aggregate's rows are replaced in the background, and
+    /// <see cref="WaitAsync{T}"/> waits for that. For a projection, see <see cref="RebuildAsync(string, long, CancellationToken)"/>.
+    /// </summary>
+    /// <typeparam name="T">An aggregate that has a table, or a projection's class.</typeparam>
+    /// <inheritdoc cref="RebuildAsync(string, long, CancellationToken)"/>
+    public Task RebuildAsync<T>(long from = 1, CancellationToken cancellationToken = default) =>
+        RebuildAsync(NameOf<T>(), from, cancellationToken);
+
+    /// <summary>
+    /// Calls <see cref="IDbProjection{TContext}.ResetAsync"/> and applies the topic's events again, in one transaction. Queries see the
+    /// old rows until it commits, and a failure leaves them as they were. In SQLite, other writers wait meanwhile.
+    /// </summary>
+    /// <param name="name">The projection.</param>
+    /// <param name="from">The first offset to apply. Give a later one to accept the loss of events that retention has removed.</param>
+    /// <param name="cancellationToken">Cancels the transaction.</param>
+    /// <exception cref="ActorClusterException">The topic cannot be read from that offset. Nothing was changed.</exception>
+    public async Task RebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(from, 1);
+        using var scope = Enter(name, out var table);
+        await ProjectionSource.RequireAsync(_topics, table.Topic, new() { Position = from - 1 }, cancellationToken).ConfigureAwait(false);
+        await table.RebuildAsync(from, cancellationToken).ConfigureAwait(false);
+        if (Find(name).Spaces is not null)
+        {
+            // The instances look for work in an idle space only after a write there.
+            await _cluster.Leases.GrantAsync(TimeSpan.FromSeconds(1), keepAlive: false, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task WaitForEventsAsync(ProjectionTable table, CancellationToken cancellationToken)
+    {
+        var position = (await table.ReadAsync(cancellationToken).ConfigureAwait(false)).Position;
         var target = (await _topics.GetAsync(table.Topic, cancellationToken).ConfigureAwait(false))?.LastOffset ?? 0;
         if (position == target)
         {
@@ -74,35 +113,24 @@ public sealed class DbProjections<TContext>
         }
     }
 
-    /// <summary>
-    /// Calls <see cref="IDbProjection{TContext}.ResetAsync"/> and moves the position back, in one transaction. Queries then see incomplete
-    /// tables until the projection has caught up.
-    /// </summary>
-    /// <param name="name">The projection.</param>
-    /// <param name="from">The first offset to apply. Give a later one to accept the loss of events that retention has removed.</param>
-    /// <param name="cancellationToken">Cancels the transaction.</param>
-    /// <exception cref="ActorClusterException">The topic cannot be read from that offset. Nothing was changed.</exception>
-    public async Task RebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default)
+    private string NameOf<T>() => _projections.All.Where(each => each.Class == typeof(T)).ToList() switch
     {
-        ArgumentOutOfRangeException.ThrowIfLessThan(from, 1);
-        using var scope = Enter(name, out var table);
-        await ProjectionSource.RequireAsync(_topics, table.Topic, new() { Position = from - 1 }, cancellationToken).ConfigureAwait(false);
-        await table.ResetAsync(from - 1, cancellationToken).ConfigureAwait(false);
-        if (_definitions[name].Spaces is not null)
-        {
-            // The instances look for work in an idle space only after a write there.
-            await _cluster.Leases.GrantAsync(TimeSpan.FromSeconds(1), keepAlive: false, cancellationToken).ConfigureAwait(false);
-        }
-    }
+        [var only] => only.Name,
+        [] => throw new ArgumentException(
+            $"{typeof(TContext).Name} keeps no rows for {typeof(T).Name}: call AddDbProjection, or AggregateTable and AddAggregateTables"),
+        _ => throw new ArgumentException($"{typeof(T).Name} is registered under several names: pass the name"),
+    };
+
+    private ProjectionDefinition Find(string name) => _projections.All.FirstOrDefault(each => each.Name == name)
+        ?? throw new ArgumentException($"{typeof(TContext).Name} has no projection '{name}': call AddDbProjection", nameof(name));
 
     /// <summary>Enters the space whose projection the caller means.</summary>
     private IDisposable Enter(string name, out ProjectionTable table)
     {
-        var definition = _definitions.GetValueOrDefault(name)
-            ?? throw new ArgumentException($"{typeof(TContext).Name} has no projection '{name}': call AddDbProjection", nameof(name));
+        var definition = Find(name);
         var rule = new SpaceRule(_cluster, definition.Spaces);
         var space = rule.Choose($"the projection '{name}'");
-        table = new(_database, definition.In(space, rule), _definitions.Values);
+        table = _projections.Open(definition, space);
         return SpaceScope.Replace(space);
     }
 }

@@ -16,7 +16,23 @@ public interface IDbProjection<in TContext>
 
     /// <summary>
     /// Deletes the projection's rows for a rebuild, in the transaction that resets its position. If it serves several spaces, delete only
-    /// the rows of <see cref="SpaceScope.Current"/>.
+    /// the rows of <see cref="SpaceScope.Current"/>, as a query of a <see cref="ActorClusterTables.PerSpace"/> table does.
     /// </summary>
+    Task ResetAsync(TContext db, CancellationToken cancellationToken);
+}
+
+/// <summary>
+/// Keeps tables up to date with declared events. Implement it once for each class of event, or for a base class; all must belong to one
+/// topic. The topic's other declared classes are passed over. Each transaction gets a new scope and instance.
+/// </summary>
+/// <typeparam name="TContext">The application's context.</typeparam>
+/// <typeparam name="TEvent">The class of event.</typeparam>
+public interface IDbProjection<in TContext, TEvent>
+    where TContext : DbContext
+{
+    /// <inheritdoc cref="IDbProjection{TContext}.ApplyAsync"/>
+    Task ApplyAsync(TContext db, TopicEvent<TEvent> received, CancellationToken cancellationToken);
+
+    /// <inheritdoc cref="IDbProjection{TContext}.ResetAsync"/>
     Task ResetAsync(TContext db, CancellationToken cancellationToken);
 }

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;
@@ -49,6 +51,18 @@ public sealed class Outbox<TContext>
     private OrphanRows Orphans => new(_database);
 
     private OutboxTable Table => new(_database) { Space = SpaceScope.Current is null ? null : Space };
+
+    /// <summary>Adds a declared event to the context's unsaved changes.</summary>
+    /// <param name="db">The context.</param>
+    /// <param name="key">What the event happened to; may be empty.</param>
+    /// <param name="data">The event, whose class belongs to a <see cref="TopicAttribute"/>.</param>
+    /// <param name="deliverAt">When the event enters the topic; null: at once.</param>
+    [OverloadResolutionPriority(-1)]
+    public void Publish(TContext db, string key, object data, DateTimeOffset? deliverAt = null)
+    {
+        ArgumentNullException.ThrowIfNull(data);
+        Publish(db, DeclaredTopic.NameOf(data.GetType()), key, data, deliverAt);
+    }
 
     /// <summary>Adds an object to the context's unsaved changes, as an event whose type is the name of its class.</summary>
     /// <param name="db">The context.</param>

@@ -1,25 +1,23 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
-using Microsoft.EntityFrameworkCore;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
-/// <summary>One call of <c>AddDbProjection</c>.</summary>
-/// <param name="Context">The type of the application's context.</param>
+/// <summary>One call of <c>AddDbProjection</c>, or one aggregate's table.</summary>
+/// <param name="Class">The application's projection or aggregate.</param>
 /// <param name="Name">The key of the projection's row.</param>
 /// <param name="Topic">The source.</param>
-/// <param name="Bind">Resolves the application's class in a scope, for the context of that scope.</param>
+/// <param name="Spaces">Null for the space of the host's client.</param>
+/// <param name="Open">Makes the projection of one space.</param>
 internal sealed record ProjectionDefinition(
-    Type Context, string Name, string Topic, Func<DbContext, IServiceProvider, ProjectionCalls> Bind)
-{
-    /// <summary>Null for the space of the host's client.</summary>
-    public SpacePattern? Spaces { get; init; }
+    Type Class, string Name, string Topic, SpacePattern? Spaces, Func<ProjectionSite, ProjectionTable> Open);
 
-    /// <summary>The projection of one space, which has a row of its own.</summary>
-    public ProjectionDefinition In(string? space, SpaceRule rule) =>
-        space is null || space == rule.Own ? this : this with { Name = $"{Name}@{space}" };
-}
-
-/// <summary>The methods of an application's projection, bound to a context.</summary>
-internal sealed record ProjectionCalls(Func<Event, CancellationToken, Task> ApplyAsync, Func<CancellationToken, Task> ResetAsync);
+/// <summary>Where a projection of one space reads and writes.</summary>
+/// <param name="Name">The key of its row, which includes the space.</param>
+/// <param name="Topic">The source.</param>
+/// <param name="Cluster">Reaches the space.</param>
+/// <param name="Database">The application's database.</param>
+/// <param name="All">All projections of that database.</param>
+internal sealed record ProjectionSite(
+    string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All);

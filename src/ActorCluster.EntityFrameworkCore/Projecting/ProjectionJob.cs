@@ -14,14 +14,14 @@ internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch wat
     {
         if (!_hasDatabase)
         {
-            runner.Validate();
             await runner.Database.RequireAsync(cancellation);
             _hasDatabase = true;
         }
 
         var row = await runner.Table.ReadAsync(cancellation);
         await ProjectionSource.RequireAsync(topics, runner.Table.Topic, row, cancellation);
-        return await ProjectionSource.FindAsync(topics, runner.Table.Topic, row.Position + 1, cancellation) is not null;
+        return await ProjectionSource.FindAsync(topics, runner.Table.Topic, row.Position + 1, cancellation) is not null
+            || await runner.Table.NeedsRefreshAsync(cancellation);
     }
 
     public Task RunAsync(CancellationToken stop, CancellationToken abort) =>

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Threading.Channels;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Tables;
@@ -23,6 +24,8 @@ internal sealed class ProjectionRunner(
 
     private volatile string _state = "has not started";
     private long _batches;
+    private long _refreshedAt;
+    private bool _isRefreshDue;
 
     public ProjectionTable Table => table;
 
@@ -57,6 +60,7 @@ internal sealed class ProjectionRunner(
         var row = await table.ReadAsync(run.Token);
         await ProjectionSource.RequireAsync(cluster.Topics, table.Topic, row, run.Token);
 
+        _isRefreshDue = true;
         var events = Channel.CreateBounded<Event>(MaxBatchEvents);
         var subscription = SubscribeAsync(row.Position + 1, events.Writer, run.Token);
         try
@@ -98,19 +102,35 @@ internal sealed class ProjectionRunner(
     /// <summary>Waits for an event. False if a rebuild or another instance takes the row meanwhile.</summary>
     private async Task<bool> WaitAsOwnerAsync(Guid owner, ChannelReader<Event> events, CancellationToken cancellation)
     {
-        _state = "waits for events from the cluster";
         var ready = events.WaitToReadAsync(cancellation).AsTask();
-        while (await Task.WhenAny(ready, Task.Delay(IdleCheckInterval, cancellation)) != ready)
+        while (true)
         {
+            await RefreshIfDueAsync(owner, cancellation);
+            _state = "waits for events from the cluster";
+            if (await Task.WhenAny(ready, Task.Delay(_isRefreshDue ? TimeSpan.Zero : IdleCheckInterval, cancellation)) == ready)
+            {
+                return await ready;
+            }
+
             if ((await table.ReadAsync(cancellation)).Owner != owner)
             {
                 return false;
             }
 
+            _isRefreshDue = true;
             Succeeded();
         }
+    }
 
-        return await ready;
+    /// <summary>Steps of a refresh alternate with batches of events, so neither holds up the other.</summary>
+    private async Task RefreshIfDueAsync(Guid owner, CancellationToken cancellation)
+    {
+        if (_isRefreshDue || Stopwatch.GetElapsedTime(_refreshedAt) >= IdleCheckInterval)
+        {
+            _state = "refreshes rows after an erasure or a rebuild";
+            _isRefreshDue = await table.RefreshAsync(owner, cancellation);
+            _refreshedAt = Stopwatch.GetTimestamp();
+        }
     }
 
     /// <summary>The reader gets a failure after the events that came before it.</summary>

@@ -8,71 +8,139 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// The transactions of one projection. Each begins by updating the projection's row, so they run one at a time, and an instance that has
 /// lost the row changes nothing.
 /// </summary>
-internal sealed class ProjectionTable(Database database, ProjectionDefinition definition, IEnumerable<ProjectionDefinition> all)
+internal abstract class ProjectionTable(ProjectionSite site)
 {
-    public string Name => definition.Name;
+    public string Name => site.Name;
 
-    public string Topic => definition.Topic;
+    public string Topic => site.Topic;
+
+    protected Database Database => site.Database;
+
+    protected IActorCluster Cluster => site.Cluster;
 
     /// <summary>A projection that has never run is at position 0.</summary>
-    public Task<ProjectionRow> ReadAsync(CancellationToken cancellation) => database.UseAsync(async db =>
+    public Task<ProjectionRow> ReadAsync(CancellationToken cancellation) => Database.UseAsync(async db =>
         RequireOwn(await Own(db.Rows<ProjectionRow>()).SingleOrDefaultAsync(cancellation).ConfigureAwait(false) ?? new ProjectionRow()));
 
     public async Task<ProjectionRow> GetOrAddAsync(CancellationToken cancellation)
     {
-        var added = new ProjectionRow { Name = definition.Name, Identity = Guid.NewGuid() };
-        return RequireOwn(await database.GetOrAddAsync(Own, added, cancellation).ConfigureAwait(false));
+        var added = new ProjectionRow { Name = Name, Identity = Guid.NewGuid() };
+        return RequireOwn(await Database.GetOrAddAsync(Own, added, cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Fences all earlier owners. Read the position after this call.</summary>
-    public Task TakeOverAsync(Guid owner, CancellationToken cancellation) => database.UseAsync(db =>
+    public virtual Task TakeOverAsync(Guid owner, CancellationToken cancellation) => Database.UseAsync(db =>
         Own(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, owner), cancellation));
 
     /// <returns>False if another owner or a rebuild has taken the row.</returns>
-    public Task<bool> ApplyAsync(Guid owner, long position, IReadOnlyList<Event> events, CancellationToken cancellation) =>
-        InTransactionAsync(Describe(events), owner, events[^1].Offset, async (db, calls) =>
-        {
-            var (last, publishedAt) = (events[^1].Offset, events[^1].At.ToUnixTimeMilliseconds());
-            var owned = Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == owner && row.Position == position);
-            var advanced = await owned.ExecuteUpdateAsync(
-                set => set.SetProperty(row => row.Position, last).SetProperty(row => row.PublishedAtUnixMs, publishedAt), cancellation);
-            if (advanced == 0)
-            {
-                return false;
-            }
+    public abstract Task<bool> ApplyAsync(Guid owner, long position, IReadOnlyList<Event> events, CancellationToken cancellation);
 
-            foreach (var each in events)
-            {
-                await ApplyOneAsync(db, calls, each, cancellation);
-            }
+    /// <summary>Builds the rows again from an offset. Queries see the old rows meanwhile.</summary>
+    public abstract Task RebuildAsync(long from, CancellationToken cancellation);
 
-            return true;
-        }, cancellation);
+    /// <summary>Whether rows are out of date for another cause than a new event.</summary>
+    public virtual Task<bool> NeedsRefreshAsync(CancellationToken cancellation) => Task.FromResult(false);
 
-    public async Task ResetAsync(long position, CancellationToken cancellation)
-    {
-        await GetOrAddAsync(cancellation).ConfigureAwait(false);
-        var owner = Guid.NewGuid();
-        await InTransactionAsync("the rebuild", owner, position, async (db, calls) =>
-        {
-            await Own(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(
-                set => set.SetProperty(row => row.Owner, owner).SetProperty(row => row.Position, position)
-                    .SetProperty(row => row.PublishedAtUnixMs, (long?)null),
-                cancellation).ConfigureAwait(false);
-            await calls.ResetAsync(cancellation).ConfigureAwait(false);
-            await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
-            return true;
-        }, cancellation).ConfigureAwait(false);
-    }
+    /// <summary>Waits for the running instance to refresh the rows that need it now.</summary>
+    public virtual Task WaitForRefreshAsync(CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>Refreshes some rows.</summary>
+    /// <returns>Whether to call it again at once.</returns>
+    public virtual Task<bool> RefreshAsync(Guid owner, CancellationToken cancellation) => Task.FromResult(false);
 
     public string Describe(IReadOnlyList<Event> events) => events is [var only]
         ? $"offset {only.Offset} of topic '{Topic}'"
         : $"offsets {events[0].Offset} to {events[^1].Offset} of topic '{Topic}'";
 
+    /// <summary>Commits a change together with the position of the last event.</summary>
+    protected Task<bool> AdvanceAsync(
+        DbContext db, Guid owner, long position, IReadOnlyList<Event> events, Func<Task> change, CancellationToken cancellation)
+    {
+        var owned = Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == owner);
+        var last = events[^1].Offset;
+        return InTransactionAsync(
+            db, Describe(events), () => MoveAsync(owned.Where(row => row.Position == position), events[^1], cancellation), change,
+            owned.Where(row => row.Position == last), cancellation);
+    }
+
+    /// <summary>Commits a change that leaves the position as it is.</summary>
+    protected Task<bool> ChangeAsOwnerAsync(Guid owner, Func<DbContext, Task> change, CancellationToken cancellation) =>
+        Database.UseAsync(db =>
+        {
+            var owned = Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == owner);
+            return InTransactionAsync(db, "a refresh", LockAsync, () => change(db), owned, cancellation);
+
+            Task<int> LockAsync() => owned.ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, owner), cancellation);
+        });
+
+    /// <summary>Fences the running instance and moves the position back, in one transaction with a change.</summary>
+    /// <param name="position">The new position.</param>
+    /// <param name="change">Returns the last event that it has applied again; null for none.</param>
+    /// <param name="cancellation">Cancels the transaction.</param>
+    protected async Task ResetAsync(long position, Func<DbContext, IServiceProvider, Task<Event?>> change, CancellationToken cancellation)
+    {
+        await GetOrAddAsync(cancellation).ConfigureAwait(false);
+        var owner = Guid.NewGuid();
+        await Database.UseAsync((db, services) =>
+        {
+            var own = Own(db.Rows<ProjectionRow>());
+            var taken = own.Where(row => row.Owner == owner && row.Position == position);
+            return InTransactionAsync(db, "the rebuild", TakeAsync, ChangeAsync, taken, cancellation);
+
+            Task<int> TakeAsync() => own.ExecuteUpdateAsync(
+                set => set.SetProperty(row => row.Owner, owner).SetProperty(row => row.Position, position)
+                    .SetProperty(row => row.PublishedAtUnixMs, (long?)null),
+                cancellation);
+
+            async Task ChangeAsync()
+            {
+                if (await change(db, services).ConfigureAwait(false) is { } last)
+                {
+                    await MoveAsync(taken, last, cancellation).ConfigureAwait(false);
+
+                    // The query reads this variable again when the transaction is checked.
+                    position = last.Offset;
+                }
+            }
+        }).ConfigureAwait(false);
+    }
+
+    private static Task<int> MoveAsync(IQueryable<ProjectionRow> rows, Event last, CancellationToken cancellation)
+    {
+        var publishedAt = last.At.ToUnixTimeMilliseconds();
+        return rows.ExecuteUpdateAsync(
+            set => set.SetProperty(row => row.Position, last.Offset).SetProperty(row => row.PublishedAtUnixMs, publishedAt), cancellation);
+    }
+
+    /// <summary>Runs a change if the fence updates the projection's row, which <paramref name="written"/> then finds.</summary>
+    private static Task<bool> InTransactionAsync(
+        DbContext db, string subject, Func<Task<int>> fence, Func<Task> change, IQueryable<ProjectionRow> written,
+        CancellationToken cancellation)
+    {
+        // Any failure rolls back the whole transaction, so a savepoint for each event would only cost round trips.
+        db.Database.AutoSavepointsEnabled = false;
+
+        // An application's defaults for queries would make a projection's changes vanish without an error.
+        db.ChangeTracker.QueryTrackingBehavior = QueryTrackingBehavior.TrackAll;
+        db.ChangeTracker.AutoDetectChangesEnabled = true;
+        return SingleAttempt.InTransactionAsync(db, subject, WorkAsync, () => written.AnyAsync(cancellation), cancellation);
+
+        async Task<bool> WorkAsync()
+        {
+            if (await fence().ConfigureAwait(false) == 0)
+            {
+                return false;
+            }
+
+            await change().ConfigureAwait(false);
+            return true;
+        }
+    }
+
     /// <summary>A collation that ignores case finds the row of another projection, whose position would skip events.</summary>
     private ProjectionRow RequireOwn(ProjectionRow row)
     {
-        if (row.Name != Name && all.Any(other => other.Context == definition.Context && other.Name == row.Name))
+        if (row.Name != Name && site.All.Any(other => other.Name == row.Name))
         {
             throw new InvalidOperationException($"the database cannot tell the projections '{Name}' and '{row.Name}' apart: rename one");
         }
@@ -80,39 +148,9 @@ internal sealed class ProjectionTable(Database database, ProjectionDefinition de
         return row;
     }
 
-    /// <summary>Saves after each event, so that the next event's queries see its rows.</summary>
-    private async Task ApplyOneAsync(DbContext db, ProjectionCalls calls, Event received, CancellationToken cancellation)
-    {
-        try
-        {
-            await calls.ApplyAsync(received, cancellation);
-            await db.SaveChangesAsync(cancellation);
-            db.ChangeTracker.Clear();
-        }
-        catch (Exception cause) when (!cancellation.IsCancellationRequested)
-        {
-            throw new InvalidOperationException($"offset {received.Offset} of topic '{Topic}' cannot be applied: {cause.Message}", cause);
-        }
-    }
-
-    /// <summary>The work leaves the projection's row with this owner and position.</summary>
-    private Task<bool> InTransactionAsync(
-        string subject, Guid owner, long position, Func<DbContext, ProjectionCalls, Task<bool>> work, CancellationToken cancellation) =>
-        database.UseAsync((db, services) =>
-        {
-            // Any failure rolls back the whole transaction, so a savepoint for each event would only cost round trips.
-            db.Database.AutoSavepointsEnabled = false;
-
-            // An application's defaults for queries would make a projection's changes vanish without an error.
-            (db.ChangeTracker.QueryTrackingBehavior, db.ChangeTracker.AutoDetectChangesEnabled) = (QueryTrackingBehavior.TrackAll, true);
-            var calls = definition.Bind(db, services);
-            var written = Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == owner && row.Position == position);
-            return SingleAttempt.InTransactionAsync(db, subject, () => work(db, calls), () => written.AnyAsync(cancellation), cancellation);
-        });
-
     private IQueryable<ProjectionRow> Own(IQueryable<ProjectionRow> rows)
     {
-        var name = definition.Name;
+        var name = Name;
         return rows.Where(row => row.Name == name);
     }
 }

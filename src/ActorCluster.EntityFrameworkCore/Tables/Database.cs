@@ -22,6 +22,7 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
         }
 
         db.TypeOf<OutboxRow>();
+        SpaceColumn.RefuseFrozenFilters(db.Model);
         inspect?.Invoke(db);
     }
 

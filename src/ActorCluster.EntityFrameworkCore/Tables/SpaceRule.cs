@@ -16,6 +16,11 @@ internal sealed class SpaceRule(IActorCluster cluster, SpacePattern? served)
     /// <exception cref="InvalidOperationException">The caller's space is not served.</exception>
     public string? Choose(string subject)
     {
+        if (served is { OnlyName: null })
+        {
+            (cluster as ActorClusterClient)?.Calls.Guard.Check();
+        }
+
         var space = SpaceScope.Current ?? served?.OnlyName ?? Own;
         if (!(served?.Matches(space) ?? space == Own))
         {

@@ -1,11 +1,13 @@
+using ActorCluster.Client;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.EntityFrameworkCore.Workers;
 
 /// <summary>Runs a host's workers. They start after all hosted services, such as a node or a migration, and stop before them.</summary>
-internal sealed class HostedWorkers(IEnumerable<Worker> workers) : IHostedLifecycleService, IHealthCheck, IDisposable
+internal sealed class HostedWorkers(IEnumerable<Worker[]> groups) : IHostedLifecycleService, IHealthCheck, IDisposable
 {
+    private readonly List<Worker> _workers = [.. groups.SelectMany(group => group)];
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
 
@@ -13,7 +15,7 @@ internal sealed class HostedWorkers(IEnumerable<Worker> workers) : IHostedLifecy
 
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        foreach (var worker in workers)
+        foreach (var worker in _workers)
         {
             worker.Validate();
         }
@@ -23,7 +25,8 @@ internal sealed class HostedWorkers(IEnumerable<Worker> workers) : IHostedLifecy
 
     public Task StartedAsync(CancellationToken cancellationToken)
     {
-        _running = Task.WhenAll(workers.Select(worker => Task.Run(() => worker.RunAsync(_stop.Token), CancellationToken.None)));
+        using var ownSpace = SpaceScope.Replace(SpaceScope.Current);
+        _running = Task.WhenAll(_workers.Select(worker => Task.Run(() => worker.RunAsync(_stop.Token), CancellationToken.None)));
         return Task.CompletedTask;
     }
 
@@ -41,7 +44,7 @@ internal sealed class HostedWorkers(IEnumerable<Worker> workers) : IHostedLifecy
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default)
     {
-        var problems = from worker in workers
+        var problems = from worker in _workers
                        let problem = worker.Problem
                        where problem is not null
                        select $"{worker.Name}: {problem}";

@@ -1,0 +1,117 @@
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values;
+using ActorCluster.EntityFrameworkCore.Tables;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Metadata.Builders;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>Declares aggregates' tables in a model, and finds them again. Applications' migrations hold these names.</summary>
+internal static class AggregateModel
+{
+    /// <summary>The stream's key.</summary>
+    public const string Key = "SourceKey";
+
+    /// <summary>The cluster names an erased key only by its hash.</summary>
+    public const string KeyHash = "SourceKeyHash";
+
+    /// <summary>The stream's version in the row.</summary>
+    public const string Version = "SourceVersion";
+
+    /// <summary>The row includes the topic's events up to this offset; 0 if it must be loaded again.</summary>
+    public const string Offset = "SourceOffset";
+
+    private const string TopicAnnotation = "ActorCluster:Topic";
+
+    public static void Configure<T>(EntityTypeBuilder<T> entity, string? topic)
+        where T : class
+    {
+        var name = typeof(T).Name;
+        var declared = AggregateType<T>.Instance.Topic;
+        if (topic is null && declared is null)
+        {
+            throw new InvalidOperationException($"the table of {name} has no topic: declare its events with [Topic], or pass the topic");
+        }
+
+        if (Array.Find([Key, KeyHash, Version, Offset], column => typeof(T).GetMember(column).Length > 0) is { } taken)
+        {
+            throw new InvalidOperationException($"the table of {name} needs the column {taken} for itself: rename {name}.{taken}");
+        }
+
+        entity.HasAnnotation(TopicAnnotation, topic ?? declared);
+        entity.Property<string>(Key);
+        entity.HasKey(Key);
+        MemberColumns.AddTo(entity);
+        entity.Property<string>(KeyHash).IsRequired().HasMaxLength(16);
+        entity.Property<long>(Version);
+        entity.Property<long>(Offset);
+        foreach (var column in IndexedIn(entity.Metadata))
+        {
+            entity.HasIndex(column.Name);
+        }
+    }
+
+    /// <summary>Puts the space first in an aggregate's indexes. SQLite would otherwise scan all rows of a tenant.</summary>
+    public static void IndexBySpace(EntityTypeBuilder entity, string spaceColumn)
+    {
+        if (entity.Metadata[TopicAnnotation] is null)
+        {
+            return;
+        }
+
+        foreach (var column in IndexedIn(entity.Metadata))
+        {
+            entity.Metadata.RemoveIndex([column]);
+            entity.HasIndex(spaceColumn, column.Name);
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">The model has no such table, or some that cannot be kept.</exception>
+    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces)
+    {
+        var entities = db.Model.GetEntityTypes().Where(entity => entity[TopicAnnotation] is not null).ToList();
+        var mistakes = entities.SelectMany(entity => MistakesOf(entity, spaces)).ToList();
+        if (entities.Count == 0)
+        {
+            mistakes.Add($"{db.GetType().Name} has no aggregate's table: call model.AggregateTable<YourAggregate>() in OnModelCreating");
+        }
+
+        if (mistakes.Count > 0)
+        {
+            throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
+        }
+
+        return entities.ConvertAll(entity =>
+        {
+            var table = typeof(AggregateTable<>).MakeGenericType(entity.ClrType);
+            return new ProjectionDefinition(
+                entity.ClrType, $"table:{entity.GetSchemaQualifiedTableName()}", (string)entity[TopicAnnotation]!, spaces,
+                site => (ProjectionTable)Activator.CreateInstance(table, site)!);
+        });
+    }
+
+    private static List<IMutableProperty> IndexedIn(IMutableEntityType entity) =>
+        [.. entity.GetProperties().Where(column => column.Name is KeyHash or Offset or "Id")];
+
+    private static IEnumerable<string> MistakesOf(IEntityType entity, SpacePattern? spaces)
+    {
+        var name = entity.ClrType.Name;
+        var isPerSpace = SpaceColumn.NameIn(entity) is not null;
+        if (spaces is { OnlyName: null } && !isPerSpace)
+        {
+            yield return $"the spaces '{spaces}' would share the rows of {name}: write model.AggregateTable<{name}>().PerSpace()";
+        }
+
+        if (spaces is null && isPerSpace)
+        {
+            yield return $"the table of {name} is PerSpace: name the spaces in AddAggregateTables";
+        }
+
+        foreach (var reference in entity.GetReferencingForeignKeys().Where(key => !key.IsOwnership))
+        {
+            yield return $"{reference.DeclaringEntityType.ClrType.Name} has a foreign key to {name}, whose rows are deleted and inserted "
+                + "with each change: remove the relationship, and join in your queries";
+        }
+    }
+}

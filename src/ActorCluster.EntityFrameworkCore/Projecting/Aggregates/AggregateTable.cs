@@ -1,0 +1,140 @@
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore.Tables;
+using ActorCluster.EntityFrameworkCore.Workers;
+using Microsoft.EntityFrameworkCore;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>
+/// Keeps a row for each stream of an aggregate. An event, an erasure or a rebuild only says which rows are out of date. Their streams are
+/// then loaded as a command loads them, so a row never depends on an earlier row. Loads happen outside the database's transactions.
+/// </summary>
+internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(site)
+    where T : class
+{
+    private const int RowsPerStep = 128;
+    private const int MaxParallelLoads = 16;
+
+    private readonly ErasureList _erasures = new(site.Cluster, site.Topic);
+
+    /// <summary>Names a second row among the projections, whose position is the last erasure that the table has followed.</summary>
+    private readonly string _markerName = $"{site.Name}#erasures";
+
+    /// <summary>Only the position is checked against a restored cluster, so a row that is ahead of it is not trusted.</summary>
+    public override async Task TakeOverAsync(Guid owner, CancellationToken cancellation)
+    {
+        await base.TakeOverAsync(owner, cancellation);
+        await Database.GetOrAddAsync(Marker, new ProjectionRow { Name = _markerName }, cancellation);
+        var position = (await ReadAsync(cancellation)).Position;
+        await UseRowsAsync(rows => rows.MarkStaleAsync(position, cancellation));
+    }
+
+    public override async Task<bool> ApplyAsync(Guid owner, long position, IReadOnlyList<Event> events, CancellationToken cancellation)
+    {
+        var keys = await UseRowsAsync(rows => rows.FindBehindAsync(events, cancellation));
+        var write = await LoadAsync(keys, cancellation);
+        return await Database.UseAsync(db => AdvanceAsync(db, owner, position, events, () => write(db), cancellation));
+    }
+
+    /// <summary>The rows stay until the running instance replaces them.</summary>
+    public override Task RebuildAsync(long from, CancellationToken cancellation) => ResetAsync(from - 1, async (db, _) =>
+    {
+        await new AggregateRows<T>(db).MarkStaleAsync(afterOffset: 0, cancellation).ConfigureAwait(false);
+        return null;
+    }, cancellation);
+
+    public override async Task<bool> NeedsRefreshAsync(CancellationToken cancellation) =>
+        await FindNewErasureAsync(cancellation).ConfigureAwait(false) is not null
+        || await HasStaleRowsAsync(cancellation).ConfigureAwait(false);
+
+    public override async Task WaitForRefreshAsync(CancellationToken cancellation)
+    {
+        if (await FindNewErasureAsync(cancellation).ConfigureAwait(false) is { } erasure)
+        {
+            // Later erasures must not prolong the wait. After a restore, the marker can begin above the cluster's.
+            var before = await ReadMarkerAsync(cancellation).ConfigureAwait(false);
+            await Polling.UntilAsync(HasFollowedAsync, cancellation).ConfigureAwait(false);
+
+            async Task<bool> HasFollowedAsync()
+            {
+                var marker = await ReadMarkerAsync(cancellation).ConfigureAwait(false);
+                return (marker != before && marker >= erasure) || await FindNewErasureAsync(cancellation).ConfigureAwait(false) is null;
+            }
+        }
+
+        await Polling.UntilAsync(async () => !await HasStaleRowsAsync(cancellation).ConfigureAwait(false), cancellation)
+            .ConfigureAwait(false);
+    }
+
+    public override async Task<bool> RefreshAsync(Guid owner, CancellationToken cancellation)
+    {
+        if (await FindNewErasureAsync(cancellation) is { } erasure)
+        {
+            for (var from = ""; from is not null;)
+            {
+                var page = await _erasures.ReadAsync(from, RowsPerStep, cancellation);
+                await ReloadAsync(owner, await UseRowsAsync(rows => rows.FindErasedAsync(page.Streams, cancellation)), cancellation);
+                from = page.Next;
+            }
+
+            await ChangeAsOwnerAsync(
+                owner,
+                db => Marker(db.Rows<ProjectionRow>())
+                    .ExecuteUpdateAsync(set => set.SetProperty(row => row.Position, erasure), cancellation),
+                cancellation);
+        }
+
+        return await ReloadAsync(owner, await UseRowsAsync(rows => rows.FindStaleAsync(RowsPerStep, cancellation)), cancellation);
+    }
+
+    /// <returns>Whether any row was written.</returns>
+    private async Task<bool> ReloadAsync(Guid owner, List<string> keys, CancellationToken cancellation) =>
+        keys.Count > 0 && await ChangeAsOwnerAsync(owner, await LoadAsync(keys, cancellation), cancellation);
+
+    /// <returns>The statements that store the loaded streams.</returns>
+    private async Task<Func<DbContext, Task>> LoadAsync(List<string> keys, CancellationToken cancellation)
+    {
+        if (keys.Count == 0)
+        {
+            return _ => Task.CompletedTask;
+        }
+
+        // Each load that begins after this read includes the offset.
+        var offset = (await Cluster.Topics.GetAsync(Topic, cancellation))?.LastOffset ?? 0;
+        List<LoadedStream<T?>> streams = [];
+        foreach (var some in keys.Chunk(MaxParallelLoads))
+        {
+            streams.AddRange(await Task.WhenAll(some.Select(key => LoadAsync(key, cancellation))));
+        }
+
+        return db => new AggregateRows<T>(db).ReplaceAsync(streams, offset, cancellation);
+    }
+
+    private async Task<LoadedStream<T?>> LoadAsync(string key, CancellationToken cancellation)
+    {
+        try
+        {
+            return await Cluster.Streams.Of<T>(Topic).LoadAsync(key, cancellationToken: cancellation);
+        }
+        catch (Exception cause) when (!cancellation.IsCancellationRequested)
+        {
+            throw new InvalidOperationException($"stream '{key}' of topic '{Topic}' cannot be loaded: {cause.Message}", cause);
+        }
+    }
+
+    private async Task<long?> FindNewErasureAsync(CancellationToken cancellation)
+    {
+        var last = (await _erasures.ReadAsync(from: "", max: 1, cancellation).ConfigureAwait(false)).LastErasure;
+        return last == await ReadMarkerAsync(cancellation).ConfigureAwait(false) ? null : last;
+    }
+
+    private async Task<bool> HasStaleRowsAsync(CancellationToken cancellation) =>
+        await UseRowsAsync(rows => rows.FindStaleAsync(limit: 1, cancellation)).ConfigureAwait(false) is not [];
+
+    private Task<long> ReadMarkerAsync(CancellationToken cancellation) =>
+        Database.UseAsync(db => Marker(db.Rows<ProjectionRow>()).Select(row => row.Position).SingleOrDefaultAsync(cancellation));
+
+    private IQueryable<ProjectionRow> Marker(IQueryable<ProjectionRow> rows) => rows.Where(row => row.Name == _markerName);
+
+    private Task<TResult> UseRowsAsync<TResult>(Func<AggregateRows<T>, Task<TResult>> use) => Database.UseAsync(db => use(new(db)));
+}

@@ -1,0 +1,40 @@
+using System.Text;
+using ActorCluster.Client;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>The erased streams of a topic. An erasure is no event, so a subscription does not show it.</summary>
+internal sealed class ErasureList(IActorCluster cluster, string topic)
+{
+    private const ulong FnvOffset = 14695981039346656037;
+    private const ulong FnvPrime = 1099511628211;
+
+    private readonly ClusterCalls _calls = (cluster as ActorClusterClient)?.Calls
+        ?? throw new InvalidOperationException("an aggregate's table needs the host's own cluster, and no mock or wrapper");
+
+    /// <summary>See <see cref="ErasedStream.KeyHash"/>.</summary>
+    public static string HashOf(string key)
+    {
+        var hash = FnvOffset;
+        foreach (var octet in Encoding.UTF8.GetBytes(key).Append(byte.MaxValue))
+        {
+            hash = (hash ^ octet) * FnvPrime;
+        }
+
+        return $"{hash:x16}";
+    }
+
+    /// <param name="from">Empty for the first page.</param>
+    /// <param name="max">The size of the page.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async Task<ErasuresReply> ReadAsync(string from, int max, CancellationToken cancellation)
+    {
+        var path = $"{TopicsClient.PathOf(topic)}/erasures?max={max}&from={from}";
+        var page = await _calls.FindAsync(path, cancellation).ConfigureAwait(false);
+        return page?.Read<ErasuresReply>()
+            ?? throw new ActorClusterException(ErrorCodes.NotFound, "an aggregate's table needs nodes of release 0.8 or later");
+    }
+}

@@ -1,0 +1,136 @@
+using System.ComponentModel.DataAnnotations.Schema;
+using System.Reflection;
+using ActorCluster.Client.Values.Serialization;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Metadata.Builders;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>
+/// Gives each field of an aggregate a column. EF Core's conventions would leave out private state and properties without a setter, and
+/// take nested objects for entities.
+/// </summary>
+internal static class MemberColumns
+{
+    private static readonly Type[] Scalars =
+    [
+        typeof(string), typeof(decimal), typeof(Guid), typeof(byte[]),
+        typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan),
+    ];
+
+    public static void AddTo(EntityTypeBuilder entity)
+    {
+        var type = entity.Metadata.ClrType;
+        var fields = TypeFields.Data(type).Where(IsStored).ToList();
+        if (!ConstructorsOf(type).Any())
+        {
+            throw new InvalidOperationException($"EF Core cannot construct a {type.Name}: add a private constructor without parameters");
+        }
+
+        foreach (var property in type.GetProperties().Where(each => !IsScalar(each.PropertyType) && !HasConverter(entity, each)))
+        {
+            entity.Ignore(property.Name);
+        }
+
+        fields.ForEach(field => Add(entity, field));
+    }
+
+    private static void Add(EntityTypeBuilder entity, FieldInfo field)
+    {
+        var property = PropertyOf(field);
+        var type = field.FieldType;
+        var name = property?.PropertyType == type ? property.Name : field.Name;
+        var element = ElementOf(type);
+
+        // EF Core passes no nested object to a constructor.
+        var mayNest = name == property?.Name && ConstructorsOf(entity.Metadata.ClrType)
+            .Any(parameters => parameters.All(parameter => !Fills(parameter, field)));
+        if (IsScalar(type) || (property is not null && HasConverter(entity, property)))
+        {
+            Complete(entity.Property(type, name).Metadata);
+        }
+        else if (element is not null && IsScalar(element) && ColumnConverters.ForTime(element) is null)
+        {
+            var isShown = property is not null && ElementOf(property.PropertyType) == element;
+            Complete(entity.PrimitiveCollection(isShown ? property!.Name : name).HasField(field.Name).Metadata);
+        }
+        else if (mayNest && IsFlat(type))
+        {
+            Complete(entity.ComplexProperty(type, name).IsRequired(false).ToJson().Metadata.ComplexType);
+        }
+        else if (mayNest && element is not null && IsFlat(element) && type == typeof(List<>).MakeGenericType(element))
+        {
+            Complete(entity.ComplexCollection(type, name).IsRequired(false).ToJson().Metadata.ComplexType);
+        }
+        else
+        {
+            var comparer = ValueComparer.CreateDefault(type, favorStructuralComparisons: false);
+            Complete(entity.Property(type, name).HasConversion(ColumnConverters.ToJson(type), comparer).Metadata);
+        }
+    }
+
+    private static void Complete(IMutableComplexType nested)
+    {
+        foreach (var property in nested.GetProperties())
+        {
+            Complete(property);
+        }
+    }
+
+    private static void Complete(IMutableProperty column)
+    {
+        // A member that is declared as not null may still wait for a later event.
+        column.IsNullable |= !column.ClrType.IsValueType;
+        column.SetAfterSaveBehavior(PropertySaveBehavior.Throw);
+        if (column.GetValueConverter() is null && ColumnConverters.ForTime(column.ClrType) is { } converter)
+        {
+            column.SetValueConverter(converter);
+        }
+    }
+
+    private static bool IsStored(FieldInfo field)
+    {
+        var member = PropertyOf(field) ?? (MemberInfo)field;
+        var isLock = member == field && field.IsInitOnly && field.FieldType == typeof(object);
+        return !isLock && !member.IsDefined(typeof(NotMappedAttribute));
+    }
+
+    private static PropertyInfo? PropertyOf(FieldInfo field) =>
+        field.DeclaringType!.GetProperties(TypeFields.Declared).FirstOrDefault(each => TypeFields.StorageOf(each)?.Name == field.Name);
+
+    /// <summary>Whether the application's conventions convert the property.</summary>
+    private static bool HasConverter(EntityTypeBuilder entity, PropertyInfo property) =>
+        entity.Metadata.FindProperty(property.Name)?.GetValueConverter() is not null;
+
+    private static bool IsScalar(Type type)
+    {
+        var plain = Nullable.GetUnderlyingType(type) ?? type;
+        return plain.IsPrimitive || plain.IsEnum || Scalars.Contains(plain);
+    }
+
+    /// <summary>The element of an array, a list or one of a list's interfaces; otherwise null.</summary>
+    private static Type? ElementOf(Type type) => type switch
+    {
+        { IsSZArray: true } => type.GetElementType(),
+        { GenericTypeArguments: [var element] } when type.IsAssignableFrom(typeof(List<>).MakeGenericType(element)) => element,
+        _ => null,
+    };
+
+    /// <summary>Whether a class has only public, settable scalars, which EF Core's conventions map completely.</summary>
+    private static bool IsFlat(Type type)
+    {
+        var fields = TypeFields.All(type).ToList();
+        return type is { IsClass: true, IsAbstract: false } && fields.Count > 0 && ConstructorsOf(type).Any()
+            && fields.All(field => IsScalar(field.FieldType) && PropertyOf(field) is { CanWrite: true, GetMethod.IsPublic: true });
+    }
+
+    /// <summary>The parameters of each constructor that takes only the class's own members.</summary>
+    private static IEnumerable<ParameterInfo[]> ConstructorsOf(Type type) => type.GetConstructors(TypeFields.Declared)
+        .Select(constructor => constructor.GetParameters())
+        .Where(parameters => parameters.All(parameter => TypeFields.All(type).Any(field => Fills(parameter, field))));
+
+    private static bool Fills(ParameterInfo parameter, FieldInfo field) =>
+        TypeFields.NameOf(field).TrimStart('_').Equals(parameter.Name, StringComparison.OrdinalIgnoreCase);
+}

@@ -1,0 +1,37 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.EntityFrameworkCore.Tables;
+using ActorCluster.EntityFrameworkCore.Workers;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting;
+
+/// <summary>The projections of one context, and the background work that runs them.</summary>
+internal sealed class ProjectionSet(
+    List<ProjectionDefinition> all, Database database, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
+{
+    public IReadOnlyList<ProjectionDefinition> All => all;
+
+    /// <summary>The projection of one space, which has a row of its own. Use it in that space's scope.</summary>
+    public ProjectionTable Open(ProjectionDefinition definition, string? space)
+    {
+        var isOwn = space is null || space == new SpaceRule(cluster, definition.Spaces).Own;
+        return definition.Open(new(isOwn ? definition.Name : $"{definition.Name}@{space}", definition.Topic, cluster, database, all));
+    }
+
+    public Worker[] WorkersOf(ProjectionDefinition definition)
+    {
+        var runner = new ProjectionRunner(database, Open(definition, space: null), cluster, time, loggers);
+        return [runner, new ProjectionWatch(runner, cluster.Topics, time, loggers)];
+    }
+
+    public SpaceJobDefinition JobOf(ProjectionDefinition definition)
+    {
+        database.Validate();
+        return new($"projection '{definition.Name}'", definition.Spaces!, space =>
+        {
+            var runner = new ProjectionRunner(database, Open(definition, space.Name), space.Cluster, time, loggers);
+            return new ProjectionJob(runner, new(runner, space.Cluster.Topics, time, loggers), space.Cluster.Topics);
+        });
+    }
+}

@@ -1,0 +1,224 @@
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Xunit;
+
+namespace ActorCluster.Tests.EntityFrameworkCore;
+
+public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
+{
+    private static readonly DateTimeOffset Noon = new(2030, 1, 1, 12, 0, 0, TimeSpan.FromHours(2));
+
+    [Topic("trips")]
+    internal interface ITripEvent;
+
+    /// <summary>A declared topic has one name, so each test has its own space.</summary>
+    private string Space => Topic[..20];
+
+    [Fact]
+    public async Task LINQ_sees_the_callers_own_write_with_every_kind_of_member()
+    {
+        var app = await StartTripsAsync();
+        using var scope = SpaceScope.Enter(Space);
+        await AppendAsync("a", new Planned("ann", Noon), new Visited("Oslo", 3));
+        await AppendAsync("b", new Planned("bob", Noon.AddDays(1)), new Visited("Rome", 1));
+        await KeysAsync(app);
+        await AppendAsync("a", new Visited("Bern", 2));
+        await KeysAsync(app);
+        await app.Get<DbProjections<TripDb>>().WaitAsync<Diary>();
+
+        await using var db = app.NewContext<TripDb>();
+        var evening = Noon.AddHours(6);
+        var trip = await db.Set<Trip>().SingleAsync(each => each.Start < evening && each.Guest == "ann" && each.Last!.City == "Bern"
+            && each.Cities.Contains("Oslo") && each.Stops.Any(stop => stop.Nights == 3));
+        Assert.Equivalent((await Cluster.Streams.Of<Trip>().LoadAsync("a")).State, trip, strict: true);
+        Assert.Equal(("a", 3, 500), (trip.Id, trip.Version, trip.Price));
+        var diary = await db.Set<Diary>().SingleAsync(each => each.Cities.Contains("Bern"));
+        Assert.Equal(["Oslo", "Bern"], diary.Stops.Select(stop => stop.City));
+        Assert.Empty(Log.Lines);
+
+        trip.Note = "changed by hand";
+        await Assert.ThrowsAsync<InvalidOperationException>(() => db.SaveChangesAsync());
+    }
+
+    [Fact]
+    public async Task An_erased_stream_loses_its_row_and_other_tenants_keep_theirs()
+    {
+        var app = await StartTripsAsync();
+        await Cluster.Spaces.CreateAsync($"{Space}-2");
+        foreach (var space in new[] { Space, $"{Space}-2" })
+        {
+            using var each = SpaceScope.Enter(space);
+            await AppendAsync("ä", new Planned(space, Noon));
+            Assert.Equal(["ä"], await KeysAsync(app));
+        }
+
+        using var first = SpaceScope.Enter(Space);
+        await Cluster.Streams.EraseAsync("trips", "ä");
+        Assert.Empty(await KeysAsync(app));
+        using var second = SpaceScope.Enter($"{Space}-2");
+        Assert.Equal(["ä"], await KeysAsync(app));
+    }
+
+    [Fact]
+    [Long]
+    public async Task Pages_of_erasures_during_a_stop_are_followed_and_a_key_can_begin_again()
+    {
+        var app = await StartTripsAsync();
+        var keys = Enumerable.Range(0, 300).Select(number => $"{number}").ToList();
+        using (SpaceScope.Enter(Space))
+        {
+            await Task.WhenAll(keys.Select(key => AppendAsync(key, new Planned("ann", Noon), new Visited("Oslo", 1))));
+            Assert.Equal(300, (await KeysAsync(app)).Count);
+            await StopAllAsync();
+            await Task.WhenAll(keys.Skip(1).Select(key => Cluster.Streams.EraseAsync("trips", key)));
+            await AppendAsync("7", new Planned("bob", Noon));
+        }
+
+        app = await StartTripsAsync();
+        using var scope = SpaceScope.Enter(Space);
+        Assert.Equal(["0", "7"], await KeysAsync(app));
+        await using var db = app.NewContext<TripDb>();
+        Assert.Empty((await db.Set<Trip>().SingleAsync(trip => trip.Guest == "bob")).Stops);
+    }
+
+    [Fact]
+    public async Task An_aggregates_old_rows_serve_until_a_rebuild_replaces_them()
+    {
+        var app = await StartTripsAsync();
+        using var scope = SpaceScope.Enter(Space);
+        await AppendAsync("a", new Planned("ann", Noon));
+        await KeysAsync(app);
+        await app.Host.StopAsync();
+        await using var db = app.NewContext<TripDb>();
+        await db.Set<Trip>().ExecuteUpdateAsync(set => set.SetProperty(trip => trip.Note, "of the old code"));
+
+        await app.Get<DbProjections<TripDb>>().RebuildAsync<Trip>();
+        Assert.Equal("of the old code", await db.Set<Trip>().Select(trip => trip.Note).SingleAsync());
+
+        await KeysAsync(await StartTripsAsync());
+        Assert.Null(await db.Set<Trip>().Select(trip => trip.Note).SingleAsync());
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_stream_that_cannot_be_loaded_stops_the_table_until_it_is_erased()
+    {
+        var app = await StartTripsAsync();
+        using var scope = SpaceScope.Enter(Space);
+        await AppendAsync("a", NewEvent.Of("Unknown", "a", new { }));
+        await AppendAsync("b", new Planned("bob", Noon));
+        await Log.WaitForAsync("stream 'a' of topic 'trips' cannot be loaded");
+
+        await Cluster.Streams.EraseAsync("trips", "a");
+        Assert.Equal(["b"], await KeysAsync(app));
+    }
+
+    [Fact]
+    public async Task A_table_that_would_mix_tenants_fails_the_start()
+    {
+        var shared = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            StartAsync<SharedDb>(services => services.AddAggregateTables<SharedDb>("t-*")));
+        Assert.Contains("model.AggregateTable<Trip>().PerSpace()", shared.Message);
+        Assert.Contains("Review has a foreign key to Trip", shared.Message);
+
+        var unnamed = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            StartAsync<TripDb>(services => services.AddAggregateTables<TripDb>()));
+        Assert.Contains("name the spaces in AddAggregateTables", unnamed.Message);
+    }
+
+    private static async Task<List<string>> KeysAsync(Instance app)
+    {
+        await app.Get<DbProjections<TripDb>>().WaitAsync<Trip>().WaitAsync(LocalCluster.Patience);
+        await using var db = app.NewContext<TripDb>();
+        return await db.Set<Trip>().OrderBy(trip => trip.Id).Select(trip => trip.Id).ToListAsync();
+    }
+
+    private async Task<Instance> StartTripsAsync()
+    {
+        await Cluster.Spaces.CreateAsync(Space);
+        return await StartAsync<TripDb>(services => services.AddAggregateTables<TripDb>($"{Space}*"));
+    }
+
+    private Task AppendAsync(string key, params object[] events) => Cluster.Streams.AppendAsync("trips", key, null, events);
+
+    internal sealed record Planned(string Guest, DateTimeOffset Start) : ITripEvent;
+
+    internal sealed record Visited(string City, int Nights) : ITripEvent;
+
+    internal sealed record Stop(string City, int Nights, DateTime Day = default);
+
+    internal sealed class Trip
+    {
+        private readonly List<string> _cities = [];
+        private readonly Dictionary<string, int> _nightsByCity = [];
+        private int _nights;
+
+        private Trip(string guest) => Guest = guest;
+
+        public string Id { get; private set; } = "";
+
+        public int Version { get; private set; }
+
+        public string Guest { get; }
+
+        public string Note { get; set; } = null!;
+
+        public DateTimeOffset Start { get; private init; }
+
+        public Stop? Last { get; private set; }
+
+        public List<Stop> Stops { get; } = [];
+
+        public HashSet<int> Lengths { get; private set; } = [];
+
+        public IReadOnlyList<string> Cities => _cities;
+
+        public IReadOnlyDictionary<string, int> NightsByCity => _nightsByCity;
+
+        public int Price => 100 * _nights;
+
+        public static Trip Create(Planned planned) => new(planned.Guest) { Start = planned.Start };
+
+        public void Apply(Visited visit)
+        {
+            Last = new(visit.City, visit.Nights, Start.Date);
+            Stops.Add(Last);
+            Lengths.Add(visit.Nights);
+            _cities.Add(visit.City);
+            _nightsByCity[visit.City] = visit.Nights;
+            _nights += visit.Nights;
+        }
+    }
+
+    internal sealed record Diary(string[] Cities, List<Stop> Stops)
+    {
+        private static readonly Diary Empty = new([], []);
+
+        public static Diary Create(Planned planned) => Empty;
+
+        public Diary Apply(Visited visit) => new([.. Cities, visit.City], [.. Stops, new(visit.City, visit.Nights)]);
+    }
+
+    internal sealed record Review(int Id)
+    {
+        public Trip? Trip { get; set; }
+    }
+
+    private sealed class TripDb(DbContextOptions<TripDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            modelBuilder.AddActorClusterTables();
+            modelBuilder.AggregateTable<Trip>().PerSpace();
+            modelBuilder.AggregateTable<Diary>().PerSpace();
+        }
+    }
+
+    private sealed class SharedDb(DbContextOptions<SharedDb> options) : DbContext(options)
+    {
+        public DbSet<Review> Reviews => Set<Review>();
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables().AggregateTable<Trip>();
+    }
+}

@@ -1,0 +1,69 @@
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Xunit;
+
+namespace ActorCluster.Tests.EntityFrameworkCore;
+
+public sealed class PerSpaceTests(SharedNode node) : DatabaseTest(node)
+{
+    [Fact]
+    public async Task Each_tenant_reads_and_changes_only_its_own_rows()
+    {
+        var app = await StartAsync<GuestDb>(_ => { });
+        await using var db = app.NewContext<GuestDb>();
+        foreach (var tenant in new[] { "t-a", "t-b" })
+        {
+            using var scope = SpaceScope.Enter(tenant);
+            db.AddRange(new Guest(), new Order("same ID", tenant, 1));
+            await db.SaveChangesAsync();
+            Assert.Equal(tenant, (await db.Set<Guest>().SingleAsync()).Tenant);
+            Assert.Equal(tenant, (await db.Set<Order>().SingleAsync()).Customer);
+        }
+
+        using var second = SpaceScope.Enter("t-b");
+        Assert.Equal(1, await db.Set<Order>().ExecuteDeleteAsync());
+        db.ChangeTracker.Clear();
+        db.Remove(new Guest { Id = 1 });
+        await Assert.ThrowsAsync<DbUpdateConcurrencyException>(() => db.SaveChangesAsync());
+    }
+
+    [Fact]
+    public async Task A_tenants_table_cannot_be_used_without_a_scope()
+    {
+        await using var db = (await StartAsync<GuestDb>(_ => { })).NewContext<GuestDb>();
+        var query = await Assert.ThrowsAnyAsync<InvalidOperationException>(() => db.Set<Guest>().CountAsync());
+        Assert.Contains("needs a SpaceScope", query.Message);
+        Assert.Contains("needs a SpaceScope", Assert.ThrowsAny<InvalidOperationException>(() => db.Add(new Guest())).Message);
+    }
+
+    [Fact]
+    public async Task A_filter_that_would_keep_the_first_tenant_fails_the_start()
+    {
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            StartAsync<FrozenDb>(services => services.AddOutbox<FrozenDb>("t-*")));
+        Assert.Contains("model.Entity<Guest>().PerSpace(", refusal.Message);
+    }
+
+    private sealed class Guest
+    {
+        public int Id { get; set; }
+
+        public string? Tenant { get; set; }
+    }
+
+    private sealed class GuestDb(DbContextOptions<GuestDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder)
+        {
+            modelBuilder.Entity<Guest>().PerSpace(nameof(Guest.Tenant));
+            modelBuilder.Entity<Order>().PerSpace();
+        }
+    }
+
+    private sealed class FrozenDb(DbContextOptions<FrozenDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().Entity<Guest>().HasQueryFilter(guest => guest.Tenant == SpaceScope.Current);
+    }
+}
