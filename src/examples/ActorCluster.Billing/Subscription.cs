@@ -46,7 +46,7 @@ internal sealed class Subscription : TaskOrchestrator<Order, decimal>
             paid += payment.Amount;
             await context.CommitAsync(new AtomicCommit()
                 .PutValue(Accounts + context.InstanceId, paid)
-                .Publish(Ledger, NewEvent.Of("charged", context.InstanceId, payment)));
+                .Publish(context.InstanceId, payment));
         }
 
         return paid;

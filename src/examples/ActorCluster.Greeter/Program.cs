@@ -8,6 +8,9 @@ builder.Services.AddActorClusterClient();
 var app = builder.Build();
 app.MapGet("/", () => "Open /hello/YOUR-NAME");
 app.MapGet("/hello/{name}", async (string name, IActorCluster cluster) =>
-    $"Hello {name}, you are visitor {await cluster.Topics.PublishAsync("visits", NewEvent.Of("visited", name, new { name }))}");
+    $"Hello {name}, you are visitor {await cluster.Topics.PublishAsync(name, new Visited(name))}");
 app.MapHealthChecks("/health");
 app.Run();
+
+[Topic("visits")]
+internal sealed record Visited(string Name);

@@ -1,13 +1,18 @@
+using ActorCluster.Client;
+
 namespace ActorCluster.Wallet;
 
-internal interface IDebit
+[Topic("accounts")]
+internal interface IAccountEvent;
+
+internal interface IDebit : IAccountEvent
 {
     uint Amount { get; }
 }
 
 internal sealed record Sent(string To, uint Amount) : IDebit;
 internal sealed record Withdrawn(string Owner, string Iban, uint Amount) : IDebit;
-internal sealed record Credited(uint Amount);
+internal sealed record Credited(uint Amount) : IAccountEvent;
 internal sealed class OverdraftException() : Exception("the balance is too low");
 
 /// <summary>The state of one stream in the topic "accounts".</summary>
@@ -15,7 +20,8 @@ internal sealed class Account
 {
     public long Balance { get; private set; }
 
-    public object[] Debit(IDebit debit) => debit.Amount <= Balance ? [debit] : throw new OverdraftException();
+    public static object[] Debit(Account? account, IDebit debit) =>
+        debit.Amount <= (account?.Balance ?? 0) ? [debit] : throw new OverdraftException();
 
     public void Apply(IDebit debit) => Balance -= debit.Amount;
 

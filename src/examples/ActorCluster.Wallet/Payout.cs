@@ -12,7 +12,7 @@ internal sealed class Payout : TaskOrchestrator<Withdrawn, bool>
 
     public override Task<bool> RunAsync(TaskOrchestrationContext context, Withdrawn payout) => context.WithCompensationAsync(async undo =>
     {
-        var refund = new AtomicCommit().Append("accounts", payout.Owner, null, new Credited(payout.Amount));
+        var refund = new AtomicCommit().Publish(payout.Owner, new Credited(payout.Amount));
         undo.Add("refund", () => context.CommitAsync(refund));
         var isPaid = await context.CallActivityAsync<bool>(nameof(PayToBank), payout, UntilAnswered);
         return isPaid ? true : throw new InvalidOperationException("the bank has declined");

@@ -1,8 +1,10 @@
+using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 
 namespace ActorCluster.Wallet;
 
+[Topic("top-ups")]
 internal sealed record TopUp(string Id, string Owner, uint Amount);
 
 /// <summary>The payments that customers have made. A row and its event are saved in one transaction.</summary>

@@ -6,7 +6,10 @@ using Xunit.Sdk;
 
 namespace ActorCluster.Tests.Docs;
 
-/// <summary>Builds a page's application, and replays the shell commands that follow its Program.cs on free ports.</summary>
+/// <summary>
+/// Builds a page's application, and replays on free ports the shell commands that follow its creation: from the template, to which the
+/// page's files are added, or else from a Program.cs. A block of responses ends the commands.
+/// </summary>
 internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
 {
     private readonly Dictionary<string, string> _addresses = [];
@@ -15,11 +18,23 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
     public static async Task RunAsync(ManualPage page)
     {
         var files = page.Blocks.Where(block => block.IsFile).ToLookup(block => block.Language);
-        var blocks = page.Blocks.SkipWhile(block => block.Tag != "Program.cs").ToList();
+        var fromTemplate = page.Blocks.SkipWhile(block => !block.Code.Contains(ServiceTemplate.Command)).Skip(1).ToList();
+        var sources = fromTemplate.Count > 0 ? ServiceTemplate.SourcesOf("Service") : [];
+        foreach (var file in files["csharp"])
+        {
+            sources[file.Tag] = file.Code;
+        }
+
+        var blocks = fromTemplate.Count > 0 ? fromTemplate : [.. page.Blocks.SkipWhile(block => block.Tag != "Program.cs")];
+        if (blocks.FindIndex(block => block.Language == "text") is >= 0 and var responses)
+        {
+            blocks = blocks[..(responses + 1)];
+        }
+
         var script = string.Concat(blocks.Select((block, index) => ScriptOf(block, blocks.ElementAtOrDefault(index + 1))));
         Assert.Contains("\n# ", script, StringComparison.Ordinal);
 
-        await using var program = new ShownProgram(files["csharp"].Select(file => file.Code));
+        await using var program = new ShownProgram(sources.Values);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = LocalCluster.Patience };
         var replay = new ShellReplay(program, http);
         foreach (var file in files["hocon"])
@@ -63,7 +78,7 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
         {
             case ["dotnet", "build", ..]:
                 break;
-            case ["dotnet", "run", "--urls", var url]:
+            case ["dotnet", "run", .., "--urls", var url]:
                 program.Start(["--urls", url, .. ShownProgram.OneNodeOnFreePorts]);
                 await Eventually.HoldsAsync("the application starts", () => program.Output.Contains("Application started"));
                 break;
@@ -74,11 +89,11 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
                 _processes[node].Kill();
                 await _processes[node].WaitForExitAsync();
                 break;
-            case ["get", _] or ["curl", _, "-w", @"'\n'"]:
+            case ["get", _]:
                 Assert.Equal(expected, await http.GetStringAsync(words[1]));
                 break;
-            case ["get", var url, .., "--retry-all-errors" or "repeat"]:
-                await Eventually.HoldsAsync("the response is as shown", async () => await GetOrErrorAsync(url) == expected);
+            case ["get", _, .., "--retry-all-errors" or "repeat"] or ["curl", _, "-w", @"'\n'"]:
+                await Eventually.HoldsAsync("the response is as shown", async () => await GetOrErrorAsync(words[1]) == expected);
                 break;
             case ["post", var url]:
                 Assert.Equal(expected, await PostAsync(url, ""));

@@ -19,7 +19,7 @@ internal sealed class ShownProgram : IAsyncDisposable
 
     /// <summary>Each example has a class Program. The packages hide the other libraries from a project's compiler.</summary>
     private static readonly string[] Hidden =
-        ["ActorCluster.Shop", "ActorCluster.Wallet", "LanguageExt.Core", "System.Interactive.Async", "System.Linq.Async"];
+        ["ActorCluster.Wallet", "LanguageExt.Core", "System.Interactive.Async", "System.Linq.Async"];
 
     private static readonly MetadataReference[] Libraries =
     [

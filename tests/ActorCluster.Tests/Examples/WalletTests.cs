@@ -39,14 +39,14 @@ public sealed class WalletTests : IDisposable
     public async Task A_top_up_that_is_credited_outside_the_handlers_commit_is_found()
     {
         var found = await Assert.ThrowsAsync<SeedFailedException>(() =>
-            FaultMode.RunAsync(faults => CheckBooksAsync(faults, services => services.AddScoped<Bookkeeper, CreditAtOnce>())));
+            FaultMode.RunAsync(faults => CheckBooksAsync(faults, services => services.AddScoped<Cashier, CreditAtOnce>())));
         Assert.Contains("group books, event TopUp: run 1 succeeded, and was repeated", found.Faults);
     }
 
     [Fact]
     [Long]
     public Task Both_bugs_pass_without_faults() =>
-        CheckBooksAsync(faults: null, services => services.AddScoped<PayToBank, PayWithNewKey>().AddScoped<Bookkeeper, CreditAtOnce>());
+        CheckBooksAsync(faults: null, services => services.AddScoped<PayToBank, PayWithNewKey>().AddScoped<Cashier, CreditAtOnce>());
 
     private async Task CheckBooksAsync(FaultMode? faults, Action<IServiceCollection>? plantBug = null)
     {
@@ -103,7 +103,7 @@ public sealed class WalletTests : IDisposable
             bank.PayAsync($"{Guid.NewGuid()}", payout.Iban, payout.Amount);
     }
 
-    private sealed class CreditAtOnce(IStreamsClient streams) : Bookkeeper, ITopicHandler<TopUp>
+    private sealed class CreditAtOnce(IStreamsClient streams) : Cashier(streams.Of<Account>()), ITopicHandler<TopUp>
     {
         Task ITopicHandler<TopUp>.HandleAsync(TopicEvent<TopUp> topUp, CancellationToken stop) =>
             streams.AppendAsync("accounts", topUp.Data.Owner, null, [new Credited(topUp.Data.Amount)], stop);

@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 using ActorCluster.Core.Tests.Architecture;
@@ -10,6 +11,7 @@ namespace ActorCluster.Tests.Packages;
 internal sealed partial record PackageReadme(string Package, ManualPage Page)
 {
     public const string Tool = "ActorCluster.Tool";
+    public const string Templates = "ActorCluster.Templates";
 
     private const string WebSdk = "Microsoft.NET.Sdk.Web";
 
@@ -29,6 +31,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         await (Package switch
         {
             Tool => RunCommandsAsync(packed),
+            Templates => RunTemplateAsync(packed),
             "ActorCluster.Aspire" => RunAppHostsAsync(packed),
 
             // Applications get this package only as a dependency, so its README has no example.
@@ -48,6 +51,27 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
             Path.Combine(folder, "free.conf"),
             $$"""actorcluster.members.n1 { client = "{{at[0]}}", http = "{{at[1]}}", remoting = "{{at[2]}}" }""");
         return (await BackgroundProgram.StartAsync("The cluster serves", folder, tool, "up", "--config", "free.conf"), folder, at[0]);
+    }
+
+    private static async Task RunTemplateAsync(PackedClone packed)
+    {
+        // The account's own templates stay as they are.
+        string[] hive = ["--debug:custom-hive", Path.Combine(packed.Folder, "templates")];
+        var package = Path.Combine(packed.Packages, $"{Templates}.{packed.Version}.nupkg");
+        var folder = packed.CreateProjectFolder("shop");
+        await PackedClone.RunAsync(folder, "dotnet", ["new", "install", package, .. hive]);
+        await PackedClone.RunAsync(folder, "dotnet", ["new", "actorcluster", .. hive]);
+        await PackedClone.CompileAsync(folder, "test", "--logger", "trx;LogFileName=result.trx");
+        Assert.Contains(" passed=\"1\"", await File.ReadAllTextAsync(Path.Combine(folder, "Tests/TestResults/result.trx")));
+
+        var url = $"http://{FreeAddresses(1)[0]}";
+        await using var service = await BackgroundProgram.StartAsync(
+            "Application started", Path.Combine(folder, "Service"), "dotnet",
+            ["bin/Debug/net10.0/Service.dll", "--urls", url, .. ShownProgram.OneNodeOnFreePorts]);
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
+        using var response = await http.PostAsJsonAsync($"{url}/orders/1", new { item = "tea", total = 5 });
+        response.EnsureSuccessStatusCode();
+        await Eventually.HoldsAsync("the order is paid", async () => (await http.GetStringAsync($"{url}/orders")).Contains("\"paid\""));
     }
 
     private async Task RunCommandsAsync(PackedClone packed)

@@ -129,7 +129,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
 
         // The remote is a folder, which nobody else can read.
         var symbols = PackageSymbols.In(packed.Packages);
-        var libraries = PackageReadme.All
+        var libraries = PackageReadme.All.Where(readme => readme.Package != PackageReadme.Templates)
             .Select(readme => readme.Package == PackageReadme.Tool ? $"{readme.Package}.any." : $"{readme.Package}.");
         Assert.All(libraries, library => Assert.Contains(symbols, each => each.File.StartsWith($"{library}{packed.Version}", StringComparison.Ordinal)));
         Assert.All(symbols, each =>

@@ -35,13 +35,20 @@ public sealed partial class PackedClone : IDisposable
     /// <summary>Returns the path of the command.</summary>
     public Task<string> InstallToolOnceAsync() => _installing ??= InstallToolAsync();
 
-    /// <summary>Writes a project that finds the packages through the <c>nuget.config</c> above it, and returns its folder.</summary>
-    public string WriteProject(string name, string sdk, string program, params IEnumerable<string> items)
+    /// <summary>Creates a folder whose projects find the packages through the <c>nuget.config</c> above it.</summary>
+    public string CreateProjectFolder(string name)
     {
         var folder = Directory.CreateDirectory(Path.Combine(Folder, "projects", name)).FullName;
         File.WriteAllText(
             Path.Combine(Folder, "projects", "nuget.config"),
             $"""<configuration><packageSources><add key="packed" value="{Packages}" /></packageSources></configuration>""");
+        return folder;
+    }
+
+    /// <summary>Writes a project, and returns its folder.</summary>
+    public string WriteProject(string name, string sdk, string program, params IEnumerable<string> items)
+    {
+        var folder = CreateProjectFolder(name);
         File.WriteAllText(Path.Combine(folder, "Program.cs"), program);
         File.WriteAllText(Path.Combine(folder, $"{name}.csproj"), $"""
             <Project Sdk="{sdk}">

@@ -1,0 +1,25 @@
+using ActorCluster.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+
+public class OrderDb(DbContextOptions<OrderDb> options) : DbContext(options)
+{
+    public DbSet<Order> Orders => Set<Order>();
+
+    protected override void OnModelCreating(ModelBuilder model)
+    {
+        model.AddActorClusterTables();
+        model.AggregateTable<Order>();
+    }
+}
+
+/// <summary>Until you use migrations, delete the database after a change of the model. The events fill it again.</summary>
+public class CreateDatabase(IServiceScopeFactory scopes) : IHostedService
+{
+    public async Task StartAsync(CancellationToken stop)
+    {
+        await using var scope = scopes.CreateAsyncScope();
+        await scope.ServiceProvider.GetRequiredService<OrderDb>().Database.EnsureCreatedAsync(stop);
+    }
+
+    public Task StopAsync(CancellationToken stop) => Task.CompletedTask;
+}

@@ -1,0 +1,19 @@
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+
+public class OrderService(IAggregateStore<Order> orders, OrderDb db, DbProjections<OrderDb> tables)
+{
+    /// <summary>A repeated request changes nothing. False if another order has this ID.</summary>
+    public async Task<bool> PlaceAsync(string id, OrderPlaced placed)
+    {
+        var stored = await orders.UpdateAsync(id, order => order is null ? [placed] : []);
+        return stored.State?.Item == placed.Item && stored.State.Total == placed.Total;
+    }
+
+    public async Task<List<Order>> ListAsync(uint minTotal = 0, CancellationToken stop = default)
+    {
+        await tables.WaitAsync<Order>(stop);   // the table now has every earlier write
+        return await db.Orders.AsNoTracking().Where(order => order.Total >= minTotal).OrderBy(order => order.Id).ToListAsync(stop);
+    }
+}

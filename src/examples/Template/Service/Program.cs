@@ -1,0 +1,19 @@
+using ActorCluster.Hosting;
+
+var builder = WebApplication.CreateBuilder(args);
+builder.Services.AddActorCluster();   // an embedded cluster of one; or AddActorClusterClient("n1:2379,n2:2379,n3:2379")
+builder.Services.AddOrders(builder.Configuration.GetConnectionString("Orders") ?? "Data Source=orders.db");
+
+var app = builder.Build();
+app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService orders) =>
+{
+    if (string.IsNullOrWhiteSpace(order.Item) || order.Total == 0)
+    {
+        return Results.BadRequest("an order needs an item and a total");
+    }
+
+    return await orders.PlaceAsync(id, order) ? Results.Text("accepted") : Results.Conflict($"order {id} exists already");
+});
+app.MapGet("/orders", (uint? minTotal, OrderService orders, CancellationToken stop) => orders.ListAsync(minTotal ?? 0, stop));
+app.MapHealthChecks("/health");
+app.Run();

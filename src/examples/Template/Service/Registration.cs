@@ -1,0 +1,18 @@
+using ActorCluster.EntityFrameworkCore;
+using ActorCluster.Hosting;
+using ActorCluster.Workflows;
+using Microsoft.EntityFrameworkCore;
+
+/// <summary>The services that the program and its tests share.</summary>
+public static class Registration
+{
+    public static void AddOrders(this IServiceCollection services, string connectionString)
+    {
+        services.AddAggregate<Order>();
+        services.AddConsumer<StartPayment>("payments");
+        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>());
+        services.AddDbContext<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
+        services.AddAggregateTables<OrderDb>();
+        services.AddScoped<OrderService>().AddSingleton<Bank>();
+    }
+}

@@ -1,0 +1,53 @@
+using System.Xml.Linq;
+using ActorCluster.Core.Tests.Architecture;
+using ActorCluster.Tests.Docs;
+using Xunit;
+
+namespace ActorCluster.Tests.Examples;
+
+/// <summary>The template against this build. <see cref="Packages.PackagesSpec"/> installs it from its package.</summary>
+public sealed class TemplateTests
+{
+    [Fact]
+    public void The_readme_quotes_the_template()
+    {
+        var template = string.Concat(ServiceTemplate.SourcesOf("Service").Values);
+        var quoted = new ManualPage("README.md").Blocks.Where(block => block.Language == "cs").SelectMany(block => block.Lines).ToList();
+        Assert.NotEmpty(quoted);
+        Assert.All(quoted, line => Assert.Contains(line.Trim(), template));
+    }
+
+    [Theory]
+    [InlineData("Service")]
+    [InlineData("Tests")]
+    public void The_template_references_the_tested_versions(string project)
+    {
+        var tested = VersionsIn("Directory.Packages.props", "PackageVersion");
+        var others = VersionsIn($"{ServiceTemplate.Folder}/{project}/{project}.csproj", "PackageReference")
+            .Where(package => package.Value != "$(ActorClusterVersion)");
+        Assert.All(others, package => Assert.Equal(tested.GetValueOrDefault(package.Key) ?? tested[$"{package.Key}.Core"], package.Value));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData("context.InstanceId", "The test has passed")]
+    [InlineData("Guid.NewGuid().ToString()", "activity Charge: run 1 succeeded, and was repeated")]
+    public async Task The_templates_test_passes_and_finds_a_double_charge(string idempotencyKey, string expected)
+    {
+        var sources = ServiceTemplate.SourcesOf("Service");
+        sources["Payment.cs"] = sources["Payment.cs"].Replace("context.InstanceId", idempotencyKey);
+        sources["Program.cs"] = """
+            using var tests = new OrderTests();
+            var failure = await Xunit.Record.ExceptionAsync(tests.An_order_is_charged_once_under_faults);
+            Console.WriteLine(failure?.ToString() ?? "The test has passed");
+            """;
+        await using var program = new ShownProgram([.. sources.Values, .. ServiceTemplate.SourcesOf("Tests").Values]);
+
+        await program.Start([]).WaitForExitAsync();
+
+        Assert.True(program.Output.Contains(expected), program.Output);
+    }
+
+    private static Dictionary<string, string> VersionsIn(string file, string item) => XDocument.Load(Path.Combine(Repository.Root, file))
+        .Descendants(item).ToDictionary(package => package.Attribute("Include")!.Value, package => package.Attribute("Version")!.Value);
+}
