@@ -3,6 +3,7 @@ using Microsoft.DurableTask;
 
 namespace ActorCluster.Billing;
 
+[Topic(Subscription.Ledger)]
 internal sealed record Payment(string Card, int Month, decimal Amount);
 
 /// <summary>

@@ -57,7 +57,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
     {
         // The account's own templates stay as they are.
         string[] hive = ["--debug:custom-hive", Path.Combine(packed.Folder, "templates")];
-        var package = Path.Combine(packed.Packages, $"{Templates}.{packed.Version}.nupkg");
+        var package = Path.Combine(packed.Packages, $"{Templates}.*.nupkg");
         var folder = packed.CreateProjectFolder("shop");
         await PackedClone.RunAsync(folder, "dotnet", ["new", "install", package, .. hive]);
         await PackedClone.RunAsync(folder, "dotnet", ["new", "actorcluster", .. hive]);
