@@ -35,7 +35,10 @@ public sealed class AtomicCommit
     public int Count => _items.Count;
 
     /// <summary>Whether a consumer sends this commit when its handler returns.</summary>
-    internal bool IsOfHandler { get; init; }
+    internal bool IsOfHandler => HandlerSpace is not null;
+
+    /// <summary>The space of the event that a handler's commit acknowledges; null for any other commit.</summary>
+    internal string? HandlerSpace { get; init; }
 
     /// <summary>The commit of an event that no handler has received. Nothing would send it, so it takes nothing.</summary>
     internal static AtomicCommit None { get; } = new() { _isClosed = true };
@@ -346,6 +349,13 @@ public sealed class AtomicCommit
             throw new InvalidOperationException(IsOfHandler
                 ? "the handler has returned, and its commit is closed: await all work that adds to it"
                 : "only the event of an ITopicHandler<T> has a commit");
+        }
+
+        if (IsOfHandler && SpaceScope.Current is { } space && space != HandlerSpace)
+        {
+            throw new InvalidOperationException(
+                $"the handler's commit belongs to space '{HandlerSpace}', and takes nothing in the scope of '{space}'. "
+                + "No commit spans two spaces: write there with an idempotent call, or add to the commit outside that scope");
         }
 
         _items.Add(make);

@@ -58,11 +58,8 @@ public sealed class Outbox<TContext>
     /// <param name="data">The event, whose class belongs to a <see cref="TopicAttribute"/>.</param>
     /// <param name="deliverAt">When the event enters the topic; null: at once.</param>
     [OverloadResolutionPriority(-1)]
-    public void Publish(TContext db, string key, object data, DateTimeOffset? deliverAt = null)
-    {
-        ArgumentNullException.ThrowIfNull(data);
-        Publish(db, DeclaredTopic.NameOf(data.GetType()), key, data, deliverAt);
-    }
+    public void Publish(TContext db, string key, object data, DateTimeOffset? deliverAt = null) =>
+        Publish(db, DeclaredTopic.NameFor(data), key, data, deliverAt);
 
     /// <summary>Adds an object to the context's unsaved changes, as an event whose type is the name of its class.</summary>
     /// <param name="db">The context.</param>

@@ -54,7 +54,7 @@ internal sealed class HandlerRuns(ConsumerLog log)
 
         async Task RunOnceAsync()
         {
-            var commit = new AtomicCommit { IsOfHandler = true };
+            var commit = new AtomicCommit { HandlerSpace = received.Space ?? SpaceScope.Default };
             try
             {
                 var loads = new HandlerLoads(received.Space);
