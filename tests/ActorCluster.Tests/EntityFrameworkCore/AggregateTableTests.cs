@@ -1,6 +1,9 @@
+using System.Collections.Immutable;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
 using Xunit;
 
 namespace ActorCluster.Tests.EntityFrameworkCore;
@@ -117,14 +120,33 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     [Fact]
     public async Task A_table_that_would_mix_tenants_fails_the_start()
     {
-        var shared = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            StartAsync<SharedDb>(services => services.AddAggregateTables<SharedDb>("t-*")));
-        Assert.Contains("model.AggregateTable<Trip>().PerSpace()", shared.Message);
-        Assert.Contains("Review has a foreign key to Trip", shared.Message);
+        var shared = await RefusalOfAsync<SharedDb>("t-*");
+        Assert.Contains("model.AggregateTable<Trip>().PerSpace()", shared);
+        Assert.Contains("Review has a foreign key to Trip", shared);
+        Assert.Contains("name the spaces in AddAggregateTables", await RefusalOfAsync<TripDb>(spaces: null));
+    }
 
-        var unnamed = await Assert.ThrowsAsync<InvalidOperationException>(() =>
-            StartAsync<TripDb>(services => services.AddAggregateTables<TripDb>()));
-        Assert.Contains("name the spaces in AddAggregateTables", unnamed.Message);
+    [Fact]
+    public async Task A_table_in_the_default_space_has_inherited_members_fields_and_a_Guid()
+    {
+        var app = await StartAsync<PurseDb>(services => services.AddAggregateTables<PurseDb>());
+        var id = Guid.NewGuid();
+        var stored = await Cluster.Streams.Of<Purse>().UpdateAsync($"{id}", _ => [new Filled(9.5m), new Filled(1m)]);
+        await app.Get<DbProjections<PurseDb>>().WaitAsync<Purse>().WaitAsync(LocalCluster.Patience);
+
+        await using var db = app.NewContext<PurseDb>();
+        var purse = await db.Set<Purse>().SingleAsync(each => each.Id == id && each.Total > 9m && each.Day == DayOfWeek.Monday);
+        Assert.Equivalent(stored.State, purse, strict: true);
+        Assert.Empty(Log.Lines);
+    }
+
+    private async Task<string> RefusalOfAsync<TContext>(string? spaces)
+        where TContext : DbContext
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton(Cluster).AddDbContext<TContext>(options => options.UseSqlite()).AddAggregateTables<TContext>(spaces);
+        using var host = builder.Build();
+        return (await Assert.ThrowsAsync<InvalidOperationException>(() => host.StartAsync())).Message;
     }
 
     private static async Task<List<string>> KeysAsync(Instance app)
@@ -200,6 +222,44 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
         public Diary Apply(Visited visit) => new([.. Cities, visit.City], [.. Stops, new(visit.City, visit.Nights)]);
     }
 
+    [Topic("purses")]
+    internal sealed record Filled(decimal Amount);
+
+    internal readonly record struct Money(decimal Amount, string Currency);
+
+    internal abstract class Entity
+    {
+        private readonly List<object> _unsaved = [];
+
+        public Guid Id { get; private set; }
+
+        public IEnumerable<object> Unsaved => _unsaved;
+    }
+
+    internal sealed class Purse : Entity
+    {
+        public decimal Total;
+
+        public DayOfWeek? Day { get; private set; }
+
+        public Money? Last { get; private set; }
+
+        public ImmutableList<decimal> Amounts { get; private set; } = [];
+
+        public IList<Guid> Owners { get; } = [];
+
+        public List<Stop>? Stops { get; set; }
+
+        public void Apply(Filled filled)
+        {
+            Total += filled.Amount;
+            Day = DayOfWeek.Monday;
+            Last = new(filled.Amount, "EUR");
+            Amounts = Amounts.Add(filled.Amount);
+            Owners.Add(Id);
+        }
+    }
+
     internal sealed record Review(int Id)
     {
         public Trip? Trip { get; set; }
@@ -213,6 +273,11 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
             modelBuilder.AggregateTable<Trip>().PerSpace();
             modelBuilder.AggregateTable<Diary>().PerSpace();
         }
+    }
+
+    private sealed class PurseDb(DbContextOptions<PurseDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables().AggregateTable<Purse>();
     }
 
     private sealed class SharedDb(DbContextOptions<SharedDb> options) : DbContext(options)

@@ -31,7 +31,7 @@ public sealed class MissingTenantTests
         });
         app.MapGet("/visit", (ITopicsClient topics) => topics.PublishAsync("visits", "", new Paid("")));
         app.MapGet("/start", (DurableTaskClient workflows) => workflows.ScheduleNewOrchestrationInstanceAsync("any"));
-        app.MapGet("/create", (ISpacesClient spaces, string name) => spaces.CreateAsync(name));
+        app.MapGet("/create", (IActorCluster cluster, string name) => cluster.Spaces.CreateAsync(name));
         await app.StartAsync();
         await app.Services.GetRequiredService<ClusterTestClock>().SettleAsync();
         using var http = app.GetTestClient();
