@@ -136,7 +136,8 @@ public static class DbContextServices
         new((each, token) => projection.ApplyAsync(db, each, token), token => projection.ResetAsync(db, token));
 
     private static IServiceCollection AddProjection<TContext, TProjection>(
-        this IServiceCollection services, string name, string topic, SpacePattern? spaces, Func<TProjection, TContext, ProjectionCalls> bind)
+        this IServiceCollection services, string name, string topic, SpacePattern? spaces,
+        Func<TProjection, TContext, ProjectionCalls> bind)
         where TContext : DbContext
         where TProjection : class
     {
