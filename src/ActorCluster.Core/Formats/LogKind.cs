@@ -66,6 +66,7 @@ internal static class LogKind
     // Format 8
     public const int AgreeOnArchives = 1800;
     public const int AcceptLoss = 1830;
+    public const int OpenHistory = 1840;
     public const int SetPause = 1850;
     public const int CopyPause = 1851;
     public const int CancelDelayed = 1860;

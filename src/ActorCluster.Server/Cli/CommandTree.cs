@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using ActorCluster.Server.Cli.Administration;
+using ActorCluster.Server.Cli.Archive;
 using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Cli.Keys;
@@ -34,6 +35,7 @@ internal static class CommandTree
         ["member"] = MemberCommand.Create,
         ["space"] = SpaceCommand.Create,
         ["snapshot"] = SnapshotCommand.Create,
+        ["archive"] = ArchiveCommand.Create,
         ["user"] = UserCommand.Create,
         ["role"] = RoleCommand.Create,
         ["auth"] = AuthCommand.Create,

@@ -176,7 +176,11 @@ public sealed partial class ClusterNode : IReplica
     /// Transfers leadership if this node is the leader and there is another voter. This is the first step of a stop that clients do not
     /// notice.
     /// </summary>
-    public Task StepAsideAsync() => Replica.Node.StepAsideAsync();
+    public async Task StepAsideAsync()
+    {
+        await Replica.Node.FlushArchiveAsync();
+        await Replica.Node.StepAsideAsync();
+    }
 
     /// <inheritdoc />
     public Task<Answer> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken) =>

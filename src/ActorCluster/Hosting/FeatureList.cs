@@ -1,4 +1,5 @@
 using ActorCluster.ActorStores;
+using ActorCluster.Archive;
 using ActorCluster.Auth;
 using ActorCluster.Backups;
 using ActorCluster.Breakers;
@@ -55,6 +56,7 @@ internal static class FeatureList
         new SpaceRecoveryFeature(),
         new ForwardingFeature(),
         new BackupsFeature(),
+        new ArchiveFeature(),
         new UpkeepFeature(),
         new RepairFeature(),
         new DiskCareFeature(),

@@ -74,6 +74,15 @@ groups:
         expr: max by (kind, name) (actorcluster_workflow_queue_age_seconds) > 300
         annotations:
           summary: "{{ $labels.name }} has waited for a worker for {{ $value }} seconds: actorcluster workflow workers"
+      - alert: ArchiveLags
+        expr: max(actorcluster_archive_lag_seconds) > 60
+        for: 2m
+        annotations:
+          summary: "A restore would lack the writes of the last {{ $value }} seconds: actorcluster status says why"
+      - alert: ArchiveHasGap
+        expr: min(actorcluster_archive_gap_age_seconds) < 24 * 3600
+        annotations:
+          summary: "Some recent times cannot be restored: actorcluster archive list"
       - alert: BackupOld
         expr: min(actorcluster_backup_age_seconds) > 3 * 3600
         for: 15m

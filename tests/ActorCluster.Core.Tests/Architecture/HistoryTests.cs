@@ -52,6 +52,7 @@ public sealed partial class HistoryTests
             "ChecksumMark: SqliteDatabase TablesCheck",
             "EarlierRules: EventStore RuleContext",
             "FiledSegments: ActorLoader",
+            "FirstManifests: BackupManifest",
             "FirstReleaseTables: SqliteDatabase",
             "Format6Workflows: WorkflowStore",
             "Format7Workflows: WorkflowStore",

@@ -204,6 +204,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, SpaceKinds.ToWire(new SetPause("none", IsPaused: true))),
         new(Nothing, WireOperations.Of(LogKind.CopyPause, new CopyPause(IsPaused: false).Encode())),
         new(Nothing, SpaceKinds.ToWire(new DeleteSpace("none"))),
+        new(Nothing, ActorCluster.Archive.ArchiveKinds.ToWire(new("history"))),
         new(Nothing, TimeKinds.ToWire(new ResetTime(DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds()))),
         new(Nothing, WireOperations.Of(LogKind.Format6Workflow, WorkflowCoding.Encode(new DisconnectWorker(1, 0)).Span)),
         new(Nothing, As(LogKind.AgreeOnCheckedOutcomes, new ActorCluster.Events.Wire.Nothing())),

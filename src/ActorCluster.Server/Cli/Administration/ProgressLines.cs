@@ -9,6 +9,16 @@ internal sealed class ProgressLines(string verb)
 
     private long _shownBytes;
 
+    /// <summary>For a task of unknown size.</summary>
+    public void Show(long doneBytes)
+    {
+        if (doneBytes - _shownBytes >= Math.Max(SmallestStepBytes, _shownBytes / 4))
+        {
+            _shownBytes = doneBytes;
+            Stdio.Error.WriteLine($"{verb} {doneBytes >> 20} MiB");
+        }
+    }
+
     public void Show(long doneBytes, long totalBytes)
     {
         if (doneBytes - _shownBytes >= Math.Max(SmallestStepBytes, totalBytes / 20))

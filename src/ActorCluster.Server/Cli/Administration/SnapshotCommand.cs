@@ -21,6 +21,14 @@ internal static class SnapshotCommand
     public static Command Create() =>
         new("snapshot", "Makes backups, and new clusters from them") { Save(), Salvage(), Status(), Restore() };
 
+    public static void RequireEmpty(DirectoryInfo folder)
+    {
+        if (folder.Exists && folder.EnumerateFileSystemInfos().Any(entry => entry.Name != "lost+found"))
+        {
+            throw new FormatException($"{folder} is not empty: a backup founds a new cluster, so give an empty or a new folder");
+        }
+    }
+
     private static Command Save()
     {
         var local = new Option<bool>("--local") { Description = "Take what the node has, if it has lost its majority" };
@@ -148,11 +156,7 @@ internal static class SnapshotCommand
 
     private static async Task<int> RestoreAsync(ParseResult parsed, DirectoryInfo folder, long bumpRevisions)
     {
-        if (folder.Exists && folder.EnumerateFileSystemInfos().Any(entry => entry.Name != "lost+found"))
-        {
-            throw new FormatException($"{folder} is not empty: a backup founds a new cluster, so give an empty or a new folder");
-        }
-
+        RequireEmpty(folder);
         using var scratch = ScratchIn(Path.GetTempPath());
         var source = OpenSource(parsed, scratch);
         var blocks = source.BumpedBy(bumpRevisions);

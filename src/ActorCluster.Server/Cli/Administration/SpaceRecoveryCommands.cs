@@ -25,6 +25,14 @@ internal static class SpaceRecoveryCommands
     };
 
     private static readonly Option<bool> Resume = new("--resume") { Description = "Run its automatic work at once, even as a copy" };
+    private static readonly Option<bool> Replace =
+        new("--replace") { Description = "Replace the space if it exists. Its data is put aside" };
+    private static readonly Option<int?> Replicas = new("--replicas") { Description = "3 or 5. Default: as in the replaced space, else 3" };
+    private static readonly Option<string?> Quota =
+        EventOptions.Text("--quota", "The limit of all its data, like 10GiB. Default: as in the replaced space, else none");
+
+    /// <summary>The options that <see cref="ConfirmedOptions"/> reads.</summary>
+    public static Option[] TargetOptions => [Replace, Replicas, Quota, Gone, Confirmation.Yes];
 
     public static Option<string?> Gone { get; } = new("--gone")
     {
@@ -37,12 +45,9 @@ internal static class SpaceRecoveryCommands
     {
         var file = new Argument<FileInfo>("file") { Description = "A backup of a cluster or a space, a manifest, or an etcd snapshot" };
         var from = EventOptions.Text("--from-space", "The space's name in the backup, if that is another one");
-        var replace = new Option<bool>("--replace") { Description = "Replace the space if it exists. Its data is put aside" };
-        var replicas = new Option<int?>("--replicas") { Description = "3 or 5. Default: as in the replaced space, else 3" };
-        var quota = EventOptions.Text("--quota", "The limit of all its data, like 10GiB. Default: as in the replaced space, else none");
         var command = new Command("restore", "Restores one space from a backup into the running cluster")
         {
-            Name, file, from, replace, replicas, quota, Paused, Resume, Bump, Gone, Confirmation.Yes,
+            Name, file, from, Replace, Replicas, Quota, Paused, Resume, Bump, Gone, Confirmation.Yes,
         };
         return command.Printing(async (client, parsed, cancellation) =>
         {
@@ -51,28 +56,34 @@ internal static class SpaceRecoveryCommands
             var source = RestoreSource.Open(parsed.GetValue(file)!.FullName, mayLackChecksum: false, scratch);
             source.Warnings.ToList().ForEach(Warn);
             var asked = parsed.GetValue(from) ?? (source.IsFromEtcd ? Space.Default : null);
-            var chosen = SpaceExtract.Choose(source.Spaces, asked, name, parsed.GetValue(replace));
-            var options = new SpaceRestoreOptions
-            {
-                FromSpace = Space.Default, // An extract has its space as its only state.
-                ExtractOf = chosen,
-                GoneNodes = GoneIn(parsed),
-                Replace = parsed.GetValue(replace),
-                Paused = PauseIn(parsed),
-                Replicas = parsed.GetValue(replicas),
-                QuotaBytes = parsed.Size(quota),
-                BumpRevision = parsed.GetValue(Bump),
-            };
-            if (options.Replace && Confirmation.IsNeeded(parsed))
-            {
-                Confirmation.Require(name, $"This replaces all data of space {name} with that of {chosen} in the backup.");
-            }
-
+            var chosen = SpaceExtract.Choose(source.Spaces, asked, name, parsed.GetValue(Replace));
+            var options = ConfirmedOptions(parsed, name, chosen, PauseIn(parsed), parsed.GetValue(Bump));
             var space = await SendAsync(source, chosen, body => new SpacesClient(client).RestoreAsync(name, body, options, cancellation));
             return new Printout(
                 new { space.Name, space.Nodes, space.IsPaused },
                 [$"space {space.Name} is restored on {string.Join(", ", space.Nodes)}", .. PauseCommands.NoteOn(space)]);
         });
+    }
+
+    public static SpaceRestoreOptions ConfirmedOptions(ParseResult parsed, string name, string original, bool? isPaused, long bumpRevision)
+    {
+        var options = new SpaceRestoreOptions
+        {
+            FromSpace = Space.Default, // An extract has its space as its only state.
+            ExtractOf = original,
+            GoneNodes = GoneIn(parsed),
+            Replace = parsed.GetValue(Replace),
+            Paused = isPaused,
+            Replicas = parsed.GetValue(Replicas),
+            QuotaBytes = parsed.Size(Quota),
+            BumpRevision = bumpRevision,
+        };
+        if (options.Replace && Confirmation.IsNeeded(parsed))
+        {
+            Confirmation.Require(name, $"This replaces all data of space {name} with that of {original} in the backup.");
+        }
+
+        return options;
     }
 
     public static Command Rebuild()
@@ -110,7 +121,7 @@ internal static class SpaceRecoveryCommands
     private static void Warn(string text) => Stdio.Error.WriteLine($"warning: {PlainText.OneLine(text)}");
 
     /// <summary>Sends only the one space, so that no other tenant's data leaves this machine.</summary>
-    private static async Task<SpaceSummary> SendAsync(RestoreSource source, string space, Func<Stream, Task<SpaceSummary>> send)
+    public static async Task<SpaceSummary> SendAsync(RestoreSource source, string space, Func<Stream, Task<SpaceSummary>> send)
     {
         var pipe = new Pipe();
         using var ended = new CancellationTokenSource();

@@ -14,7 +14,11 @@ internal sealed class BackupsFeature : Feature
 
         if (replica is { IsDefault: true, Settings.Backups: { } settings })
         {
-            replica.Background.Add(replica.Services.Add(new ScheduledBackups(replica, replica.SideData, settings)).Declaration);
+            var backups = new ScheduledBackups(replica, replica.Group, replica.SideData, settings)
+            {
+                KeepsAll = () => replica.Node.Replicas.Any(each => each.View.Damage.Problem is not null),
+            };
+            replica.Background.Add(replica.Services.Add(backups).Declaration);
         }
     }
 

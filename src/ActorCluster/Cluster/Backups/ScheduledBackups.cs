@@ -5,17 +5,20 @@ using ActorCluster.Settings;
 namespace ActorCluster.Backups;
 
 /// <summary>Writes a node's backups at an interval. Each node has its own subfolder, so nodes need no coordination.</summary>
-internal sealed class ScheduledBackups(IReplica log, SideDataReader sideData, BackupSettings settings)
+internal sealed class ScheduledBackups(IReplica log, ReplicaGroup group, SideDataReader sideData, BackupSettings settings)
 {
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
-    private readonly BackupFolder _folder = new(Path.Combine(settings.Folder, log.Name.Name));
+    private BackupFolder _folder = new(Path.Combine(settings.Folder, log.Name.Name));
     private long _lastGoodUnixMs;
     private DateTimeOffset _lastSaved;
     private volatile string[] _missing = [];
 
     /// <summary>The time since the last complete backup began; since 1970 if there is none, so that an alert fires.</summary>
     public TimeSpan Age => DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(Volatile.Read(ref _lastGoodUnixMs));
+
+    /// <summary>True while the node has damaged data, of which an old backup may be the last copy.</summary>
+    public Func<bool> KeepsAll { get; init; } = () => false;
 
     public BackgroundTask Declaration => new("the scheduled backup", TaskRole.ServingReplica, RunAsync)
     {
@@ -28,29 +31,37 @@ internal sealed class ScheduledBackups(IReplica log, SideDataReader sideData, Ba
         ? [$"the last scheduled backup lacks {(withCauses ? $"these spaces: {string.Join(", ", spaces)}" : "some spaces")}"]
         : [];
 
-    internal async Task SaveIfDueAsync()
+    internal async Task SaveIfDueAsync(CancellationToken cancellation = default)
     {
         var now = DateTimeOffset.UtcNow;
+        var local = await log.CatchUpAsync(Consistency.Local, cancellation);
+        _folder = await BackupFolder.ClaimAsync(Path.Combine(settings.Folder, log.Name.Name), group.ClusterId, local.Applied, cancellation);
         ReadFolder(now);
         if (now - _lastSaved < settings.Every)
         {
             return;
         }
 
-        var applied = (await log.CatchUpAsync(Consistency.Linearizable, CancellationToken.None)).Applied;
-        var side = await sideData.ReadAsync(CancellationToken.None);
-        if (side.Gaps.Count > 0)
-        {
-            throw new IOException(side.Warning);
-        }
-
-        var missing = side.MissingSpaces.Select(space => space.Name);
-        await _folder.SaveAsync(now, applied, settings.Keep, write => BackupWriter.WriteAsync(log, write, side.Records), missing);
+        await log.CatchUpAsync(Consistency.Linearizable, cancellation);
+        await _folder.SaveAsync(now, KeepsAll() ? int.MaxValue : settings.Keep, draft => WriteAsync(draft, cancellation), cancellation);
         ReadFolder(now);
         _lastSaved = now;
     }
 
     private static TimeSpan Limited(TimeSpan pause) => TimeSpan.FromTicks(Math.Clamp(pause.Ticks, 0, LongestPause.Ticks));
+
+    private async Task<WrittenBackup> WriteAsync(BackupDraft draft, CancellationToken cancellation)
+    {
+        var side = await sideData.ReadAsync(cancellation, draft: draft);
+        if (side.Gaps.Count > 0)
+        {
+            throw new IOException(side.Warning);
+        }
+
+        var writer = await draft.BeginAsync(group.ClusterId);
+        await BackupWriter.WriteAsync(log, writer.WriteAsync, side.Records, writer.AddAsync);
+        return new(await writer.CompleteAsync(), writer.Beginning.Applied.Index, [.. side.MissingSpaces.Select(space => space.Name)]);
+    }
 
     private void ReadFolder(DateTimeOffset now)
     {
@@ -61,7 +72,7 @@ internal sealed class ScheduledBackups(IReplica log, SideDataReader sideData, Ba
 
     private async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
-        await SaveIfDueAsync();
+        await SaveIfDueAsync(cancellation);
         return NextRun.After(Limited(settings.Every - (DateTimeOffset.UtcNow - _lastSaved)));
     }
 }

@@ -6,6 +6,9 @@ namespace ActorCluster.Backups;
 /// <param name="Warning">Names the gaps, and read models that a restore cannot rebuild; empty if there are none.</param>
 internal sealed record SideData(IAsyncEnumerable<SideRecord> Records, IReadOnlyList<string> Gaps, string Warning)
 {
+    /// <summary>The records of the replica itself, without the other spaces.</summary>
+    public IReadOnlyList<SideRecord> OwnRecords { get; init; } = [];
+
     /// <summary>The spaces that could not be saved. It is complete once <see cref="Records"/> has been read.</summary>
     public IReadOnlyList<MissingSpace> MissingSpaces { get; init; } = [];
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Backups.Incremental;
 using Akka.Event;
 
 namespace ActorCluster.Backups;
@@ -7,21 +8,23 @@ internal sealed class SideDataReader(
     string? space, IReadOnlyList<Func<bool, CancellationToken, Task<BackupPart>>> readParts, ILoggingAdapter logger)
 {
     /// <summary>Also logs the warning, because etcd's clients do not show it.</summary>
-    public async Task<SideData> ReadAsync(CancellationToken token, bool allowsStale = false)
+    public async Task<SideData> ReadAsync(CancellationToken token, bool allowsStale = false, BackupDraft? draft = null)
     {
         var parts = await Task.WhenAll(readParts.Select(read => read(allowsStale, token)));
         List<string> gaps = [.. parts.SelectMany(part => part.Gaps)];
         SideRecord[] name = space is not null ? [SideRecord.OfSingleSpace(space)] : [];
         List<MissingSpace> missing = [];
-        var records = name.Concat(parts.SelectMany(part => part.Records)).ToAsyncEnumerable()
-            .Concat(parts.ToAsyncEnumerable().SelectMany(part => part.Streamed).Select(NoteIfMissing));
+        List<SideRecord> own = [.. parts.SelectMany(part => part.Records)];
+        var records = name.Concat(own).ToAsyncEnumerable()
+            .Concat(parts.ToAsyncEnumerable().SelectMany(part => part.Stream(draft)).Select(NoteIfMissing));
+        var data = new SideData(records, gaps, "") { OwnRecords = own, MissingSpaces = missing };
         if (string.Join(" and ", gaps.Concat(parts.SelectMany(part => part.Losses))) is not { Length: > 0 } lacking)
         {
-            return new(records, gaps, "") { MissingSpaces = missing };
+            return data;
         }
 
         logger.Warning("A backup lacks {0}", lacking);
-        return new(records, gaps, $"the backup lacks {lacking}, which a restore does not bring back") { MissingSpaces = missing };
+        return data with { Warning = $"the backup lacks {lacking}, which a restore does not bring back" };
 
         SideRecord NoteIfMissing(SideRecord record)
         {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Backups;
+using ActorCluster.Backups.Incremental;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Spaces.Transport;
 
@@ -13,12 +14,13 @@ internal sealed class SpaceBackups(PlanView plans, SpaceAccess access, SpaceHeal
     private const int PieceBytes = 1 << 20;
 
     /// <summary>Reads the plan at the first record, which is after the default log's state, so that no space in that is missing.</summary>
-    public async IAsyncEnumerable<SideRecord> ReadAllAsync(bool allowsStale, [EnumeratorCancellation] CancellationToken cancellation)
+    public async IAsyncEnumerable<SideRecord> ReadAllAsync(
+        bool allowsStale, BackupDraft? draft, [EnumeratorCancellation] CancellationToken cancellation)
     {
         var plan = await plans.ReadAsync(Consistency.Local, cancellation);
         foreach (var space in plan.Spaces.Where(space => space.Layout.HasData))
         {
-            await using var pieces = PiecesAsync(space, allowsStale, cancellation).GetAsyncEnumerator(cancellation);
+            await using var pieces = PiecesAsync(space, allowsStale, draft, cancellation).GetAsyncEnumerator(cancellation);
             while (await NextAsync(space, pieces) is { } record)
             {
                 yield return record;
@@ -29,9 +31,16 @@ internal sealed class SpaceBackups(PlanView plans, SpaceAccess access, SpaceHeal
     /// <summary>Answers <see cref="RelayProtocol.Backup"/>.</summary>
     public static async Task ServeAsync(IReplica log, SideDataReader side, RelayCall call)
     {
-        var allowsStale = (await call.RequireAsync()).Span is [1];
+        var request = await call.RequireAsync();
+        var allowsStale = request.Span is [1];
         await (allowsStale ? log.CatchUpAsync(call.Aborted) : log.CatchUpAsync(Consistency.Linearizable, call.Aborted));
         await side.ReadAsync(call.Aborted); // Logs what a restore would not bring back.
+        if (request.Span is [BaseRelay.Greeting])
+        {
+            await BaseRelay.ServeAsync(log, call);
+            return;
+        }
+
         await BackupWriter.WriteAsync(log, async bytes =>
         {
             for (var at = 0; at < bytes.Length; at += PieceBytes)
@@ -42,7 +51,7 @@ internal sealed class SpaceBackups(PlanView plans, SpaceAccess access, SpaceHeal
     }
 
     private async IAsyncEnumerable<ReadOnlyMemory<byte>> PiecesAsync(
-        Space planned, bool allowsStale, [EnumeratorCancellation] CancellationToken cancellation)
+        Space planned, bool allowsStale, BackupDraft? draft, [EnumeratorCancellation] CancellationToken cancellation)
     {
         if (await plans.FindServedAsync(planned.Name, cancellation) is not { } space || space.Id != planned.Id)
         {
@@ -56,7 +65,16 @@ internal sealed class SpaceBackups(PlanView plans, SpaceAccess access, SpaceHeal
         }
 
         using var call = access.Open(space, RelayProtocol.Backup);
-        await call.SendAsync(new[] { allowsStale ? (byte)1 : (byte)0 });
+        await call.SendAsync(new[] { draft is null ? Convert.ToByte(allowsStale) : BaseRelay.Greeting });
+        var first = await call.RequireAsync(cancellation);
+        if (draft is not null && first.Span is [BaseRelay.Greeting])
+        {
+            var writer = await draft.BeginAsync(space.Layout.Group);
+            draft.Spaces.Add(new(space.Name, space.Id, await BaseRelay.ReceiveAsync(call, writer, cancellation)));
+            yield break;
+        }
+
+        yield return first;
         while (await call.ReceiveAsync(cancellation) is { } piece)
         {
             yield return piece;

@@ -13,6 +13,9 @@ namespace ActorCluster.Spaces;
 internal sealed class SpaceDeletion(
     IReplica log, PlanView plans, AuthView auth, GroupRetirement retirement, TimeProvider time, ILoggingAdapter logger)
 {
+    /// <summary>Null without an archive.</summary>
+    public LastUpload? LastUpload { get; init; }
+
     /// <returns>The roles that lose access, and a warning if nodes may still serve the space.</returns>
     /// <exception cref="CommandFailedException">The space cannot be deleted, or the outcome is unknown.</exception>
     public async Task<(IReadOnlyList<string> Roles, string? Warning)> RunAsync(string name, bool isDryRun, CancellationToken cancellation)
@@ -30,9 +33,10 @@ internal sealed class SpaceDeletion(
                 await RevokeAsync(change);
             }
 
+            var unarchived = LastUpload is null ? null : await LastUpload.RunAsync(space, cancellation);
             await plans.ChangeAsync(deletion, CancellationToken.None);
             await plans.ReadAsync(Consistency.Local, cancellation);
-            warning = await retirement.ConfirmDeletionAsync(space, cancellation);
+            warning = await retirement.ConfirmDeletionAsync(space, cancellation) ?? unarchived;
         }
 
         if (warning is not null)

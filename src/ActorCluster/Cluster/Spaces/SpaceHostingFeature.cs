@@ -127,7 +127,10 @@ internal sealed class SpaceHostingFeature : Feature
             replica.View, replica.Log.Requests, replica.Fault, replica.Scope, replica.Served, replica.WhenServing, replica.WhenTerminated);
         var work = new PendingWork(
             replica, replica.View, replica.WhenServing, replica.Maintenance, replica.Log.Hold, replica.UpkeepBacklog,
-            node.Settings.Workflows.KeepEndedMs);
+            node.Settings.Workflows.KeepEndedMs)
+        {
+            Archive = replica.Services.Find<IArchiveBacklog>(),
+        };
         var handover = new LeaderHandover(replica.Name, node.Beats, replica.Control, replica.UpkeepTime);
         var moves = new GroupMoves(hosted, node.Plan, node.Default.Group, replica.View, replica.MemberChanges, handover, replica.Formats);
         var duties = new GroupDuties(

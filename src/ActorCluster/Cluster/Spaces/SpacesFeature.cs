@@ -30,6 +30,7 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
             new GroupRetirement(node.Plan, node.Beats, node.Relay, node.HostedSpaces, node.Settings.Requests, replica.UpkeepTime));
         node.Offer(RelayProtocol.Retire, _ => node.GroupRetirement.ServeAsync);
         node.Offer(RelayProtocol.Backup, space => call => SpaceBackups.ServeAsync(space, space.SideData, call));
+        node.Offer(RelayProtocol.LastUpload, space => call => LastUpload.ServeAsync(space, space.Services.Find<IArchiveBacklog>(), call));
         node.Offer(RelayProtocol.Topic, space => call => TopicSpreading.ServeAsync(space, space.Time, call));
     }
 
@@ -38,7 +39,10 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
         SpacesApi.Declare(routes.Http(RouteScope.Cluster, root =>
         {
             var node = root.Node;
-            var deletion = new SpaceDeletion(root, node.Plan, root.View.Auth, node.GroupRetirement, root.Time, root.Scope.Log);
+            var deletion = new SpaceDeletion(root, node.Plan, root.View.Auth, node.GroupRetirement, root.Time, root.Scope.Log)
+            {
+                LastUpload = root.Settings.Archive is null ? null : new(node.SpaceAccess),
+            };
             return new SpacesApi(root, node.Plan, node.SpaceReplies, deletion, node.SpaceHealth, root.Group, root.Settings.Spaces);
         }));
         UsableSpacesApi.Declare(routes.Http(RouteScope.Cluster, root => new UsableSpacesApi(
@@ -63,7 +67,8 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
     public Task<BackupPart> BackUpAsync(Replica replica, bool allowsStale, CancellationToken token)
     {
         var backups = new SpaceBackups(replica.Node.Plan, replica.Node.SpaceAccess, replica.Node.SpaceHealth);
-        return Task.FromResult<BackupPart>(replica.IsDefault ? new([]) { Streamed = backups.ReadAllAsync(allowsStale, token) } : new([]));
+        return Task.FromResult<BackupPart>(
+            replica.IsDefault ? new([]) { Stream = draft => backups.ReadAllAsync(allowsStale, draft, token) } : new([]));
     }
 
     /// <summary>Each space's replica takes its part of the backup when it starts: see <see cref="FoundingBackups"/>.</summary>

@@ -61,6 +61,8 @@ public sealed record NodeSettings(
 
     internal BackupSettings? Backups { get; init; }
 
+    internal ArchiveSettings? Archive { get; init; }
+
     internal SpaceSettings Spaces { get; init; } = SpaceSettings.None;
 
     /// <summary>Null for the default log.</summary>

@@ -65,6 +65,7 @@ internal static partial class NodeSettingsReader
             Workflows = reader.Section("workflows", WorkflowSettings.Read),
             Kafka = reader.Section("kafka", KafkaSettings.Read),
             Backups = reader.Section("backups", BackupSettings.Read),
+            Archive = reader.Section("archive", ArchiveSettings.Read),
             Spaces = reader.Section("spaces", SpaceSettings.Read),
             Actors = reader.Section("actors", ReadActors),
             Auth = reader.Section("auth", ReadAuth),

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
+using ActorCluster.Admission;
 using ActorCluster.Core;
 using ActorCluster.Core.Paxos;
 using ActorCluster.Core.Raft;
@@ -23,6 +24,8 @@ internal sealed class RegisterService(RequestSettings limits, Func<string?> grow
     private long _ids;
     private long _bytes;
     private volatile bool _isClosed;
+
+    public PromotionFence? Fence { get; init; }
 
     public TimeSpan Timeout => limits.Timeout;
 
@@ -138,6 +141,11 @@ internal sealed class RegisterService(RequestSettings limits, Func<string?> grow
         if (_isClosed)
         {
             return Failures.Stopped().Failure;
+        }
+
+        if (kind is RegisterOperationKind.Set or RegisterOperationKind.Delete && Fence is { IsRaised: true })
+        {
+            return Failures.Of(Failure.Types.Code.Unavailable, PromotionFence.Refusal).Failure;
         }
 
         if (kind == RegisterOperationKind.Set && growthProblem() is { } full)

@@ -22,7 +22,10 @@ internal sealed class RegistersFeature : ServedFeature, IDataBesideLog
         }
 
         var registers = replica.Node.Services.Add(
-            new RegisterService(replica.Settings.Requests, () => replica.Capacity.GrowthProblemOf(HeapKind.Registers)));
+            new RegisterService(replica.Settings.Requests, () => replica.Capacity.GrowthProblemOf(HeapKind.Registers))
+            {
+                Fence = replica.Node.Fence,
+            });
         var acceptor = ActorProps.Of(() => new AcceptorActor(replica.Settings, replica.Fault, replica.View.Heap));
         var proposer = ActorProps.Of(() => new RegistersActor(
             registers, replica.View, replica.WhenServing, replica.Peers, replica.Fault, acceptor, replica.Platform.Random));

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text;
+using ActorCluster.Admission;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
@@ -66,6 +67,8 @@ public sealed class SharedData
         return [.. keys.Select(NameOf).OrderBy(each => each.Kind).ThenBy(each => each.Name, StringComparer.Ordinal)];
     }
 
+    internal PromotionFence? Fence { get; init; }
+
     internal long NowUnixMs => _time.GetUtcNow().ToUnixTimeMilliseconds();
 
     internal static void Check(string what, string text, int min, int max)
@@ -112,6 +115,11 @@ public sealed class SharedData
             throw Invalid(Enum.IsDefined(demand.Level)
                 ? "within must be more than zero and at most a day"
                 : "the level must be one, majority or all");
+        }
+
+        if (change is not null && Fence is { IsRaised: true })
+        {
+            throw SharedFailure.Of(Failure.Types.Code.Unavailable, PromotionFence.Refusal);
         }
 
         cancellationToken.ThrowIfCancellationRequested();

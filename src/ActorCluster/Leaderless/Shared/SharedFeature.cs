@@ -21,7 +21,10 @@ internal sealed class SharedFeature : ServedFeature, IDataBesideLog
             var gate = replica.Scope.ActorOf(Props.Create<SharedGate>(parts, replica.View.Heap), SharedGate.Name);
             replica.Node.Services.Add(new SharedData(
                 replica.Settings.Shared, replica.Settings.Requests.Timeout, replica.System, gate,
-                () => replica.Capacity.GrowthProblemOf(HeapKind.SharedData)));
+                () => replica.Capacity.GrowthProblemOf(HeapKind.SharedData))
+            {
+                Fence = replica.Node.Fence,
+            });
         }
     }
 

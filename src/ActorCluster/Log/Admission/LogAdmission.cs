@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core;
+using ActorCluster.Core.Formats;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication.Requests;
 using ActorCluster.Settings;
@@ -40,6 +41,8 @@ internal sealed class LogAdmission
     /// <summary>Null in the default space.</summary>
     public PauseGate? Pauses { get; init; }
 
+    public PromotionFence? Fence { get; init; }
+
     /// <summary>Refuses an oversized command before decoding takes memory for it.</summary>
     public bool TryParse(
         ReadOnlyMemory<byte> bytes, [NotNullWhen(true)] out ParsedCommand? command, [NotNullWhen(false)] out Answer? refusal)
@@ -60,8 +63,16 @@ internal sealed class LogAdmission
                 $"one command cannot span spaces '{_space}' and 'default', which has the users"))
             : Capacity.ExecuteAsync(command, command.FindLimits(), token);
 
-    private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token) =>
-        Formats.IsOpenFor(command) && Pauses is not { IsOpen: false } ? SubmitAsync(command, token) : AgreeFirstAsync(command, token);
+    private Task<Answer> AppendAsync(ParsedCommand command, CancellationToken token)
+    {
+        if (Fence is { IsRaised: true } && !command.Has(LogKind.SetPause))
+        {
+            return Task.FromResult(Failures.Of(Failure.Types.Code.Unavailable, PromotionFence.Refusal));
+        }
+
+        var isOpen = Formats.IsOpenFor(command) && Pauses is not { IsOpen: false };
+        return isOpen ? SubmitAsync(command, token) : AgreeFirstAsync(command, token);
+    }
 
     private async Task<Answer> AgreeFirstAsync(ParsedCommand command, CancellationToken token)
     {

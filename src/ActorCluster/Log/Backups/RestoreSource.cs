@@ -2,6 +2,7 @@ using ActorCluster.Backups.Etcd;
 using ActorCluster.Backups.Incremental;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Machine.Restoring;
+using ActorCluster.ObjectStores;
 using ActorCluster.Store;
 
 namespace ActorCluster.Backups;
@@ -90,13 +91,30 @@ internal sealed record RestoreSource(
     private static RestoreSource OpenManifest(string path)
     {
         var manifest = BackupManifest.Read(path) ?? throw new FormatException($"{path} is damaged: its checksum is wrong");
-        var pieces = manifest.Pieces(new ChunkStore(Path.GetDirectoryName(path)!));
-        var (bytes, checksum) = pieces.Aggregate((Bytes: 0L, ReadOnlyMemory<byte>.Empty), (sum, each) => (sum.Bytes + each.Length, each));
-        var head = new StateBeginning(pieces.First());
-        DateTimeOffset? lastWrite = head.NowUnixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(head.NowUnixMs);
-        return new(head.Revision.Value, lastWrite, bytes, Convert.ToHexStringLower(checksum.Span), pieces.SkipLast(2))
+        var blocks = manifest.BlocksIn(Path.GetDirectoryName(path)!);
+        var bytes = 0L;
+        using var end = new BackupEnd();
+        try
         {
-            Spaces = BackupSpaces.In(pieces.SkipLast(2)),
-        };
+            var head = new StateBeginning(blocks.First());
+            var spaces = BackupSpaces.In(blocks.Select(Count));
+            var (padding, checksum) = end.Complete();
+            DateTimeOffset? lastWrite = head.NowUnixMs == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(head.NowUnixMs);
+            return new(head.Revision.Value, lastWrite, bytes + padding.Length + checksum.Length, Convert.ToHexStringLower(checksum), blocks)
+            {
+                Spaces = spaces,
+                Warnings = [.. BackupFolder.WarningsFor(path)],
+            };
+        }
+        catch (ObjectStoreException cause) when (cause.Fault == ObjectStoreFault.Altered)
+        {
+            throw new FormatException($"{cause.Message}; a manifest needs the folder 'chunks' beside it", cause);
+        }
+
+        ReadOnlyMemory<byte> Count(ReadOnlyMemory<byte> block)
+        {
+            bytes += block.Length;
+            return end.Add(block);
+        }
     }
 }

@@ -1,4 +1,5 @@
 using ActorCluster.Backups;
+using ActorCluster.Backups.Incremental;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 
@@ -32,8 +33,8 @@ internal sealed record RemovalObstacle(string Text, ChangeRefusal Refusal = Chan
 /// <param name="Gaps">The data that is or may be missing this time.</param>
 internal sealed record BackupPart(IReadOnlyList<SideRecord> Records, params IReadOnlyList<string> Gaps)
 {
-    /// <summary>Further records, which are read while the backup is written.</summary>
-    public IAsyncEnumerable<SideRecord> Streamed { get; init; } = AsyncEnumerable.Empty<SideRecord>();
+    /// <summary>Further records, which are read while the backup is written. A draft, if given, takes whole spaces.</summary>
+    public Func<BackupDraft?, IAsyncEnumerable<SideRecord>> Stream { get; init; } = _ => AsyncEnumerable.Empty<SideRecord>();
 
     /// <summary>The data that no backup holds, and that a restore cannot rebuild.</summary>
     public IReadOnlyList<string> Losses { get; init; } = [];

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using ActorCluster.Admission;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Replication.Peers;
 using ActorCluster.Settings;
@@ -33,6 +34,7 @@ internal sealed class LocalNode
             OtherWarnings = () => Default.Check(),
             HasLog = () => Default.View.Member.Last.Value > 0,
         };
+        Fence = new(settings.DataDirectory);
         Heap = new(settings.Memory.StateBytes);
         Buffers = new(settings.Memory.BufferBytes);
         Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, Time));
@@ -62,6 +64,8 @@ internal sealed class LocalNode
 
     /// <summary>Monitors the node's folder, disk and certificates.</summary>
     public NodeCheckup Checkup { get; }
+
+    public PromotionFence Fence { get; }
 
     public HeapBudget Heap { get; }
 
@@ -93,6 +97,13 @@ internal sealed class LocalNode
         replica.Scope.OnStop(() => _running.TryRemove(replica, out _));
         return replica;
     }
+
+    /// <summary>Archives the latest writes before an orderly stop, because no other node may be left to do it.</summary>
+    public Task FlushArchiveAsync() => Task.WhenAll(
+        from replica in Replicas
+        let backlog = replica.Services.Find<IArchiveBacklog>()
+        where backlog is { IsEmpty: false } && replica.Group.Leader == replica.Name
+        select backlog.FlushAsync(replica.View.Machine.Applied.Index));
 
     /// <summary>Transfers the leadership of every log that this node leads.</summary>
     public Task StepAsideAsync() => Task.WhenAll(Replicas.Select(replica => replica.Control.StepAsideAsync()));

@@ -148,6 +148,7 @@ internal sealed class ReplicatedLog : IReplica
             new(replica.Settings.Keys.QuotaBytes, Snapshots.LoadsToHeap ? Settings.HeapLimit.Bytes : null));
         return new(replica.Settings, View, node.Operations, Requests, formats, room)
         {
+            Fence = node.Fence,
             Pauses = replica.IsDefault ? null : new(replica.Pause, node.Default.Log, formats, Requests, node.Time),
         };
     }

@@ -65,15 +65,16 @@ public sealed class BackupFolderTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_chunk_is_named_and_the_next_backup_repairs_it()
+    public async Task A_damaged_chunk_is_named_and_the_next_backup_does_not_share_it()
     {
         await SaveAsync();
         await File.AppendAllTextAsync(Chunks[0], "x");
-        Assert.Contains($"{Chunks[0]} is damaged", Assert.Throws<FormatException>(() => AssertRestores(Manifests[0])).Message);
+        var failure = Assert.Throws<FormatException>(() => AssertRestores(Manifests[0]));
+        Assert.Contains($"{Path.GetFileName(Chunks[0])} is damaged", failure.Message);
 
         await SaveAsync();
 
-        AssertRestores(Manifests[0]);
+        AssertRestores(Manifests[1]);
     }
 
     [Fact]
@@ -81,14 +82,25 @@ public sealed class BackupFolderTests : IDisposable
     {
         await SaveAsync();
 
-        await Assert.ThrowsAsync<IOException>(() => new BackupFolder(_folder).SaveAsync(DateTimeOffset.UtcNow, new(9), 1, async write =>
+        await Assert.ThrowsAsync<IOException>(() => new BackupFolder(_folder).SaveAsync(DateTimeOffset.UtcNow, 1, async draft =>
         {
-            await write(new byte[2 << 20]);
+            Put(from: 0, count: 2000);
+            await BackupWriter.WriteAsync(_state, (await draft.BeginAsync(1)).WriteAsync);
             throw new IOException("the disk is full");
-        }));
+        }, default));
 
         Assert.Single(Chunks);
-        AssertRestores(Assert.Single(Manifests));
+        Assert.Equal(1, RestoreSource.Open(Assert.Single(Manifests), mayLackChecksum: false).Revision);
+    }
+
+    [Fact]
+    public async Task Another_cluster_with_the_same_settings_gets_a_folder_of_its_own()
+    {
+        await SaveAsync(index: 5);
+
+        Assert.True((await BackupFolder.ClaimAsync(_folder, clusterId: 2, new(4), default)).IsEmpty);
+        Assert.False((await BackupFolder.ClaimAsync(_folder, clusterId: 1, new(5), default)).IsEmpty);
+        Assert.True((await BackupFolder.ClaimAsync(_folder, clusterId: 2, new(99), default)).IsEmpty);
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
@@ -104,7 +116,12 @@ public sealed class BackupFolderTests : IDisposable
     }
 
     private Task SaveAsync(long index = 1, params string[] missing) => new BackupFolder(_folder).SaveAsync(
-        DateTimeOffset.UnixEpoch.AddHours(++_hour), new(index), keep: 2, write => BackupWriter.WriteAsync(_state, write), missing);
+        DateTimeOffset.UnixEpoch.AddHours(++_hour), keep: 2, async draft =>
+        {
+            var writer = await draft.BeginAsync(group: 1);
+            await BackupWriter.WriteAsync(_state, writer.WriteAsync, detach: writer.AddAsync);
+            return new(await writer.CompleteAsync(), new(index), missing);
+        }, default);
 
     private void AssertRestores(string manifest) => Assert.Equal(
         BackupWriter.BlocksOf(_state),

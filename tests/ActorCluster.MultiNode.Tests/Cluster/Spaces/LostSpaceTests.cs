@@ -49,7 +49,7 @@ public sealed class LostSpaceTests : IAsyncLifetime
 
         var folder = Path.Combine(_survivor.Folder, "backups");
         var saved = _survivor.Node.Replica;
-        var scheduled = new ScheduledBackups(saved, saved.SideData, new(folder, TimeSpan.FromHours(1), 1));
+        var scheduled = new ScheduledBackups(saved, saved.Group, saved.SideData, new(folder, TimeSpan.FromHours(1), 1));
         await scheduled.SaveIfDueAsync();
         Assert.EndsWith("spaces: lost", scheduled.Warnings(withCauses: true).Single());
         var manifest = Directory.GetFiles(folder, "*.manifest", SearchOption.AllDirectories).Single();

@@ -58,7 +58,7 @@ public sealed class SpaceRestoreTests : IAsyncLifetime
     {
         var folder = Path.Combine(Node.Folder, "backups");
         var saved = Node.Node.Replica;
-        await new ScheduledBackups(saved, saved.SideData, new(folder, TimeSpan.FromHours(1), 1)).SaveIfDueAsync();
+        await new ScheduledBackups(saved, saved.Group, saved.SideData, new(folder, TimeSpan.FromHours(1), 1)).SaveIfDueAsync();
         await Client.InSpace("a").Keys.PutAsync("k", "later");
         var manifest = Directory.GetFiles(Path.Combine(folder, "n1"), "*.manifest").Single();
 

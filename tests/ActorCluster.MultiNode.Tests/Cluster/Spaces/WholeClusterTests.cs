@@ -67,7 +67,7 @@ public sealed class WholeClusterTests(WholeClusterTests.Cluster cluster) : IClas
     {
         var folder = Path.Combine(cluster.Node.Folder, "backups");
         var saved = cluster.Node.Node.Replica;
-        await new ScheduledBackups(saved, saved.SideData, new(folder, TimeSpan.FromHours(1), 1)).SaveIfDueAsync();
+        await new ScheduledBackups(saved, saved.Group, saved.SideData, new(folder, TimeSpan.FromHours(1), 1)).SaveIfDueAsync();
 
         Assert.Contains(AllSpaces, await StatusAsync(Directory.GetFiles(Path.Combine(folder, "n1"), "*.manifest").Single()));
     }

@@ -34,6 +34,7 @@ internal sealed record EraseStream(string Topic, string Key) : StreamOperation(T
     public override OperationResult Apply(RuleContext context)
     {
         var count = TopicIn(context).Keys.Erase(Key) + TopicIn(context).Delayed.Erase(Key);
+        ErasureLog.Note(context, Topic, Key);
         if (count > 0)
         {
             Erasures.Note(context, Topic);

@@ -16,6 +16,9 @@ internal sealed class PendingWork(
 
     public UpkeepBacklog Upkeep => upkeep;
 
+    /// <summary>Null without an archive.</summary>
+    public IArchiveBacklog? Archive { get; init; }
+
     public bool IsBusy =>
         !whenServing.IsCompletedSuccessfully || view.LeaseDeadlines.Count > 0 || view.Damage.Problem is not null
         || hold.Held?.Bytes > MaxSleepingHoldBytes

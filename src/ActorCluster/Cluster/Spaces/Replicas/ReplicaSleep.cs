@@ -7,11 +7,13 @@ internal sealed class ReplicaSleep(
     ReplicaFolder folder, TimeSpan sleepAfter, TimeSpan checkEvery, TimeProvider time, TimeProvider timeOfDay, Func<bool> isPaused)
 {
     private const int MinIdleMs = 1000;
+    private const int ArchiveRetryMs = 60_000;
 
     private volatile SpaceActivity _activity = new(HasWork: !folder.IsAsleep, long.MaxValue);
     private volatile bool _isChecking;
     private volatile bool _isErasing;
     private volatile bool _isReclaiming;
+    private long _archiveDueMs = long.MaxValue;
     private long _usedUntilMs;
     private long _checkDueMs = folder.Exists ? 0 : time.NowMs + (long)checkEvery.TotalMilliseconds;
 
@@ -42,6 +44,7 @@ internal sealed class ReplicaSleep(
         _isChecking || _isErasing || _isReclaiming || _activity.HasWork || time.NowMs < Volatile.Read(ref _usedUntilMs)
         || _activity.DueUnixMs <= timeOfDay.GetUtcNow().ToUnixTimeMilliseconds()
         || (_activity.IsPaused && !isPaused())
+        || time.NowMs >= Volatile.Read(ref _archiveDueMs) || work?.Archive?.KeepsAwake == true
         || work?.IsBusy == true;
 
     public async Task LookAsync(PendingWork work)
@@ -49,6 +52,7 @@ internal sealed class ReplicaSleep(
         if (await work.ReadActivityAsync() is { } activity)
         {
             _activity = activity;
+            Volatile.Write(ref _archiveDueMs, work.Archive is { IsEmpty: false } ? time.NowMs + ArchiveRetryMs : long.MaxValue);
             _isErasing = await work.Upkeep.IsErasingAsync();
             _isReclaiming = _isReclaiming && await work.Upkeep.IsReclaimDueAsync();
         }

@@ -14,6 +14,7 @@ internal enum RelayProtocol : byte
     Http = 4,
     Kafka = 5,
     Topic = 6,
+    LastUpload = 10,
     Seed = 16,
     Salvage = 17,
     Retire = 18,

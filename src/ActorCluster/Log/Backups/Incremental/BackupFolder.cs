@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using ActorCluster.Core.Raft;
+using ActorCluster.ObjectStores;
 
 namespace ActorCluster.Backups.Incremental;
 
@@ -12,10 +13,36 @@ internal sealed class BackupFolder(string path)
 {
     private const string Suffix = ".manifest";
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
+    private const string OwnerName = "cluster";
 
-    private readonly ChunkStore _chunks = new(path);
+    private readonly FolderStore _store = new(path);
 
     public bool IsEmpty => !List().Any();
+
+    /// <summary>
+    /// A folder belongs to the first cluster that uses it. Another one with the same settings, such as a drill, gets a folder beside it.
+    /// An earlier release has recorded no owner, but backups with later entries are not this cluster's.
+    /// </summary>
+    public static async Task<BackupFolder> ClaimAsync(string path, ulong clusterId, LogIndex applied, CancellationToken cancellation)
+    {
+        var folder = new BackupFolder(path);
+        var id = Encoding.UTF8.GetBytes($"{clusterId:x16}");
+        if (!File.Exists(Path.Combine(path, OwnerName)) && folder.List().OrderBy(each => each.At).LastOrDefault().Index <= applied.Value)
+        {
+            await folder._store.CreateAsync(OwnerName, id, cancellation);
+        }
+
+        var owner = await folder._store.GetAsync(OwnerName, cancellation);
+        return id.AsSpan().SequenceEqual(owner) ? folder : new($"{path}.{clusterId:x16}");
+    }
+
+    /// <summary>Names the folders of later clusters beside a manifest's, so that an operator does not take an outdated backup.</summary>
+    public static IEnumerable<string> WarningsFor(string manifest)
+    {
+        var own = new FileInfo(manifest).Directory!;
+        var others = own.Parent?.EnumerateDirectories($"{own.Name}.*", new EnumerationOptions()) ?? [];
+        return others.Select(other => $"{other.FullName} has the backups of another cluster, such as a restored one, which may be newer");
+    }
 
     /// <summary>Ignores later backups, which a wrong clock has named.</summary>
     public DateTimeOffset? NewestUntil(DateTimeOffset now, bool withAllSpaces = false) => List()
@@ -27,30 +54,22 @@ internal sealed class BackupFolder(string path)
 
     /// <summary>
     /// Writes a backup, and only then deletes the oldest ones. The last backup of a space that this one lacks is kept beyond their number.
-    /// <paramref name="missing"/> is read after <paramref name="produce"/> has ended.
     /// </summary>
-    public async Task SaveAsync(
-        DateTimeOffset at, LogIndex applied, int keep, Func<Func<ReadOnlyMemory<byte>, Task>, Task> produce,
-        IEnumerable<string>? missing = null)
+    public async Task SaveAsync(DateTimeOffset at, int keep, Func<BackupDraft, Task<WrittenBackup>> write, CancellationToken cancellation)
     {
-        OwnerOnly.CreateFolder(_chunks.Folder);
+        var chunks = OwnerOnly.CreateFolder(Path.Combine(path, BackupManifest.ChunksPrefix));
         using var claim = new FileStream(Path.Combine(path, "backup.lock"), FileMode.OpenOrCreate, FileAccess.Write, FileShare.None);
         try
         {
-            var manifest = new BackupManifest();
-            var chunker = new Chunker(chunk => manifest.Chunks.Add(_chunks.Add(chunk)));
-            await produce(piece =>
+            var draft = await BeginAsync(cancellation);
+            var (ofDefault, applied, lacked) = await write(draft);
+            var name = $"{at.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}-{applied.Value}{Suffix}";
+            var file = Path.Combine(path, name);
+            NoteMissing(file, [.. lacked]);
+            if (!await _store.CreateAsync(name, new BackupManifest(ofDefault, draft.Spaces).Encode(), CancellationToken.None))
             {
-                chunker.Append(manifest.Add(piece.Span));
-                return Task.CompletedTask;
-            });
-            chunker.EndChunk();
-            DiskFlush.FlushFolder(_chunks.Folder);
-            var file = Path.Combine(path, $"{at.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}-{applied.Value}{Suffix}");
-            string[] lacked = [.. missing ?? []];
-            NoteMissing(file, lacked);
-            manifest.Write(file);
-            DiskFlush.FlushFolder(path);
+                throw new IOException($"{file} exists already");
+            }
 
             // A cluster that was founded empty by mistake must not push out the backups of the real one, which are further in their log.
             var older = List().Where(each => each.Index <= applied.Value && each.File != file)
@@ -65,8 +84,22 @@ internal sealed class BackupFolder(string path)
         finally
         {
             var manifests = Directory.EnumerateFiles(path, $"*{Suffix}").Select(BackupManifest.Read);
-            _chunks.DeleteExcept([.. manifests.SelectMany(manifest => manifest?.Chunks ?? [])]);
+            var used = manifests.SelectMany(manifest => manifest?.Bases ?? []).SelectMany(each => each.Chunks).Select(chunk => chunk.Name);
+            foreach (var unused in chunks.GetFiles().ExceptBy(used, chunk => chunk.Name))
+            {
+                DiskNames.Delete(unused.FullName);
+            }
         }
+    }
+
+    private async Task<BackupDraft> BeginAsync(CancellationToken cancellation)
+    {
+        var newest = List().OrderBy(each => each.At).LastOrDefault().File;
+        var previous = newest is null ? null : BackupManifest.Read(newest);
+        return new(
+            await ChunkSet.ListAsync(_store, BackupManifest.ChunksPrefix, cancellation),
+            (previous?.Bases ?? []).ToLookup(each => each.Scope),
+            newest is null ? DateTimeOffset.UnixEpoch : File.GetLastWriteTimeUtc(newest));
     }
 
     private static string MissingListOf(string manifest) => Path.ChangeExtension(manifest, ".missing");

@@ -1,97 +1,78 @@
 using System.Security.Cryptography;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.StateMachine;
+using ActorCluster.Legacy.Backups;
+using ActorCluster.ObjectStores;
 
 namespace ActorCluster.Backups.Incremental;
 
+internal sealed record SpaceBase(string Name, long Id, BaseManifest Base);
+
 /// <summary>
-/// Lists the chunks that make up the bytes of a <see cref="BackupFile"/>. The blocks' headers are kept here, not in the chunks: one
-/// inserted key moves all later headers, which would change every later chunk.
+/// The file of a scheduled backup: a base for each space. The chunks are in the folder <c>chunks</c> beside it.
 /// <code>
-/// manifest := "ACCHUNKS1" count (header content-length)… chunk-sha256… sha256-of-all-before
+/// manifest := "ACCHUNKS2" default-base count (name id base)… sha256-of-all-before
 /// </code>
 /// </summary>
-internal sealed class BackupManifest
+internal sealed record BackupManifest(BaseManifest Default, IReadOnlyList<SpaceBase> Spaces)
 {
-    private readonly List<(ReadOnlyMemory<byte> Header, int Length)> _pieces = [];
+    public const string ChunksPrefix = "chunks/";
 
-    public List<string> Chunks { get; } = [];
+    public IEnumerable<BaseManifest> Bases => Spaces.Select(space => space.Base).Prepend(Default);
 
-    private static ReadOnlySpan<byte> Magic => "ACCHUNKS1"u8;
+    private static ReadOnlySpan<byte> Magic => "ACCHUNKS2"u8;
 
     public static bool Recognizes(FileStream file)
     {
-        Span<byte> first = stackalloc byte[Magic.Length];
-        return first[..RandomAccess.Read(file.SafeFileHandle, first, 0)].SequenceEqual(Magic);
+        Span<byte> first = stackalloc byte[Magic.Length - 1];
+        return first[..RandomAccess.Read(file.SafeFileHandle, first, 0)].SequenceEqual(Magic[..^1]);
     }
 
     /// <summary>Returns null if the file is damaged.</summary>
+    /// <exception cref="FormatException">A later release has written it.</exception>
     public static BackupManifest? Read(string path)
     {
         var bytes = File.ReadAllBytes(path);
         var content = bytes.AsMemory(0, Math.Max(0, bytes.Length - SHA256.HashSizeInBytes));
-        if (!content.Span.StartsWith(Magic) || !bytes.AsSpan().EndsWith(SHA256.HashData(content.Span)))
+        if (!bytes.AsSpan().EndsWith(SHA256.HashData(content.Span)))
         {
             return null;
         }
 
-        var manifest = new BackupManifest();
+        if (!content.Span.StartsWith(Magic))
+        {
+            return FirstManifests.Decode(content) ?? throw new FormatException($"{path} needs a later release of this program");
+        }
+
         var reader = new CompactReader(content[Magic.Length..]);
-        for (var left = reader.Count(); left > 0; left--)
-        {
-            manifest._pieces.Add((reader.Bytes(), (int)reader.Number()));
-        }
-
-        while (!reader.IsAtEnd)
-        {
-            manifest.Chunks.Add(Convert.ToHexStringLower(reader.Bytes().Span));
-        }
-
-        return manifest;
+        return new(
+            BaseManifest.Decode(reader.Bytes()),
+            reader.List(static (ref from) => new SpaceBase(from.Text(), from.Number(), BaseManifest.Decode(from.Bytes()))));
     }
 
-    /// <summary>Records a piece that <see cref="BackupWriter"/> wrote, and returns the part that belongs in the chunks.</summary>
-    public ReadOnlySpan<byte> Add(ReadOnlySpan<byte> piece)
-    {
-        var content = piece[StateFormat.BlockHeaderSize..];
-        _pieces.Add((piece[..StateFormat.BlockHeaderSize].ToArray(), content.Length));
-        return content;
-    }
-
-    public void Write(string path)
+    public ReadOnlyMemory<byte> Encode()
     {
         var writer = new RecordWriter();
         writer.Raw(Magic);
-        writer.Number(_pieces.Count);
-        foreach (var (header, length) in _pieces)
+        writer.Bytes(Default.Encode().Span);
+        writer.List(Spaces, static (to, space) =>
         {
-            writer.Bytes(header.Span);
-            writer.Number(length);
-        }
-
-        Chunks.ForEach(name => writer.Bytes(Convert.FromHexString(name)));
+            to.Text(space.Name);
+            to.Number(space.Id);
+            to.Bytes(space.Base.Encode().Span);
+        });
         writer.Raw(SHA256.HashData(writer.Written.Span));
-        ChunkStore.WriteFile(path, writer.Written.Span);
+        return writer.Written;
     }
 
-    /// <summary>The pieces as they were written: the blocks, the side records, the padding and the checksum.</summary>
-    /// <exception cref="FormatException">A chunk is missing or damaged.</exception>
-    public IEnumerable<ReadOnlyMemory<byte>> Pieces(ChunkStore store)
-    {
-        var (chunk, next) = (ReadOnlyMemory<byte>.Empty, 0);
-        foreach (var (header, length) in _pieces)
-        {
-            var piece = new byte[header.Length + length];
-            header.CopyTo(piece);
-            for (var filled = header.Length; filled < piece.Length;)
-            {
-                chunk = chunk.IsEmpty ? store.Read(Chunks[next++]) : chunk;
-                var taken = Math.Min(chunk.Length, piece.Length - filled);
-                chunk[..taken].CopyTo(piece.AsMemory(filled));
-                (chunk, filled) = (chunk[taken..], filled + taken);
-            }
+    /// <summary>The blocks and side records of the whole backup.</summary>
+    /// <exception cref="ObjectStoreException">A chunk is missing or damaged.</exception>
+    public IEnumerable<ReadOnlyMemory<byte>> BlocksIn(string folder) => BlocksOf(Default, folder)
+        .Concat(Spaces.SelectMany(space => SpacePieces.Of(space.Name, space.Id, BlocksOf(space.Base, folder))));
 
-            yield return piece;
-        }
+    private static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(BaseManifest manifest, string folder)
+    {
+        var reader = new BaseReader(new FolderStore(folder), ChunksPrefix, manifest, CancellationToken.None);
+        return BatchBlocks.Attach(reader.DetachedBlocks(), reader.ReadBatch);
     }
 }

@@ -1,0 +1,186 @@
+using System.CommandLine;
+using ActorCluster.Archive.Restoring;
+using ActorCluster.Archive.Standby;
+using ActorCluster.Backups;
+using ActorCluster.Client.Administration;
+using ActorCluster.Core.Machine.Restoring;
+using ActorCluster.Server.Cli.Administration;
+using ActorCluster.Server.Cli.Arguments;
+using ActorCluster.Server.Cli.Events;
+using ActorCluster.Server.Terminal;
+using static ActorCluster.Server.Cli.Archive.ArchiveOptions;
+
+namespace ActorCluster.Server.Cli.Archive;
+
+/// <summary><c>actorcluster archive restore|restore-space|promote</c>.</summary>
+internal static class ArchiveRestoreCommands
+{
+    private const long DefaultBump = 1_000_000_000;
+    private const string NoCopy = "none";
+
+    private static readonly Option<DirectoryInfo> Data =
+        new("--data") { Description = "The data directory of the new cluster", Required = true };
+    private static readonly Option<string?> Time = TimeOption("--time", "The time to restore, like 2027-01-04T06:30:00Z. Default: the end");
+    private static readonly Option<long?> Index = new("--index") { Description = "The last entry; for a cluster, of the default space" };
+    private static readonly Option<bool> Resume = new("--resume") { Description = "Run automatic work at once. Default: start paused" };
+    private static readonly Option<bool> Partial =
+        new("--partial") { Description = "Accept an earlier state or a missing space where the archive does not reach the point" };
+    private static readonly Option<long?> Bump = new("--bump-revision")
+    {
+        Description = "Add this to the revision of the keys and compact them. Default: a billion; 0 for a copy under another name",
+    };
+
+    private static readonly Option<string?> ErasuresOf = new("--erasures-of")
+    {
+        Description = $"The histories of earlier copies whose erasures count too, comma-separated, or '{NoCopy}'",
+        HelpName = "IDS",
+    };
+
+    public static Command Cluster()
+    {
+        var command = CommandOf(
+            "restore", "Prepares an empty data directory with the cluster as it was", Data, Time, Index, Resume, Bump, Partial, ErasuresOf,
+            Scratch);
+        return command.Offline(async (parsed, stop) =>
+        {
+            var point = PointIn(parsed);
+            using var store = parsed.OpenStore();
+            var catalog = await parsed.ReadCatalogAsync(store, stop);
+            PrepareFolder(parsed, catalog);
+            return await RestoreClusterAsync(parsed, catalog, point, stop);
+        });
+    }
+
+    public static Command Promote()
+    {
+        var folder = new Option<DirectoryInfo?>("--folder") { Description = "The standby's folder. Without it, all data is downloaded" };
+        var command = CommandOf(
+            "promote", "Ends the primary's history, and prepares a data directory with its last state", Data, folder, Resume, Bump, Partial,
+            ErasuresOf, Scratch, Confirmation.Yes);
+        return command.Offline(async (parsed, stop) =>
+        {
+            using var local = parsed.GetValue(folder) is { } given ? parsed.OpenStore(given) : null;
+            using var archive = parsed.OpenStore();
+            var store = local is null ? archive : new MirroredStore(archive, local);
+            var catalog = await parsed.ReadCatalogAsync(store, stop);
+            var cluster = local is null ? catalog.Cluster() : await StandbyFollower.FindClusterAsync(local, catalog, stop)
+                ?? throw new FormatException($"{local.Location} is not the folder of a standby");
+            PrepareFolder(parsed, catalog with { Chosen = catalog.Chosen ?? cluster });
+            if (Confirmation.IsNeeded(parsed))
+            {
+                Confirmation.Require(cluster.Space, $"Cluster {cluster.Id} will refuse writes for good, in space default and all others.");
+            }
+
+            await Promotion.SealClusterAsync(store, cluster, stop);
+            Warn("the old primary refuses writes after its next upload. If it cannot reach the archive, stop it yourself");
+            var point = new RestorePoint { AllowsEarlier = parsed.GetValue(Partial) };
+            return await RestoreClusterAsync(parsed, await ArchiveCatalog.ReadAsync(store, cluster.Id, stop), point, stop);
+        });
+    }
+
+    public static Command Space()
+    {
+        var name = new Argument<string>("name") { Description = "The space to create or replace" };
+        var from = EventOptions.Text("--from-space", "The space's name in the archive, if that is another one");
+        var command = CommandOf(
+            "restore-space", "Restores one space as it was into the running cluster",
+            [from, Time, Index, Resume, Bump, Partial, ErasuresOf, Scratch, .. SpaceRecoveryCommands.TargetOptions]);
+        command.Arguments.Add(name);
+        return command.Printing((client, parsed, _) => Interruption.AllowCleanupAsync(async stop =>
+        {
+            var target = parsed.GetValue(name)!;
+            var point = PointIn(parsed);
+            using var store = parsed.OpenStore();
+            var catalog = await parsed.ReadCatalogAsync(store, stop);
+            var history = catalog.Space(parsed.GetValue(from) ?? target, point);
+            var bump = BumpIn(parsed) ?? (history.Space == target ? DefaultBump : 0);
+            var options = SpaceRecoveryCommands.ConfirmedOptions(parsed, target, history.Space, !parsed.GetValue(Resume), bump);
+            return await parsed.WithScratchAsync(Path.GetTempPath(), async tools =>
+            {
+                var restore = new ArchiveRestore(catalog, tools, CopiesIn(parsed, catalog), stop);
+                using var replayed = await restore.SpaceAsync(history, point);
+                var source = new RestoreSource(replayed.State.Revision.Value, null, 0, "", BackupWriter.BlocksOf(replayed.State));
+                var space = await SpaceRecoveryCommands.SendAsync(
+                    source, Core.Spaces.Space.Default, body => new SpacesClient(client).RestoreAsync(target, body, options, stop));
+                return new Printout(
+                    new { space.Name, space.Nodes, space.IsPaused, From = restore.Restored[0] },
+                    [LineOf(restore.Restored[0]), $"space {space.Name} is restored", .. PauseCommands.NoteOn(space)]);
+            });
+        }));
+    }
+
+    /// <summary>Checks the arguments too, because a promotion cannot be undone.</summary>
+    private static void PrepareFolder(ParseResult parsed, ArchiveCatalog catalog)
+    {
+        BumpIn(parsed);
+        CopiesIn(parsed, catalog);
+        if (catalog.Cluster() is var cluster && catalog.Chosen is { IsDefault: false } chosen)
+        {
+            throw new FormatException($"{chosen.Id} is the history of space '{chosen.Space}': its cluster is --history {cluster.Id}");
+        }
+
+        SnapshotCommand.RequireEmpty(parsed.GetValue(Data)!);
+        OwnerOnly.CreateFolder(parsed.GetValue(Data)!.FullName);
+    }
+
+    private static Task<Printout> RestoreClusterAsync(
+        ParseResult parsed, ArchiveCatalog catalog, RestorePoint point, CancellationToken stop)
+    {
+        var folder = parsed.GetValue(Data)!;
+        var isPaused = !parsed.GetValue(Resume);
+        return parsed.WithScratchAsync(folder.FullName, async tools =>
+        {
+            // If this process is killed, a node must not take the folder for that of a new, empty cluster.
+            var path = Path.Combine(folder.FullName, BackupFile.RestoreName);
+            OwnerOnly.OpenFile(path + BackupFile.PartSuffix, FileMode.Create).Dispose();
+            try
+            {
+                var restore = new ArchiveRestore(catalog, tools, CopiesIn(parsed, catalog), stop);
+                var progress = new ProgressLines("restored");
+                var backup = RestoreSource.Of(await restore.ClusterAsync(point, isPaused, BumpIn(parsed) ?? DefaultBump, blocks =>
+                    RestoreFolder.WriteAsync(folder.FullName, blocks, progress.Show, stop)));
+                return new Printout(
+                    new { Spaces = restore.Restored, backup.Revision, backup.Checksum, isPaused },
+                    [
+                        .. restore.Restored.Select(LineOf),
+                        $"revision {backup.Revision}, checksum {backup.Checksum}",
+                        "On several machines, run the same command on each, or copy the directory. The checksums must be equal.",
+                        $"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}",
+                        isPaused ? "The cluster is paused until 'actorcluster resume'." : "The cluster runs its automatic work at once.",
+                    ]);
+            }
+            finally
+            {
+                DiskNames.Delete(path + BackupFile.PartSuffix);
+            }
+        });
+    }
+
+    private static string LineOf(RestoredSpace space) => $"space {space.Space}: entry {space.Index}, last write {space.LastWrite}"
+        + (space.ErasedEvents > 0 ? $", without {space.ErasedEvents} events that were erased later" : "");
+
+    private static RestorePoint PointIn(ParseResult parsed)
+    {
+        var point = new RestorePoint(parsed.GetValue(Index), parsed.UnixMsOf(Time)) { AllowsEarlier = parsed.GetValue(Partial) };
+        if (point is { Index: not null, UnixMs: not null })
+        {
+            throw new FormatException("give --time or --index, not both");
+        }
+
+        return point.UnixMs > TimeProvider.System.GetUtcNow().ToUnixTimeMilliseconds() + Core.Machine.AgreedTime.ToleranceMs
+            ? throw new FormatException($"--time {point} is in the future: leave it out to restore the archive's end")
+            : point;
+    }
+
+    private static long? BumpIn(ParseResult parsed) => parsed.GetValue(Bump) is < 0 or > RevisionBump.MaxRevision / 2
+        ? throw new FormatException($"--bump-revision must be between 0 and {RevisionBump.MaxRevision / 2}")
+        : parsed.GetValue(Bump);
+
+    private static string[]? CopiesIn(ParseResult parsed, ArchiveCatalog catalog)
+    {
+        var ids = parsed.GetValue(ErasuresOf)?.Split(',');
+        return ids?.Except([NoCopy, .. catalog.All.Select(history => history.Id)]).FirstOrDefault() is { } unknown
+            ? throw new FormatException($"--erasures-of: the archive has no history '{unknown}'")
+            : ids;
+    }
+}

@@ -1,0 +1,73 @@
+using ActorCluster.Admission;
+using ActorCluster.Archive.Writing;
+using ActorCluster.Backups;
+using ActorCluster.Core.Spaces;
+using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
+using ActorCluster.Telemetry;
+
+namespace ActorCluster.Archive;
+
+/// <summary>Copies each space's committed entries, and now and then its state, to an object store.</summary>
+internal sealed class ArchiveFeature : Feature
+{
+    public override IEnumerable<IOperationSet> Operations => [new ArchiveKinds()];
+
+    public override void Start(Replica replica)
+    {
+        if (replica.IsDefault)
+        {
+            StartNode(replica);
+        }
+
+        if (replica.Node.Default.Services.Find<NodeArchive>() is { } archive)
+        {
+            StartSpace(replica, archive);
+        }
+    }
+
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.IsDefault && replica.Node.Fence.IsRaised
+        ? [PromotionFence.Refusal]
+        : replica.Services.Find<NodeArchive>()?.Warnings(withCauses) ?? [];
+
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+    [
+        Metric.Gauges("archive.lag", "s", "Age of the oldest write of this node's spaces that a restore from the archive may lack.",
+            () => SamplesOf(replica.Services.Find<NodeArchive>()?.Lag)),
+        Metric.Gauges("archive.gap.age", "s", "Time since the archive of one of this node's spaces got a gap; absent without one.",
+            () => SamplesOf(replica.Services.Find<NodeArchive>()?.GapAge)),
+    ];
+
+    private static Sample[] SamplesOf(TimeSpan? value) => value is { } known ? [new Sample(known.TotalSeconds)] : [];
+
+    private static void StartNode(Replica root)
+    {
+        var node = root.Node;
+        var demotion = root.Services.Add(new Demotion(node.Fence, root.PeerCalls, cancellation =>
+            root.Pause.IsPaused ? Task.CompletedTask : node.Plan.PauseAsync(space: null, isPaused: true, cancellation)));
+        demotion.Start(root.Background);
+        if (root.Settings.Archive is { } settings)
+        {
+            var archive = root.Services.Add(new NodeArchive(settings, group => node.HostedSpaces.Find(group) is not null, root.UpkeepTime));
+            root.Scope.OnStop(archive.Store.Dispose);
+            root.Background.Add(new EndedHistories(archive, node.Plan, root.Group, demotion).Declaration);
+        }
+    }
+
+    private static void StartSpace(Replica replica, NodeArchive archive)
+    {
+        var root = replica.Node.Default;
+        ulong? group = replica.IsDefault ? null : new ReplicaFolder(replica.Settings.DataDirectory).Group;
+        var source = new ReplicaSource(replica.Log, replica.Log.Committed, replica.View, root.Group, group, replica.Time);
+        var tracker = archive.TrackerOf(replica.Scope.Space ?? Space.Default, group);
+        tracker.Attach(() => source.Applied);
+        replica.Scope.OnStop(() => tracker.Detach(archive.IsLate(tracker)));
+
+        var bases = new BaseKeeper(archive, tracker, source, replica.SideData);
+        var archiver = new SpaceArchiver(
+            archive, tracker, source, bases, replica.Node.Operations, replica.Group, replica.PeerCalls, root.Services.Get<Demotion>());
+        replica.Services.Add<IArchiveBacklog>(archiver);
+        replica.Log.Committed.Hold(() => new(tracker.Progress.Archived));
+        archiver.Start(replica.Background);
+    }
+}

@@ -1,0 +1,79 @@
+using System.Collections.Concurrent;
+using ActorCluster.Archive.Writing;
+using ActorCluster.ObjectStores;
+using ActorCluster.Settings;
+
+namespace ActorCluster.Archive;
+
+/// <summary>The archive's store at a node, and the progress of the spaces that the node holds.</summary>
+/// <param name="settings">The settings.</param>
+/// <param name="isHosted">Whether the node still holds a group.</param>
+/// <param name="time">The real time.</param>
+internal sealed class NodeArchive(ArchiveSettings settings, Func<ulong, bool> isHosted, TimeProvider time)
+{
+    private const int MaxNamed = 5;
+
+    private static readonly TimeSpan LateAfter = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan GapWarningLasts = TimeSpan.FromDays(1);
+
+    private readonly ConcurrentDictionary<(string Space, ulong? Group), ProgressTracker> _trackers = [];
+
+    public IObjectStore Store { get; } = ObjectStore.Open(settings.Location, settings.KeyFile);
+
+    public ArchiveSettings Settings => settings;
+
+    public TimeProvider Time => time;
+
+    public long NowUnixMs => time.GetUtcNow().ToUnixTimeMilliseconds();
+
+    /// <summary>Changes when the key is rotated.</summary>
+    public string KeyId => settings.KeyFile is { } file ? KeyFile.IdOf(KeyFile.Read(file).Keys[0]) : "plain";
+
+    public TimeSpan Lag => Hosted().Select(each => each.Tracker.Lag).DefaultIfEmpty().Max();
+
+    /// <summary>The time since the newest gap within the window; null without one.</summary>
+    public TimeSpan? GapAge => Hosted().Min(each => GapAgeOf(each.Tracker));
+
+    public ProgressTracker TrackerOf(string space, ulong? group) => _trackers.GetOrAdd((space, group), _ => new(time));
+
+    public bool IsLate(ProgressTracker tracker) => tracker.Lag > LateAfter + (2 * settings.Every);
+
+    public IEnumerable<string> Warnings(bool withCauses)
+    {
+        if (Name(IsLate) is { } late)
+        {
+            yield return $"the archive lags by more than {LateAfter.TotalSeconds} s{late}: a restore would lack the latest writes";
+        }
+
+        if (Name(tracker => GapAgeOf(tracker) < GapWarningLasts) is { } broken)
+        {
+            yield return $"the archive has a gap{broken}: 'archive list' shows the times that can be restored";
+        }
+
+        string? Name(Func<ProgressTracker, bool> isAffected) => Hosted().Where(each => isAffected(each.Tracker)).ToList() switch
+        {
+            [] => null,
+            _ when !withCauses => "",
+            { Count: > MaxNamed } many => $" in {many.Count} spaces",
+            var few => $" in space {string.Join(", ", few.Select(each => each.Space).Order(StringComparer.Ordinal))}",
+        };
+    }
+
+    private TimeSpan? GapAgeOf(ProgressTracker tracker) =>
+        TimeSpan.FromMilliseconds(NowUnixMs - tracker.Progress.GapUnixMs) is var age && age < settings.Keep ? age : null;
+
+    private IEnumerable<(string Space, ProgressTracker Tracker)> Hosted()
+    {
+        foreach (var (key, tracker) in _trackers)
+        {
+            if (key.Group is { } group && !isHosted(group))
+            {
+                _trackers.TryRemove(key, out _);
+            }
+            else
+            {
+                yield return (key.Space, tracker);
+            }
+        }
+    }
+}

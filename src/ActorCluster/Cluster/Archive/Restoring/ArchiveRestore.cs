@@ -1,0 +1,87 @@
+using ActorCluster.Archive.Objects;
+using ActorCluster.Backups;
+using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Machine.Restoring;
+using ActorCluster.Core.Spaces;
+
+namespace ActorCluster.Archive.Restoring;
+
+/// <summary>The point to which a space was restored.</summary>
+internal sealed record RestoredSpace(string Space, string History, long Index, string LastWrite, long ErasedEvents);
+
+/// <summary>Turns histories into the blocks of a backup. The same archive and point give the same bytes on every machine.</summary>
+/// <param name="catalog">The archive.</param>
+/// <param name="tools">For the replay.</param>
+/// <param name="erasuresOf">See <see cref="ArchiveCatalog.ErasuresAfterAsync"/>.</param>
+/// <param name="cancellation">Ends the restore.</param>
+internal sealed class ArchiveRestore(
+    ArchiveCatalog catalog, ReplayTools tools, IReadOnlyList<string>? erasuresOf, CancellationToken cancellation)
+{
+    public List<RestoredSpace> Restored { get; } = [];
+
+    public async Task<ReplayedState> SpaceAsync(History history, RestorePoint point) =>
+        await RestoreAsync(await catalog.OpenAsync(history, cancellation), point);
+
+    /// <summary>An index is one of the default space. The other spaces are restored to the time just before its next command.</summary>
+    public async Task<T> ClusterAsync<T>(
+        RestorePoint point, bool isPaused, long bumpRevision, Func<IEnumerable<ReadOnlyMemory<byte>>, Task<T>> write)
+    {
+        var reader = await catalog.OpenAsync(catalog.Cluster(), cancellation);
+        using var root = await RestoreAsync(reader, point);
+        var spaces = SpaceTable.Plan(root.State.Context.Store).Spaces.Where(space => space.Layout.HasData).ToList();
+        if (point.Index is not null && spaces.Count > 0)
+        {
+            point = point with { Index = null, UnixMs = await reader.CurrentUntilAsync(root, cancellation) };
+        }
+
+        new SetPause(Space: null, isPaused).Apply(root.State.Context);
+        var ofSpaces = spaces.SelectMany(space => PiecesOf(space, point, bumpRevision));
+        return await write(BlocksOf(root, bumpRevision).Concat(root.SideBlocks).Concat(ofSpaces));
+    }
+
+    private static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(ReplayedState replayed, long bumpRevision)
+    {
+        var blocks = BackupWriter.BlocksOf(replayed.State);
+        return bumpRevision == 0 ? blocks : RevisionBump.Apply(blocks, new(replayed.State.Revision.Value + bumpRevision));
+    }
+
+    private async Task<ReplayedState> RestoreAsync(HistoryReader reader, RestorePoint point)
+    {
+        var replayed = await reader.RestoreAsync(point, tools, cancellation);
+        var erasures = await catalog.ErasuresAfterAsync(reader, replayed.Index, erasuresOf, cancellation);
+        var erasedEvents = ErasureLog.Repeat(replayed.State.Context, erasures);
+        var history = reader.Store.History;
+        Restored.Add(new(history.Space, history.Id, replayed.Index, RestorePoint.TimeText(replayed.State.NowUnixMs), erasedEvents));
+        return replayed;
+    }
+
+    /// <summary>Replays a space when its turn comes, so only one is open at a time.</summary>
+    private IEnumerable<ReadOnlyMemory<byte>> PiecesOf(Space space, RestorePoint point, long bumpRevision)
+    {
+        using var replayed = FindAsync(space, point).GetAwaiter().GetResult();
+        var pieces = replayed is null
+            ? [new MissingSpace(space.Name, "the archive has no base of it").ToRecord(space.Id).Encode()]
+            : SpacePieces.Of(space.Name, space.Id, BlocksOf(replayed, bumpRevision));
+        foreach (var piece in pieces)
+        {
+            yield return piece;
+        }
+    }
+
+    private async Task<ReplayedState?> FindAsync(Space space, RestorePoint point)
+    {
+        try
+        {
+            // A restored cluster's plan names its parent's groups until it has placed them again.
+            var cluster = catalog.Cluster().Id;
+            var history = catalog.All.Find(each => each.Cluster == cluster && each.Id == History.IdOf(space.Layout.Group))
+                ?? throw new UnreachablePointException(space.Name, point, "its object under histories/ is missing, or not written yet");
+            return await SpaceAsync(history, point);
+        }
+        catch (UnreachablePointException cause) when (point.AllowsEarlier)
+        {
+            tools.Warn($"space '{space.Name}' is left out: {cause.Reason}");
+            return null;
+        }
+    }
+}

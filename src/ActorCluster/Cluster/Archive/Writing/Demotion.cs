@@ -1,0 +1,50 @@
+using ActorCluster.Admission;
+using ActorCluster.Background;
+using ActorCluster.Peers;
+
+namespace ActorCluster.Archive.Writing;
+
+/// <summary>
+/// Retires a cluster when one of its spaces meets a seal. All nodes then refuse writes, and the cluster is paused, so that it does not
+/// call the same services as its successor. A node keeps telling the others, because one may be down or join later.
+/// </summary>
+internal sealed class Demotion(PromotionFence fence, PeerCalls peers, Func<CancellationToken, Task> pause)
+{
+    private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(2);
+    private static readonly Question<NoArguments, byte[]> Superseded = new("superseded", RepeatAfter);
+
+    private RunningTask? _task;
+
+    public bool HasHappened => fence.IsRaised;
+
+    public void Start(BackgroundRunner runner)
+    {
+        _task = runner.Add(new("the retirement of this cluster", TaskRole.Replica, RunAsync)
+        {
+            First = HasHappened ? NextRun.Now : NextRun.WhenWoken,
+            ChangesFiles = true,
+        });
+        peers.Answer(Superseded, _ =>
+        {
+            Begin();
+            return [];
+        });
+    }
+
+    public void Begin()
+    {
+        if (!HasHappened)
+        {
+            fence.Raise();
+            _task?.Wake();
+        }
+    }
+
+    private async Task<NextRun> RunAsync(CancellationToken cancellation)
+    {
+        var telling = peers.AskOthersAsync(Superseded, default);
+        fence.Save();
+        await Task.WhenAll(telling, pause(cancellation));
+        return NextRun.After(RepeatAfter);
+    }
+}

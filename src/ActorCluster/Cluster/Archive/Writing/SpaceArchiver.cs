@@ -1,0 +1,161 @@
+using ActorCluster.Archive.Objects;
+using ActorCluster.Background;
+using ActorCluster.Core.Raft;
+using ActorCluster.Peers;
+
+namespace ActorCluster.Archive.Writing;
+
+/// <summary>Uploads a replica's entries while it leads, and follows the leader's progress otherwise.</summary>
+internal sealed class SpaceArchiver(
+    NodeArchive archive, ProgressTracker tracker, ReplicaSource source, BaseKeeper bases, OperationCatalog operations,
+    ReplicaGroup group, PeerCalls peers, Demotion demotion) : IArchiveBacklog
+{
+    private const int FlushTimeoutMs = 3000;
+    private const int FlushPollMs = 50;
+
+    /// <summary>A space that wakes with a late backlog gets this long for another attempt.</summary>
+    private const int AttemptMs = 15_000;
+
+    private static readonly Question<ProgressRequest, ProgressReport> Progress = new("archive-progress", TimeSpan.FromSeconds(2));
+
+    private readonly long _startedMs = archive.Time.NowMs;
+    private RunningTask? _uploading;
+    private RunningTask? _following;
+    private LogUploader? _uploader;
+    private CancellationToken _term;
+    private long _advancedMs;
+    private int _flushes;
+
+    public bool IsEmpty => !tracker.IsBehind || demotion.HasHappened;
+
+    public bool KeepsAwake => bases.IsWorking || (!IsEmpty && (!archive.IsLate(tracker) || IsAttempting));
+
+    private bool IsAttempting => archive.Time.NowMs - Math.Max(_startedMs, Volatile.Read(ref _advancedMs)) < AttemptMs;
+
+    public void Start(BackgroundRunner runner)
+    {
+        bases.Start(runner, () => _uploading?.Wake());
+        _uploading = runner.Add(new("the archiving of the log", TaskRole.LeaderEvenIfPaused, UploadAsync));
+        _following = runner.Add(BackgroundTask.Every(archive.Settings.Every, "the watching of the archive", TaskRole.Replica, FollowAsync));
+        peers.Answer(Progress, request =>
+        {
+            if (request.IsUrgent)
+            {
+                _uploading.Wake();
+            }
+
+            return new ProgressReport(tracker.Progress, tracker.SinceCompleteMs);
+        });
+    }
+
+    public async Task<bool> FlushAsync(LogIndex through)
+    {
+        if (archive.IsLate(tracker))
+        {
+            return false;
+        }
+
+        Interlocked.Increment(ref _flushes);
+        for (var waitedMs = 0; tracker.Progress.Restorable < through.Value && waitedMs < FlushTimeoutMs; waitedMs += FlushPollMs)
+        {
+            _uploading?.Wake();
+            _following?.Wake();
+            await archive.Time.DelayAsync(FlushPollMs, CancellationToken.None);
+        }
+
+        Interlocked.Decrement(ref _flushes);
+        return tracker.Progress.Restorable >= through.Value;
+    }
+
+    private async Task<NextRun> UploadAsync(CancellationToken term)
+    {
+        if (demotion.HasHappened)
+        {
+            return NextRun.WhenWoken;
+        }
+
+        var beganMs = archive.Time.NowMs;
+        var applied = source.Applied;
+        if (await HasNewsAsync(applied, term))
+        {
+            // After a long silence, retention may have freed the slot that this writer would try.
+            if (_uploader is null || _term != term || beganMs - _advancedMs > archive.Settings.DeleteAfterMs)
+            {
+                _uploader = new(new(archive.Store, await source.OpenAsync(term)), source, operations);
+                _term = term;
+            }
+
+            await _uploader.UploadAsync(archive.KeyId, Advance, term);
+        }
+
+        if (demotion.HasHappened)
+        {
+            return NextRun.WhenWoken;
+        }
+
+        bases.WakeIfDue();
+        var progress = tracker.Progress;
+        if (!progress.NeedsBase() && progress.NewestBase!.Index <= progress.Archived)
+        {
+            tracker.Update(known => known with { Restorable = Math.Max(applied, known.Archived) });
+            tracker.NoteComplete(archive.Time.NowMs - beganMs);
+        }
+
+        var leftMs = archive.Settings.Every.TotalMilliseconds - (archive.Time.NowMs - beganMs);
+        return NextRun.After(TimeSpan.FromMilliseconds(Math.Max(0, leftMs)));
+    }
+
+    /// <summary>Each wake-up of an idle space adds the entry of an election, which is not worth a request.</summary>
+    private async Task<bool> HasNewsAsync(long applied, CancellationToken term)
+    {
+        var progress = tracker.Progress;
+        if (progress.Archived == 0 || progress.NewestBase?.Index > progress.Archived)
+        {
+            return true;
+        }
+
+        var after = Math.Max(progress.Archived, progress.Restorable);
+        return await source.ReadAsync(after, applied, term) is not { } entries || entries.Any(entry => entry.Kind != EntryKind.NoOp);
+    }
+
+    private void Advance(LogObject end, long addedBytes)
+    {
+        Volatile.Write(ref _advancedMs, archive.Time.NowMs);
+        if (end.Kind == LogObjectKind.Seal)
+        {
+            demotion.Begin();
+        }
+
+        tracker.Update(known => known with
+        {
+            Archived = end.Last,
+            MissingThrough = end.MissingThrough,
+            GapUnixMs = end.GapUnixMs,
+            LastCommand = end.LastCommand,
+            BytesSinceBase = known.BytesSinceBase + addedBytes,
+
+            // A chain that has shrunk was deleted by hand, perhaps with its bases.
+            NewestBase = end.Last < known.Archived ? null : known.NewestBase,
+        });
+    }
+
+    private async Task FollowAsync(CancellationToken cancellation)
+    {
+        if (!tracker.IsBehind)
+        {
+            tracker.NoteComplete(agoMs: 0);
+        }
+
+        if (group.Leader is { } leader && leader != group.Self
+            && (await peers.AskAsync(leader, Progress, new(IsUrgent: _flushes > 0))).Value is { Progress.Restorable: > 0 } report
+            && group.Leader == leader)
+        {
+            tracker.Update(_ => report.Progress);
+            tracker.NoteComplete(report.SinceCompleteMs);
+        }
+    }
+
+    private sealed record ProgressRequest(bool IsUrgent);
+
+    private sealed record ProgressReport(ArchiveProgress Progress, long SinceCompleteMs);
+}
