@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
