@@ -1,8 +1,13 @@
 using ActorCluster.Client;
 using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Journal.Marked;
+using ActorCluster.Journal.Moving;
+using ActorCluster.Journal.Segments;
 using ActorCluster.MultiNode.Tests.Faults;
 using ActorCluster.MultiNode.Tests.Spaces;
 using ActorCluster.MultiNode.Tests.Upkeep;
+using ActorCluster.Spaces;
+using ActorCluster.Spaces.Replicas;
 using ActorCluster.Upkeep;
 using Xunit;
 using EventStore = ActorCluster.Core.Events.EventStore;
@@ -101,6 +106,33 @@ public sealed class JournalHoldTests(PostgresServer server) : IAsyncLifetime
 
         await Eventually.HoldsAsync("the hold has shrunk", () => !Others.Any(node => node.Node.Replica.Log.Hold.Held?.Bytes > 1 << 20));
         Assert.NotEqual(0, await ReturnAsync(Absent));
+    }
+
+    [Fact]
+    public async Task The_copy_of_a_journal_for_a_salvage_lacks_held_rows_and_fits_its_mark()
+    {
+        await StartAsync($"{OwnSqlite}\nactorcluster.snapshot.entries = 20");
+        await _cluster.Client.Spaces.CreateAsync("a");
+        await Absent.StopAsync();
+        var node = _cluster.Nodes[1];
+        var hosted = node.Node.Replica.Node.HostedSpaces.All.Single();
+        var markFolder = SqlMarks.FolderOf(hosted.Folder.Path, SegmentLogs.DefaultId);
+        await Eventually.HoldsAsync("rows are hidden", async () =>
+        {
+            await _cluster.Client.InSpace("a").Keys.PutAsync("k", "1");
+            return JournalMark.Read(markFolder)?.Deleted > 0;
+        });
+
+        await hosted.WhileStoppedAsync(async () =>
+        {
+            await ReplicaJournal.CopyIntoAsync(node.Node.System, hosted.Folder);
+
+            var mark = JournalMark.Read(markFolder)!.Value;
+            using var copy = new StoredSqlite(Path.Combine(hosted.Folder.Path, "journal.db"));
+            var rows = copy.Read(SegmentLogs.DefaultId).ToList();
+            Assert.InRange(rows[0].SequenceNr, 2, mark.Deleted + 1);
+            Assert.InRange(rows[^1].SequenceNr, mark.Deleted + 1, long.MaxValue);
+        });
     }
 
     private static bool HoldsNothing(ServedNode node)

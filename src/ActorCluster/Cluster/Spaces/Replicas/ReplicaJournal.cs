@@ -11,15 +11,16 @@ using Akka.Persistence;
 namespace ActorCluster.Spaces.Replicas;
 
 /// <summary>The events of a stopped replica, which are in its node's journal.</summary>
-/// <param name="Events">All of them, or those before the first damaged one.</param>
-/// <param name="Members">The latest members in the replica's log; null if an event is damaged.</param>
-internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Configuration? Members)
+/// <param name="Events">All that are not hidden, or those before the first damaged one.</param>
+/// <param name="Members">The latest members in the replica's log; null if an event is damaged or lost.</param>
+internal sealed record ReplicaJournal(IReadOnlyList<(long SequenceNr, JournalEvent Event)> Events, Configuration? Members)
 {
     /// <exception cref="IOException">The journal cannot be read now.</exception>
     public static Task<ReplicaJournal> ReadAsync(ActorSystem system, ReplicaFolder folder)
     {
         var read = new TaskCompletionSource<ReplicaJournal>(TaskCreationOptions.RunContinuationsAsynchronously);
-        system.ActorOf(Props.Create<Reader>(folder.PersistenceId, read));
+        var mark = SqlMarks.Of(system) is null ? null : JournalMark.Read(SqlMarks.FolderOf(folder.Path, SegmentLogs.DefaultId));
+        system.ActorOf(Props.Create<Reader>(folder.PersistenceId, mark?.Deleted ?? 0, read));
         return read.Task;
     }
 
@@ -50,8 +51,10 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
 
         var journal = await ReadAsync(system, folder);
         var serializer = new JournalSerializer((ExtendedActorSystem)system);
-        var rows = journal.Events.Select((each, index) =>
-            new EventRow(index + 1, serializer.ToBinary(each), serializer.Manifest(each), serializer.Identifier, null, 0)
+
+        // The rows keep their numbers, because the folder's mark refers to them.
+        var rows = journal.Events.Select(each =>
+            new EventRow(each.SequenceNr, serializer.ToBinary(each.Event), serializer.Manifest(each.Event), serializer.Identifier, null, 0)
             {
                 PersistenceId = "raft",
             });
@@ -74,10 +77,10 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
         DiskNames.Move(part, path);
     }
 
-    private sealed class Reader(string persistenceId, TaskCompletionSource<ReplicaJournal> read) : UntypedPersistentActor
+    private sealed class Reader(string persistenceId, long hidden, TaskCompletionSource<ReplicaJournal> read) : UntypedPersistentActor
     {
         private readonly PersistedState _state = new();
-        private readonly List<JournalEvent> _events = [];
+        private readonly List<(long, JournalEvent)> _events = [];
 
         public override string PersistenceId => persistenceId;
 
@@ -85,6 +88,11 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
 
         protected override void OnRecover(object message)
         {
+            if (message is JournalEvent or DamagedEvent && LastSequenceNr <= hidden)
+            {
+                return;
+            }
+
             if (message is JournalDamage or DamagedEvent || read.Task.IsCompleted)
             {
                 read.TrySetResult(new([.. _events], null));
@@ -93,11 +101,11 @@ internal sealed record ReplicaJournal(IReadOnlyList<JournalEvent> Events, Config
             else if (message is JournalEvent journalEvent)
             {
                 _state.Apply(journalEvent);
-                _events.Add(journalEvent);
+                _events.Add((LastSequenceNr, journalEvent));
             }
             else if (message is RecoveryCompleted)
             {
-                read.TrySetResult(new(_events, _state.Log.Configuration));
+                read.TrySetResult(new(_events, hidden > 0 && _events.Count == 0 ? null : _state.Log.Configuration));
                 Context.Stop(Self);
             }
         }
