@@ -1,6 +1,5 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Administration;
-using ActorCluster.MultiNode.Tests.Upkeep;
 using ActorCluster.Spaces;
 using Xunit;
 
@@ -9,14 +8,7 @@ namespace ActorCluster.MultiNode.Tests.Spaces;
 [Long]
 public sealed class SpaceReadinessTests : IAsyncLifetime
 {
-    private const int Events = 10;
-
-    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
-    private readonly SpaceCluster _cluster = new()
-    {
-        Count = 3,
-        Settings = "actorcluster { repair.join-when-empty = on, spaces.sleep-after = 2s }",
-    };
+    private readonly SpaceCluster _cluster = new() { Count = 3, Settings = "actorcluster.spaces.sleep-after = 2s" };
 
     private IActorCluster Acme => _cluster.Client.InSpace("acme");
 
@@ -24,35 +16,10 @@ public sealed class SpaceReadinessTests : IAsyncLifetime
     {
         await _cluster.InitializeAsync();
         await _cluster.Client.Spaces.CreateAsync("acme");
-        for (var i = 0; i < Events; i++)
-        {
-            await Acme.Topics.PublishAsync("orders", new NewEvent("", "", FilledCluster.Value(i)));
-        }
+        await Acme.Keys.PutAsync("k", "1");
     }
 
-    public Task DisposeAsync()
-    {
-        _http.Dispose();
-        return _cluster.DisposeAsync();
-    }
-
-    [Fact]
-    public async Task All_volumes_can_be_replaced_in_turn_as_soon_as_each_node_is_ready()
-    {
-        foreach (var node in _cluster.Nodes)
-        {
-            await node.StopAsync();
-            Directory.Delete(node.Node.Settings.DataDirectory, recursive: true);
-            await node.StartAsync();
-
-            await WhenReadyAsync(node);
-
-            Assert.Equal(3, node.Node.Replica.Members.Voters.Count);
-            Assert.InRange(node.Node.Replica.Node.HostedSpaces.All.Single().Applied, Events, long.MaxValue);
-        }
-
-        Assert.Equal(Events, await Acme.Topics.ReadAsync("orders").CountAsync());
-    }
+    public Task DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
     public async Task A_replica_that_has_slept_through_writes_catches_up_before_its_node_is_ready()
@@ -85,9 +52,6 @@ public sealed class SpaceReadinessTests : IAsyncLifetime
         await Task.WhenAll(_cluster.Nodes.Select(WhenReadyAsync));
     }
 
-    private Task WhenReadyAsync(ServedNode node) => Eventually.HoldsAsync($"{node.Node.Name} is ready", async () =>
-    {
-        using var response = await _http.GetAsync($"http://{node.Http}/readyz");
-        return response.IsSuccessStatusCode;
-    });
+    private static Task WhenReadyAsync(ServedNode node) =>
+        Eventually.HoldsAsync($"{node.Node.Name} is ready", () => ReplacedVolumesTests.IsReadyAsync(node.Http));
 }

@@ -76,7 +76,7 @@ internal sealed class SeededCatchUp
             var isSame = true;
             foreach (var (name, _) in Topics)
             {
-                var query = new EventsQuery(name, Offset.First, int.MaxValue, int.MaxValue);
+                var query = new EventsQuery(name, Offset.First, int.MaxValue, int.MaxValue) { SkipsRemoved = true };
                 var read = await node.Running!.ReadAsync(query, Consistency.Local, default);
                 isSame &= TextOf(read.Result) == TextOf(_cluster.Checks.Model.Ask(query).Result);
             }
