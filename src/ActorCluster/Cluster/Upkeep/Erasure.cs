@@ -284,7 +284,8 @@ internal sealed class Erasure(
         }
         while (left.Count > 0);
 
-        round.IsRewritten = await maintenance.SnapshotAsync(dropsThrough: round.Through);
+        // A member that catches up writes many entries in one row, so the row with the erased events may go on after the round's entry.
+        round.IsRewritten = await maintenance.SnapshotAsync(dropsThrough: view.Machine.Applied.Index);
         return round.IsRewritten;
     }
 

@@ -69,7 +69,8 @@ internal sealed class SeededJournalUsers(SeededCluster cluster) : Feature
         var (erased, secret) = LastErasure;
         var through = replica.View.Machine.Applied.Index;
         var isDue = erased > _purged.GetValueOrDefault(node) && erased <= through;
-        if (!isDue || !await replica.Maintenance.SnapshotAsync(dropsThrough: through))
+        if (!isDue || !await replica.Maintenance.SnapshotAsync()
+            || !await replica.Maintenance.SnapshotAsync(dropsThrough: replica.View.Machine.Applied.Index))
         {
             return;
         }
