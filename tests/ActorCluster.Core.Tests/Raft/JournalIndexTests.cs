@@ -40,6 +40,20 @@ public sealed class JournalIndexTests
         Assert.Null(span.PageOf([first, overwrite]));
     }
 
+    [Fact]
+    public void New_rows_do_not_join_a_restored_page_whose_rows_may_be_gone()
+    {
+        var old = new RowSpan(1, 1, EntryId.Zero, new(new(1), new(1)), 0, 0);
+        var appended = Append(old.Last, term: 1, count: 1);
+        var index = new JournalIndex();
+
+        index.Add(2, new Compacted(old.Last, Configuration.None, HardState.Initial) { Held = [old] }, 0);
+        index.Add(3, appended, 0);
+        index.Add(4, new Compacted(appended.Entries[0].Id, Configuration.None, HardState.Initial), 0);
+
+        Assert.Equal(3, index.Find(old.Last.Index)?.FirstRow);
+    }
+
     [Theory]
     [InlineData(0, 9, 0, 1)]
     [InlineData(2, 9, 0, 3)]

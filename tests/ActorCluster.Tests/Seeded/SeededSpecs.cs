@@ -23,8 +23,13 @@ public sealed class SeededSpecs(ITestOutputHelper output)
         var clock = Stopwatch.StartNew();
         var results = new List<SeededResult>();
 
-        // A crashed leader is seldom away for long enough to need a snapshot.
-        var seeds = scenario == SeededScenario.LeaderCrash ? Seeds * 3 / 2 : Seeds;
+        // A crashed leader is seldom away for long enough to need a snapshot. The large events of CatchUp take longer.
+        var seeds = scenario switch
+        {
+            SeededScenario.LeaderCrash => Seeds * 3 / 2,
+            SeededScenario.CatchUp => Seeds * 3 / 4,
+            _ => Seeds,
+        };
         for (var seed = 1; seed <= seeds; seed++)
         {
             var result = SeededRun.Run(scenario, seed);

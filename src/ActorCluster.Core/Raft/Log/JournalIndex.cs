@@ -20,6 +20,9 @@ internal sealed class JournalIndex
     /// <summary>One span for each row with entries that are not compacted. They follow the held ones without a gap.</summary>
     private readonly List<RowSpan> _live = [];
 
+    /// <summary>The last row of the spans that a start has restored.</summary>
+    private long _lastRestoredRow = -1;
+
     /// <summary>The spans of the held entries, oldest first.</summary>
     public IReadOnlyList<RowSpan> Held => _held;
 
@@ -117,7 +120,7 @@ internal sealed class JournalIndex
         Base = newBase;
         foreach (var row in _live.TakeWhile(span => span.Last.Index <= newBase))
         {
-            if (_held is [.., var page] && page.Bytes + row.Bytes <= EntryPage.FullBytes && row.LastRow - page.FirstRow < MaxRowsOfPage)
+            if (_held is [.., var page] && MayJoin(page, row))
             {
                 _held[^1] = page with { LastRow = row.LastRow, Last = row.Last, Bytes = page.Bytes + row.Bytes };
             }
@@ -130,12 +133,17 @@ internal sealed class JournalIndex
         _live.RemoveAll(span => span.Last.Index <= newBase);
     }
 
+    /// <summary>A restored page may have been released and deleted since it was stored, and later rows would be lost with it.</summary>
+    private bool MayJoin(RowSpan page, RowSpan row) =>
+        page.LastRow > _lastRestoredRow && page.Bytes + row.Bytes <= EntryPage.FullBytes && row.LastRow - page.FirstRow < MaxRowsOfPage;
+
     private void Restore(IReadOnlyList<RowSpan> stored)
     {
         if (stored is [.., var last])
         {
             _held.Clear();
             _held.AddRange(stored);
+            _lastRestoredRow = last.LastRow;
             _live.RemoveAll(span => span.FirstRow <= last.LastRow);
             ReleaseBeforeGap();
         }

@@ -287,6 +287,11 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
     /// </summary>
     public bool Rejected(AppendReply reply, RaftLog log)
     {
+        if (reply.Match > Match)
+        {
+            _lastRejected = reply.Match;
+        }
+
         if (reply.Match <= Match || Transfer is not null || (IsProbing && reply.Match != Next.Previous))
         {
             return false;
@@ -301,7 +306,6 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
             hint = log.TermAt(boundary.Previous) == reply.ConflictTerm ? boundary : Min(boundary, hint);
         }
 
-        _lastRejected = reply.Match;
         Probe();
         Next = Min(hint, reply.Match);
         if (Next <= Match)

@@ -21,7 +21,7 @@ public sealed partial class Leader
 
         peer.AwaitedPage = null;
         var isStillWanted = IsBehindLog(peer) && peer.Next.Previous == read.Request.After;
-        if (isStillWanted && (read.Page is null || !peer.TryContinueFrom(read.Page)))
+        if (isStillWanted && !peer.TryContinueFrom(read.Page ?? new(Log.Base, [])))
         {
             peer.Begin(NewestSnapshot());
         }
