@@ -1,9 +1,11 @@
+using ActorCluster.Client.Wire;
 using DurableTask.Core.History;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Client.Entities;
 using Microsoft.DurableTask.Client.Grpc;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Workflows;
 
@@ -11,6 +13,11 @@ namespace ActorCluster.Workflows;
 internal sealed class ScopedTaskClient(string name, IServiceProvider services) : DurableTaskClient(name)
 {
     private readonly GrpcDurableTaskClient _inner = ActivatorUtilities.CreateInstance<GrpcDurableTaskClient>(services, name);
+
+    /// <summary>For the calls that the Durable Task protocol lacks.</summary>
+    public ClusterCalls Calls => services.GetRequiredService<ClusterChannel>().Calls!;
+
+    public DurableTaskClientOptions Options => services.GetRequiredService<IOptionsMonitor<GrpcDurableTaskClientOptions>>().Get(Name);
 
     public override DurableEntityClient Entities => field ??= new ScopedEntityClient(_inner.Entities);
 

@@ -123,7 +123,10 @@ public static class WorkflowServices
     {
         var stopping = services.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         var canceled = new CanceledTurns(services, worker);
-        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), canceled, stopping));
+        return channel.Invoker.Intercept(new WorkerInterceptor(channel, work, () => NewestVersionOf(services, worker), canceled, stopping)
+        {
+            Limits = services.GetRequiredService<IOptionsMonitor<DeclaredLimits>>().Get(worker),
+        });
     }
 
     /// <summary>

@@ -14,6 +14,9 @@ internal static class WorkerProtocol
     /// <summary>On <c>GetWorkItems</c>: the worker has no later version. The value is "v" and the percent-encoded version.</summary>
     public const string NewestVersionHeader = "actorcluster-newest-version";
 
+    /// <summary>On <c>GetWorkItems</c>: the limits that the worker declares, as JSON.</summary>
+    public const string LimitsHeader = "actorcluster-limits";
+
     /// <summary>On <c>GetWorkItems</c>: the worker reports when it stops, so the node need not infer that from the stream's end.</summary>
     public const string ReportsHeader = "actorcluster-reports-work";
 }

@@ -71,4 +71,5 @@ internal static class LogKind
     public const int CopyPause = 1851;
     public const int CancelDelayed = 1860;
     public const int RaiseInCommit = 1861; // earlier releases would raise the event again when the commit is repeated
+    public const int WorkflowControl = 1880; // a change of a limit, a restart in the current version, or a start with a signal
 }

@@ -27,6 +27,8 @@ internal sealed class WorkerInterceptor(
     private volatile EarlyTurns? _early;
     private volatile CompletionBatcher? _batcher;
 
+    public required DeclaredLimits Limits { get; init; }
+
     public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
         TRequest request,
         ClientInterceptorContext<TRequest, TResponse> context,
@@ -43,6 +45,11 @@ internal sealed class WorkerInterceptor(
         if (newestVersion() is { } version)
         {
             headers.Add(WorkerProtocol.NewestVersionHeader, "v" + Uri.EscapeDataString(version));
+        }
+
+        if (Limits.ToHeader() is { } declared)
+        {
+            headers.Add(WorkerProtocol.LimitsHeader, declared);
         }
 
         var call = continuation(request, new(context.Method, context.Host, context.Options.WithHeaders(headers)));

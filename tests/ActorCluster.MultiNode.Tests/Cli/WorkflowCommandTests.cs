@@ -32,6 +32,35 @@ public sealed class WorkflowCommandTests(CommandLineNode shared)
     }
 
     [Fact]
+    public async Task A_tagged_instance_is_started_by_a_signal_counted_canceled_and_restarted()
+    {
+        Assert.Contains("cart-1 is started", await OutputAsync("start-or-signal", "Cart", "cart-1", "add", "1", "--tag", "shop=7"));
+        Assert.Contains("cart-1 is signaled", await OutputAsync("start-or-signal", "Cart", "cart-1", "add"));
+        Assert.Contains("exists already", (await RunAsync("restart", "cart-1")).Error);
+        Assert.Contains("the filter tag is empty", (await RunAsync("cancel", "--tag", "shop=7", "--tag", "")).Error);
+        Assert.Contains("canceled: 1 of 1", await OutputAsync("cancel", "--tag", "shop=7"));
+        Assert.DoesNotContain("cart-1", await OutputAsync("restart", "cart-1", "--new-id"));
+        Assert.Contains("cart-1", await OutputAsync("restart", "cart-1"));
+        Assert.Equal("2", (await OutputAsync("count", "--tag", "shop", "--status", "pending", "--created-from", "1h")).Trim());
+        Assert.Contains("or a duration", (await RunAsync("count", "--waited", "long")).Error);
+        Assert.Contains("a priority must be", (await RunAsync("start", "Cart", "--tag", "actorcluster.priority=high")).Error);
+        await OutputAsync("terminate", "--name", "Cart");
+    }
+
+    [Fact]
+    public async Task A_limit_is_set_paused_listed_and_deleted()
+    {
+        Assert.Contains("at least one value", (await RunAsync("limit", "set", "activity", "Pay")).Error);
+        Assert.Contains("activity or workflow", (await RunAsync("limit", "pause", "entity", "Pay")).Error);
+        Assert.Contains("no connected worker offers it", await OutputAsync("limit", "set", "activity", "Pay", "--per-second", "0.5"));
+        await OutputAsync("limit", "set", "activity", "pay", "--priority", "-3");
+        await OutputAsync("limit", "pause", "activity", "Pay");
+        Assert.Matches("activity +Pay +paused +0 +0 +per-second 0.5, priority -3", await OutputAsync("limit", "list"));
+        await OutputAsync("limit", "delete", "activity", "Pay");
+        Assert.DoesNotContain("Pay", await OutputAsync("limit", "list"));
+    }
+
+    [Fact]
     public async Task A_subscription_is_put_listed_and_deleted()
     {
         Assert.Contains("only a start takes", (await RunAsync("subscribe", "paid", "g", "Bill", "--signal", "--id-from-key")).Error);

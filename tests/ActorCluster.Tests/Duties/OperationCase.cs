@@ -13,6 +13,7 @@ using ActorCluster.Core.Spaces;
 using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Events;
 using ActorCluster.Machine;
 using ActorCluster.Sagas;
@@ -145,6 +146,8 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, Of(new StartWorkflow("w", "name", null))),
         new(Data, Of(new RaiseWorkflowEvent("none", "e", null))),
         new(Data, Of(new SignalEntity("@counter@c", "add", null))),
+        new(Data, Of(new StartOrSignal("e", null, new("both", "name", null)))),
+        new(Nothing, Of(new ChangeLimit(WorkKind.Activity, "name", LimitChange.Pause, LimitSettings.None))),
         new(Nothing, Of(new TerminateWorkflow("none", null))),
         new(Nothing, Of(new CancelWorkflow("none", null))),
         new(Nothing, Of(new SuspendWorkflow("none", "why"))),

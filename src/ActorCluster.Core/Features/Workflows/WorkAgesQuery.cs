@@ -3,7 +3,7 @@ using ActorCluster.Core.Workflows.Dispatch;
 
 namespace ActorCluster.Core.Workflows;
 
-/// <summary>The oldest work of each name, queued and running. It reads only the dispatcher's memory.</summary>
+/// <summary>The oldest work of each name, queued and running. It leaves out work that only a limit holds.</summary>
 internal sealed record WorkAgesQuery : RuleQuery
 {
     /// <summary>Clients choose the names, and each one becomes a series of a metric.</summary>
@@ -13,7 +13,10 @@ internal sealed record WorkAgesQuery : RuleQuery
     {
         var workflows = context.Open<WorkflowStore>();
         var unserved = workflows.Work.Unserved.ToHashSet();
-        var queues = workflows.Work.Firsts.GroupBy(item => new QueueName(item.Kind, item.Name, item.Version, false) { Hub = item.Hub })
+        var limits = workflows.Work.Limits;
+        var paused = workflows.Work.Firsts.Select(limits.Find).Where(limit => limit is { IsPaused: true }).Distinct();
+        var queues = workflows.Work.Firsts.Where(item => unserved.Contains(QueueName.Of(item)) || limits.HoldOf(item) is null)
+            .GroupBy(item => QueueName.Of(item).Plain)
             .Select(firsts => new QueueAge(
                 firsts.Key,
                 firsts.Min(item => SinceOf(context.Store, item)),
@@ -26,7 +29,7 @@ internal sealed record WorkAgesQuery : RuleQuery
             [.. running.OrderBy(each => each.SinceUnixMs).Take(MaxNames)],
             workflows.Totals.Parked,
             workflows.Totals.Blocked);
-        return (ages, null);
+        return (ages with { Paused = paused.Count() }, null);
     }
 
     /// <summary>An item that an earlier release has queued has no time. Its owner was last changed no later than that.</summary>
@@ -47,4 +50,8 @@ internal sealed record RunningAge(string Activity, long SinceUnixMs);
 /// <param name="Parked">The parked items.</param>
 /// <param name="Mismatched">The instances that wait for code that matches their history.</param>
 internal sealed record WorkAges(IReadOnlyList<QueueAge> Queues, IReadOnlyList<RunningAge> Running, long Parked, long Mismatched)
-    : QueryResult;
+    : QueryResult
+{
+    /// <summary>How many paused activities and workflows have work that waits.</summary>
+    public int Paused { get; init; }
+}

@@ -1,4 +1,6 @@
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Records;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
@@ -51,9 +53,17 @@ internal static class WorkflowCoding
         Codec.Of<ResolveWork>(WriteResolution, ReadResolution),
         About<CancelWorkflow>(cancel => (cancel.Id, cancel.Reason, false), (id, reason, _) => new(id, reason)),
         Codec.Of<GuardedChange>(WriteGuarded, (ref from) => new(from.Text(), from.Text(), Decode(from.Bytes()))),
+        Codec.Of<ChangeLimit>(ChangeLimit.Write, ChangeLimit.Read),
+        Codec.Of<StartOrSignal>(WriteStartOrSignal, (ref from) => new(from.Text(), from.OptionalText(), ReadStart(ref from))),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
+
+    /// <summary>Operations that release 0.7.0 cannot read have a kind of their own, which waits for the members' agreement.</summary>
+    public static int KindOf(WorkflowOperation operation) =>
+        operation is ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true }
+            ? LogKind.WorkflowControl
+            : LogKind.Workflow;
 
     public static ReadOnlyMemory<byte> Encode(WorkflowOperation operation)
     {
@@ -130,6 +140,13 @@ internal static class WorkflowCoding
             Hub = ReadHub(ref reader),
             PrefersCurrentVersion = !reader.IsAtEnd && reader.Flag(),
         };
+    }
+
+    private static void WriteStartOrSignal(RecordWriter writer, StartOrSignal both)
+    {
+        writer.Text(both.EventName);
+        writer.OptionalText(both.EventData);
+        WriteStart(writer, both.Start);
     }
 
     private static void WriteSignal(RecordWriter writer, SignalEntity signal)

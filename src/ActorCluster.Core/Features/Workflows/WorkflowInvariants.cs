@@ -1,5 +1,6 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows;
@@ -14,6 +15,7 @@ namespace ActorCluster.Core.Workflows;
 /// <item><term>105</term>An action is performed only under a number that no open item has.</item>
 /// <item><term>106</term>A worker gets only items of its hub, filters and versions, and only within its limits.</item>
 /// <item><term>107</term>An early turn counts only while its instance has no other turn and no unread event.</item>
+/// <item><term>108</term>Work begins only while its limit has room for it, in all and for its key.</item>
 /// </list>
 /// </summary>
 internal static class WorkflowInvariants
@@ -50,6 +52,8 @@ internal static class WorkflowInvariants
         var key = WorkKey.TurnOf(instance.Id);
         Require(work.Find(key) is null && instance.Inbox.Count == 0, 107, "an early turn overtakes another turn or an event", key);
     }
+
+    public static void CheckGrant(WorkItem item, LimitHold? hold) => Require(hold is null, 108, "work begins beyond its limit", item.Key);
 
     private static void Require(bool holds, int rule, string what, WorkKey key)
     {

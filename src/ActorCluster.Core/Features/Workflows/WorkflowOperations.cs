@@ -1,4 +1,5 @@
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Workflows;
@@ -87,6 +88,28 @@ internal sealed record RaiseWorkflowEvent(string Id, string Name, string? Input)
         });
 
     protected override int Change(WorkflowStore workflows) => workflows.Inboxes.Raise(Id, Name, Input) ? 1 : 0;
+}
+
+/// <summary>Raises an event, and first starts its instance if that is missing or has ended. The outcome counts the start.</summary>
+internal sealed record StartOrSignal(string EventName, string? EventData, StartWorkflow Start) : WorkflowOperation
+{
+    public override Rejection? Check(RuleContext context) => WorkflowNames.CheckName("event's name", EventName)
+        ?? (Start with { KeepsExisting = true }).Check(context)
+        ?? WorkflowRows.Instance(context.Store, Start.Id) switch
+        {
+            { } other when !other.Name.Equals(Start.Name, StringComparison.OrdinalIgnoreCase) =>
+                Conflict(Start.Id, "belongs to another workflow"),
+            { Cancel: not CancelStage.None } canceled when !canceled.Status.IsEnded() =>
+                Conflict(Start.Id, "is being canceled, and would not read the event: try again when it has ended"),
+            _ => null,
+        };
+
+    protected override int Change(WorkflowStore workflows)
+    {
+        var isStarted = workflows.Lifecycle.Start(Start.Id, Start.ToEvent(), Start.Hub);
+        workflows.Inboxes.Raise(Start.Id, EventName, EventData);
+        return isStarted ? 1 : 0;
+    }
 }
 
 internal sealed record TerminateWorkflow(string Id, string? Output) : WorkflowOperation

@@ -82,7 +82,7 @@ internal sealed record WorkflowsQuery(int Limit) : RuleQuery
 
     public bool WithPayloads { get; init; }
 
-    /// <summary>Null to leave out what the instances wait for. The next two filters need it.</summary>
+    /// <summary>Null to leave out what the instances wait for. The next three filters need it.</summary>
     public WaitDepth? Waits { get; init; }
 
     /// <summary>Only instances that have a wait with one of these problems.</summary>
@@ -91,12 +91,24 @@ internal sealed record WorkflowsQuery(int Limit) : RuleQuery
     /// <summary>Only instances that wait for an activity with this name, or for its retry.</summary>
     public string? Activity { get; init; }
 
+    /// <summary>Only instances that have a wait that began at this time or earlier.</summary>
+    public long? WaitingSinceUnixMs { get; init; }
+
+    /// <summary>Only instances that have all these tags. A null value matches any.</summary>
+    public IReadOnlyList<(string Name, string? Value)> Tags { get; init; } = [];
+
+    /// <summary>Whether a page has only <see cref="WorkflowPage.Counts"/>.</summary>
+    public bool OnlyCounts { get; init; }
+
+    public bool FiltersByWaits => Problems is not null || Activity is not null || WaitingSinceUnixMs is not null;
+
     public bool WithRewindObstacles { get; init; }
 
     /// <summary>The <see cref="WorkflowPage.Next"/> of the page before.</summary>
     public string? After { get; init; }
 
     public bool Selects(Wait wait) => (Problems is null || (wait.Problem is { } problem && Problems.Contains(problem)))
+        && (WaitingSinceUnixMs is null || (wait.SinceUnixMs > 0 && wait.SinceUnixMs <= WaitingSinceUnixMs))
         && (Activity is null || Activity.Equals(wait.Activity, StringComparison.OrdinalIgnoreCase));
 
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
@@ -104,7 +116,11 @@ internal sealed record WorkflowsQuery(int Limit) : RuleQuery
 }
 
 /// <summary>A page may be short or empty although more follow. Next is null after the last.</summary>
-internal sealed record WorkflowPage(IReadOnlyList<WorkflowInfo> Workflows, string? Next) : QueryResult;
+internal sealed record WorkflowPage(IReadOnlyList<WorkflowInfo> Workflows, string? Next) : QueryResult
+{
+    /// <summary>The page's instances by status, if the query asks only for counts.</summary>
+    public Dictionary<WorkflowStatus, long> Counts { get; init; } = [];
+}
 
 internal sealed record WorkflowHistoryQuery(string Id, long From = 0) : RuleQuery
 {

@@ -10,8 +10,8 @@ internal class WorkflowRuleFactory
 {
     public virtual InstanceTable InstanceTable(RuleContext context, Totals totals) => new(context, totals);
 
-    public virtual Dispatcher Dispatcher(RuleContext context, Totals totals, Func<WorkItem, WorkItem> take, Action<string> announce) =>
-        new(context, totals, new LateAttempts(context)) { TakeMessages = take, ParkingChanged = announce };
+    public virtual Dispatcher Dispatcher(RuleContext context, Totals totals, IWorkOwners owners) =>
+        new(context, totals, new LateAttempts(context), owners);
 
     public virtual Redelivery Redelivery(RuleContext context, Dispatcher work) => new(context, work);
 

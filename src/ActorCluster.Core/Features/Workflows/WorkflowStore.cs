@@ -1,6 +1,7 @@
 using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
 
@@ -10,7 +11,7 @@ namespace ActorCluster.Core.Workflows;
 /// The parts of the workflow module over one store. Its memory holds the connected workers, their leases and the first item of each
 /// queue. <see cref="WorkflowInvariants"/> lists what they guarantee.
 /// </summary>
-internal sealed class WorkflowStore : IStatePart<WorkflowStore>
+internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
 {
     private readonly WorkflowRuleFactory _rules;
 
@@ -20,7 +21,7 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
         Context = context;
         Totals = new(context.Store);
         Instances = rules.InstanceTable(context, Totals);
-        Work = rules.Dispatcher(context, Totals, TakeMessages, Instances.Announce);
+        Work = rules.Dispatcher(context, Totals, this);
         Redelivery = rules.Redelivery(context, Work);
         Blocked = new(context, Work, Totals);
         Inboxes = new(this);
@@ -85,5 +86,21 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>
         Totals.Save(Store);
     }
 
-    private WorkItem TakeMessages(WorkItem turn) => turn.Kind == WorkKind.Turn ? Inboxes.TakeMessages(turn) : Entities.TakeMessages(turn);
+    WorkItem IWorkOwners.TakeMessages(WorkItem turn) =>
+        turn.Kind == WorkKind.Turn ? Inboxes.TakeMessages(turn) : Entities.TakeMessages(turn);
+
+    void IWorkOwners.ParkingChanged(string id) => Instances.Announce(id);
+
+    FlowClass IWorkOwners.Reclassify(WorkItem item)
+    {
+        var limit = Work.Limits.Find(item);
+        if (item.Kind == WorkKind.Activity)
+        {
+            return Store.Payload(item.Key.Encode()) is { } call ? FlowClass.Of(call, limit, item.Flow) : item.Flow;
+        }
+
+        var instance = Instances.Find(item.Key.Id)!;
+        instance.Flow = FlowClass.Of(Store.Payload(instance.Id, PayloadSlot.Start)!, limit, instance.Flow);
+        return instance.Flow;
+    }
 }

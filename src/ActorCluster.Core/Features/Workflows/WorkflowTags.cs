@@ -8,6 +8,10 @@ internal static class WorkflowTags
     public const string Timeout = "actorcluster.timeout-ms";
     public const string HeartbeatTimeout = "actorcluster.heartbeat-timeout-ms";
 
+    /// <summary>These two also describe a start. See <see cref="Flow.FlowClass"/>.</summary>
+    public const string Key = "actorcluster.key";
+    public const string Priority = "actorcluster.priority";
+
     /// <summary>The activity is a step of this compensation scope. Scope "1/2" is inside scope "1".</summary>
     public const string Scope = "actorcluster.scope";
 

@@ -33,6 +33,14 @@ internal static class WorkflowViews
                 ]));
         });
 
+    public static Command Count() => new Command("count", "Counts the instances that the filters match")
+        .WithFilter().Printing(async (client, parsed, cancellation) =>
+        {
+            var byStatus = await WorkflowCounting.ByStatusAsync(client, WorkflowFilter.QueryOf(parsed), cancellation);
+            var count = byStatus.Values.Sum();
+            return new Printout(new { count, byStatus }, $"{count}");
+        });
+
     public static Command Show() => new Command("show", "Shows an instance with what it waits for") { WorkflowCommand.Id }.Printing(
         async (client, parsed, cancellation) =>
         {
@@ -44,6 +52,7 @@ internal static class WorkflowViews
                 ("id", found.Id), ("workflow", found.Name), ("version", found.Version), ("task hub", found.TaskHub),
                 ("status", StatusOf(found)), ("problem", ProblemOf(found)), .. FieldsOf(waits), ("", More(found, waits.Count)),
                 ("custom", found.CustomStatus), ("parent", found.Parent),
+                ("tags", found.Tags is { } tags ? string.Join(", ", tags.Select(tag => $"{tag.Key}={tag.Value}")) : null),
                 ("created", $"{found.CreatedAt:u}"), ("updated", $"{found.UpdatedAt:u}"),
                 ("history", PlainText.Count(found.HistoryEvents, "event", "events")), ("input", found.Input), ("output", found.Output),
             ]));

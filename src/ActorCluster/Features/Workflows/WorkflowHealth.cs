@@ -73,6 +73,11 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
             yield return new($"{parked} parked: see 'actorcluster workflow parked'", "workers");
         }
 
+        if (ages.Paused > 0)
+        {
+            yield return new("work waits for a paused activity or workflow: see 'actorcluster workflow limit list'", "workers");
+        }
+
         if (ages.Mismatched > 0)
         {
             var waiting = PlainText.Count(ages.Mismatched, "workflow instance waits", "workflow instances wait");

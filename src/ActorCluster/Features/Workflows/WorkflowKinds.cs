@@ -2,6 +2,7 @@ using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Legacy.Workflows;
 using static ActorCluster.Operations.OperationCost;
 
@@ -15,15 +16,16 @@ internal sealed class WorkflowKinds : IOperationSet
         new HandCodedKind<WorkflowOperation>(LogKind.RaiseInCommit, WorkflowCoding.Decode, CostOf),
         RetiredWorkflowKinds.Workflow(CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.Workflow, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.WorkflowControl, WorkflowCoding.Decode, CostOf),
     ];
 
     private static OperationCost CostOf(WorkflowOperation operation) => operation switch
     {
         GuardedChange change => CostOf(change.Guarded),
-        StartWorkflow or SignalEntity => Data with { Heap = new(HeapKind.WorkflowTasks, Dispatcher.LeaseBytes) },
+        StartWorkflow or StartOrSignal or SignalEntity => Data with { Heap = new(HeapKind.WorkflowTasks, Dispatcher.LeaseBytes) },
         RaiseWorkflowEvent => Data,
         TerminateWorkflow or CancelWorkflow or SuspendWorkflow or ResumeWorkflow or RewindWorkflow => SteersWork,
-        RetryParkedWork or ResolveWork => SteersWork,
+        RetryParkedWork or ResolveWork or ChangeLimit => SteersWork,
         StageWork or CompleteWork => ContinuesWork,
         ConnectWorker connect => ContinuesWork with { Heap = new(HeapKind.Workers, Dispatcher.WeightOf(connect.Worker)) },
         AbandonWork or PostponeWork or ConfirmAttempts or AdvanceWorkflows => StoresNothing,

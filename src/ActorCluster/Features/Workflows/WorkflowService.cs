@@ -4,6 +4,7 @@ using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Answer = ActorCluster.Machine.Wire.Answer;
@@ -52,7 +53,7 @@ internal sealed class WorkflowService(
 
     /// <summary>Sends operations as one command. A failure is in the answer.</summary>
     public Task<Answer> SubmitAsync(IEnumerable<WorkflowOperation> operations, CancellationToken cancellation = default) =>
-        SubmitAsync(operations.Select(each => (LogKind.Workflow, WorkflowCoding.Encode(each))), cancellation);
+        SubmitAsync(operations.Select(each => (WorkflowCoding.KindOf(each), WorkflowCoding.Encode(each))), cancellation);
 
     public Task<Answer> SubmitAsync(ReadOnlyMemory<byte> operation, CancellationToken cancellation) =>
         replica.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), LogKind.Workflow, new ReadOnlySequence<byte>(operation)), cancellation);
@@ -132,7 +133,8 @@ internal sealed class WorkflowService(
 
     private Rejection? CheckPayload(WorkflowOperation operation) => operation switch
     {
-        StartWorkflow start => CheckPayload("input", start.Input),
+        StartWorkflow start => CheckPayload("input", start.Input) ?? FlowClass.CheckTags(start.Tags),
+        StartOrSignal both => CheckPayload(both.Start) ?? CheckPayload("event", both.EventData),
         RaiseWorkflowEvent raise => CheckPayload("event", raise.Input),
         SignalEntity signal => CheckPayload("input", signal.Input),
         TerminateWorkflow terminate => CheckPayload("output", terminate.Output),

@@ -47,7 +47,7 @@ public sealed class RandomOperationTests
                 rig.Agree();
             }
 
-            rig.Apply(step < agreedAt ? operations.Next() : operations.NextRevised());
+            rig.Apply(step < agreedAt ? operations.Next() : seed % 4 < 2 ? operations.NextRevised() : operations.NextWithFlowControl());
             if (step % 500 == 499)
             {
                 rig.Restart();
@@ -59,6 +59,9 @@ public sealed class RandomOperationTests
             rig.Apply(new TerminateWorkflow(id, null));
             rig.Apply(new PurgeWorkflow(id));
         }
+
+        rig.Pass(10_000);
+        Assert.DoesNotContain(rig.Rows(), row => row[..3] is "171" or "172" or "174" or "175");
 
         // The rows of entities, whose IDs begin with '@', stay.
         var left = rig.Rows().Where(row => row[..3] is "144" or "145" or "146" or "147" or "148" or "168" or "169" or "170");

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 using static ActorCluster.Core.Tests.Workflows.WorkflowRig;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
@@ -56,6 +57,20 @@ internal sealed class RandomOperations(WorkflowRig rig, int seed)
         (CompleteWork { Kind: WorkKind.Activity } result, > 8) => WithEarlyTurn(result),
         var (operation, _) => operation,
     };
+
+    /// <summary>The same, with limits, keys and priorities.</summary>
+    public WorkflowOperation NextWithFlowControl() => (NextRevised(), _rng.Between(0, 19)) switch
+    {
+        (_, 0) => new ChangeLimit(WorkKind.Activity, "step", (LimitChange)_rng.Between(0, 5), AnyLimit()),
+        (_, 1) => new ChangeLimit(WorkKind.Turn, _rng.Between(0, 1) == 0 ? "flow" : "child", (LimitChange)_rng.Between(0, 5), AnyLimit()),
+        (StartWorkflow start, < 12) => start with { Input = $"{_rng.Between(0, 1)}" },
+        (StartWorkflow start, _) => start with { Tags = new Dictionary<string, string> { [WorkflowTags.Key] = $"{_rng.Between(0, 1)}" } },
+        var (operation, _) => operation,
+    };
+
+    private LimitSettings AnyLimit() => new(
+        _rng.Between(0, 3), _rng.Between(0, 3), _rng.Between(0, 2), _rng.Between(0, 2), _rng.Between(0, 1) == 0 ? "" : "$",
+        _rng.Between(-1, 1));
 
     /// <summary>The turn names the current history, whether or not its worker was offered one.</summary>
     private CompleteWork WithEarlyTurn(CompleteWork result)

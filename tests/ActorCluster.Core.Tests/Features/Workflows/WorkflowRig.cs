@@ -4,6 +4,7 @@ using ActorCluster.Core.Raft;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using Xunit;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 
@@ -17,15 +18,17 @@ internal sealed class WorkflowRig
         MaxHistoryEvents: 100_000);
 
     /// <param name="isRevised">False for the rules of release 0.6.</param>
-    public WorkflowRig(bool isRevised = true)
+    /// <param name="store">Null for one in memory.</param>
+    public WorkflowRig(bool isRevised = true, IStore? store = null)
     {
+        State = new(store ?? new MemoryStore());
         if (isRevised)
         {
             Agree();
         }
     }
 
-    public ReplicatedState State { get; private set; } = new();
+    public ReplicatedState State { get; private set; }
 
     public Term Term { get; set; } = new(1);
 
@@ -85,6 +88,9 @@ internal sealed class WorkflowRig
     public void Connect(long id = 1, int slots = 100) => Do(new ConnectWorker(WorkerOf(id, slots)));
 
     public void Start(string id, string name = "flow") => Do(new StartWorkflow(id, name, "1"));
+
+    public void Limit(LimitSettings? settings, LimitChange action = LimitChange.Declare, WorkKind kind = WorkKind.Activity) =>
+        Do(new ChangeLimit(kind, kind == WorkKind.Activity ? "Step" : "Flow", action, settings ?? LimitSettings.None));
 
     public int Pass(long ms, long keepEndedMs = 0)
     {

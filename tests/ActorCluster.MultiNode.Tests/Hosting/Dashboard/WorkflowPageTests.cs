@@ -79,6 +79,29 @@ public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassF
         await page.ShowsAsync("shipped", "[aria-label=Output]");
     }
 
+    [FactNeeding("chromium")]
+    public async Task A_paused_workflow_is_canceled_restarted_and_given_a_limit()
+    {
+        await host.PostAsync("/v1/workflow-limits/workflow/Ship/pause", "{}");
+        await host.PostAsync("/v1/workflows", """{"name": "Ship", "id": "held", "tags": {"shop": "7"}}""");
+        var page = await browser.OpenAsync($"{host.Application}/ops/cluster#/workflows?tag=shop");
+        await page.ShowsAsync("which an operator has paused");
+        await page.FollowAsync("held");
+        foreach (var button in new[] { "Cancel…", "Cancel", "Restart…", "Restart" })
+        {
+            await page.PushAsync(button);
+        }
+
+        await page.ShowsAsync("pending", Status);
+        var workers = await browser.OpenAsync($"{host.Application}/ops/cluster#/workers");
+        await workers.PushAsync("Change…");
+        await workers.GetByLabel("At once for each key").FillAsync("3");
+        await workers.PushAsync("Change");
+        await workers.ShowsAsync("At once for each key: 3");
+        await workers.Locator("[aria-label=Limits]").GetByText("Resume").ClickAsync();
+        await page.ShowsAsync("completed", Status);
+    }
+
     private static async Task<int> BillAsync(TaskOrchestrationContext context, string text)
     {
         await context.CallActivityAsync<string>("Echo", text);

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Dispatch;
@@ -17,10 +18,13 @@ internal class Dispatcher
     public static readonly HeapTable WorkerRows = new(WorkflowTables.Workers, HeapKind.Workers, RowBytes: 16 << 10, Factor: 32);
 
     private const int QueueBytes = 4 << 10;
+    private const int ReclassifiedPerEntry = 1000;
 
     private readonly RuleContext _context;
     private readonly IStore _store;
     private readonly Totals _totals;
+    private readonly IWorkOwners _owners;
+    private readonly Backlog _backlog;
     private readonly WorkQueues _queues;
     private readonly TimerQueue _timers;
     private readonly SortedDictionary<long, WorkerSlots> _workers = [];
@@ -38,10 +42,13 @@ internal class Dispatcher
     /// <summary>A key that has no row. Several rules look for a new action's key, and each miss searches all levels of the store.</summary>
     private WorkKey? _lastMissing;
 
-    public Dispatcher(RuleContext context, Totals totals, LateAttempts late)
+    public Dispatcher(RuleContext context, Totals totals, LateAttempts late, IWorkOwners owners)
     {
         (_context, _store, _totals) = (context, context.Store, totals);
-        (_queues, _timers) = (new WorkQueues(_store), new TimerQueue(_store, WorkflowTables.Timers));
+        _backlog = new(context, totals);
+        _queues = _backlog.Queues;
+        _timers = new(_store, WorkflowTables.Timers);
+        _owners = owners;
         Late = late;
         foreach (var row in _store.Rows(WorkflowTables.Workers, [], []))
         {
@@ -58,16 +65,12 @@ internal class Dispatcher
         Reweigh();
     }
 
-    /// <summary>Fixes the messages of a turn that is being leased.</summary>
-    public required Func<WorkItem, WorkItem> TakeMessages { get; init; }
-
-    /// <summary>Gets the ID of an instance or entity when one of its items is parked or blocked, or no longer is.</summary>
-    public required Action<string> ParkingChanged { get; init; }
-
     public LateAttempts Late { get; }
 
-    /// <summary>The item of each queue that has waited longest.</summary>
-    public IEnumerable<WorkItem> Firsts => _queues.Firsts;
+    public Limiter Limits => _backlog.Limits;
+
+    /// <summary>The next item of each queue.</summary>
+    public IEnumerable<WorkItem> Firsts => _queues.Fronts.Select(front => front.Item);
 
     public IReadOnlyCollection<WorkerSlots> Workers => _workers.Values;
 
@@ -75,7 +78,9 @@ internal class Dispatcher
     public IEnumerable<QueueName> Unserved => _queues.Names.Where(queue => !Serving(queue).Any());
 
     /// <summary>When the first timer is due or the first lease ends.</summary>
-    public long DueUnixMs => Workers.Select(worker => worker.DueUnixMs).Append(_timers.NextDueUnixMs ?? long.MaxValue).Min();
+    public long DueUnixMs => _backlog.Unclassified is not null
+        ? 0
+        : Workers.Select(worker => worker.DueUnixMs).Append(_timers.NextDueUnixMs ?? long.MaxValue).Append(Limits.DueUnixMs).Min();
 
     public static long WeightOf(Worker worker)
     {
@@ -86,6 +91,9 @@ internal class Dispatcher
 
     /// <summary>The workers that accept the queue's items, whether or not they have room.</summary>
     public IEnumerable<WorkerSlots> Serving(QueueName queue) => Workers.Where(each => each.Worker.TakesWork && each.Matches(queue));
+
+    /// <inheritdoc cref="IWorkOwners.ParkingChanged"/>
+    public void ParkingChanged(string id) => _owners.ParkingChanged(id);
 
     public WorkerSlots? FindWorker(long id) => _workers.GetValueOrDefault(id);
 
@@ -198,7 +206,7 @@ internal class Dispatcher
         _hasVersions = Workers.Any(each => each.DeclaresVersions);
         if (!worker.TakesWork && _queues.Names.Any(queue => queue.VersionRule is VersionRule.Current or VersionRule.Preferred))
         {
-            _freed.UnionWith(_workers.Keys); // Older workers may have left items to this one.
+            ReviewQueues(); // Older workers may have left items to this one.
         }
 
         if (worker.IsClosed)
@@ -208,10 +216,19 @@ internal class Dispatcher
         }
     }
 
+    /// <summary>Offers the queued items to all workers again when the operation ends.</summary>
+    public void ReviewQueues() => _freed.UnionWith(_workers.Keys);
+
     /// <summary>Ends an operation. Queued items get the free slots first, and then the items that have become ready.</summary>
     public void Flush()
     {
         PlaceLoners();
+        EnqueueControlled();
+        if (_backlog.IsControlled)
+        {
+            PlaceBacklog();
+        }
+
         foreach (var id in _freed.ToArray())
         {
             Fill(_workers[id]);
@@ -252,6 +269,11 @@ internal class Dispatcher
         {
             // A worker that the last operation has reserved may be free now.
             _freed.UnionWith(_workers.Keys);
+            if (Limits.HoldOf(loner) is not null)
+            {
+                continue;
+            }
+
             var worker = Serving(QueueName.Of(loner)).Where(each => !_reserved.Contains(each)).MinBy(each => each.Count);
             if (worker is { Count: 0 })
             {
@@ -264,6 +286,51 @@ internal class Dispatcher
         }
     }
 
+    /// <summary>If a ready item has a limit, or a key or priority and a rival, the backlog decides the order of all.</summary>
+    private void EnqueueControlled()
+    {
+        var hasRivals = _ready.Count > 1 || _queues.Count > 0;
+        var isControlled = false;
+        foreach (var item in _ready.Values)
+        {
+            isControlled |= (hasRivals && item.Flow != FlowClass.Default) || Limits.Find(item) is not null;
+        }
+
+        if (isControlled)
+        {
+            _ready.Values.ToList().ForEach(Enqueue);
+            _ready.Clear();
+        }
+    }
+
+    private void PlaceBacklog()
+    {
+        var reclassified = 0;
+        while (true)
+        {
+            if (reclassified < ReclassifiedPerEntry && _backlog.Unclassified is { } early)
+            {
+                reclassified++;
+                Enqueue(Detach(early) with { Flow = _owners.Reclassify(early), IsReclassified = true });
+            }
+            else if (_backlog.Next(HasRoomFor) is { } next)
+            {
+                Place(Detach(next));
+            }
+            else
+            {
+                break;
+            }
+        }
+
+        if (reclassified == ReclassifiedPerEntry)
+        {
+            _dueUnixMs = Math.Min(_dueUnixMs, _context.NowUnixMs);
+        }
+    }
+
+    private bool HasRoomFor(QueueName queue) => Workers.Any(worker => CanTake(worker, queue));
+
     private bool CanTake(WorkerSlots worker, QueueName queue)
     {
         var versionsMatter = queue.VersionRule == VersionRule.Preferred || (queue.VersionRule == VersionRule.Current && _hasVersions);
@@ -273,7 +340,7 @@ internal class Dispatcher
 
     private void Fill(WorkerSlots worker)
     {
-        while (_queues.NextFor(worker, CanTake) is { } item)
+        while (!_backlog.IsControlled && _queues.NextFor(worker, CanTake) is { } item)
         {
             Lease(Detach(item), worker);
         }
@@ -300,8 +367,8 @@ internal class Dispatcher
         _lastMissing = null;
     }
 
-    private void Reweigh() =>
-        _context.Heap.Set(HeapKind.WorkflowTasks, (_queues.Count * (long)QueueBytes) + Workers.Sum(each => each.Count * (long)LeaseBytes));
+    private void Reweigh() => _context.Heap.Set(
+        HeapKind.WorkflowTasks, ((_queues.Count + Limits.Count) * (long)QueueBytes) + Workers.Sum(each => each.Count * (long)LeaseBytes));
 
     private void Place(WorkItem item)
     {
@@ -325,8 +392,7 @@ internal class Dispatcher
     {
         var queued = item with { State = WorkState.Queued, Number = _totals.NextNumber(), SinceUnixMs = SinceOf(item) };
         Write(queued);
-        _queues.Add(queued);
-        _totals.Queued++;
+        _backlog.Add(queued);
     }
 
     /// <summary>The time that an item gets when it is queued or parked.</summary>
@@ -345,8 +411,10 @@ internal class Dispatcher
             HeldUntilUnixMs = 0,
             OutageMs = 0,
             ReplayCheck = check,
+            HoldsSlot = Limits.Grant(item),
+            NeedsSlot = false,
         };
-        leased = item.Kind == WorkKind.Activity ? leased : TakeMessages(leased);
+        leased = item.Kind == WorkKind.Activity ? leased : _owners.TakeMessages(leased);
         Write(leased);
         _store.Insert(WorkflowTables.Leases, WorkflowTables.KeyOf(leased.Number), item.Key.Encode());
         worker.Add(leased);
@@ -365,8 +433,7 @@ internal class Dispatcher
                 _ready.Remove(item.Key);
                 return item;
             case WorkState.Queued:
-                _queues.Remove(item);
-                _totals.Queued--;
+                _backlog.Remove(item);
                 if (item.RunsAlone)
                 {
                     _freed.UnionWith(_workers.Keys); // One of them was reserved for it.
@@ -386,14 +453,20 @@ internal class Dispatcher
                 break;
         }
 
-        return item with { State = WorkState.Ready, Number = 0, Worker = 0, PartBytes = 0, Reason = "" };
+        return item with { State = WorkState.Ready, Number = 0, Worker = 0, PartBytes = 0, Reason = "", TurnAmongKeys = 0 };
     }
 
     /// <summary>Takes the item from the slots as it was leased, because the caller may have counted a loss since.</summary>
     private void EndLease(WorkItem item)
     {
         var worker = _workers[item.Worker];
-        worker.Remove(worker.Find(item.Number)!);
+        var lease = worker.Find(item.Number)!;
+        worker.Remove(lease);
+        if (lease is { Kind: WorkKind.Activity, HoldsSlot: true })
+        {
+            Limits.Release(lease.Kind, lease.Name, lease.Flow.Key);
+        }
+
         _freed.Add(item.Worker);
         _store.Delete(WorkflowTables.Leases, WorkflowTables.KeyOf(item.Number));
         if (item.PartBytes > 0)

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Dispatch;
@@ -169,6 +170,20 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
     public long OutageMs { get; init; }
 
     public ReplayCheck ReplayCheck { get; init; }
+
+    public FlowClass Flow { get; init; } = FlowClass.Default;
+
+    /// <summary>Whether <see cref="Flow"/> was worked out again while it waited. See <see cref="Backlog.Unclassified"/>.</summary>
+    public bool IsReclassified { get; init; }
+
+    /// <summary>Whether it is the turn with which an instance begins to run, so that its workflow's limit applies.</summary>
+    public bool NeedsSlot { get; init; }
+
+    /// <summary>Whether its lease has got a slot of a limit. A turn passes that on to its instance.</summary>
+    public bool HoldsSlot { get; init; }
+
+    /// <summary>For the first item of a queue without keys: the position with which it competes against keys; 0 for its own.</summary>
+    public long TurnAmongKeys { get; init; }
 
     public bool IsBlocked => BlockedSinceUnixMs != 0;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Records;
+using ActorCluster.Core.Workflows.Flow;
 
 namespace ActorCluster.Core.Workflows.Dispatch;
 
@@ -88,11 +89,21 @@ internal static class WorkItemCoding
     {
         OutageMs = reader.Number(),
         ReplayCheck = reader.Choice<ReplayCheck>(),
+        Flow = FlowClass.Read(ref reader),
+        IsReclassified = reader.Flag(),
+        NeedsSlot = reader.Flag(),
+        HoldsSlot = reader.Flag(),
+        TurnAmongKeys = reader.Number(),
     };
 
     private static void WriteRareFields(RecordWriter writer, WorkItem item)
     {
         writer.Number(item.OutageMs);
         writer.Octet((byte)item.ReplayCheck);
+        item.Flow.Write(writer);
+        writer.Flag(item.IsReclassified);
+        writer.Flag(item.NeedsSlot);
+        writer.Flag(item.HoldsSlot);
+        writer.Number(item.TurnAmongKeys);
     }
 }

@@ -7,6 +7,7 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 internal readonly record struct QueueName(WorkKind Kind, string Name, string Version, bool IsSuspect)
 {
     private const byte HasOptionalParts = 2;
+    private const byte HasFlowParts = 4;
 
     public string Hub { get; init; } = "";
 
@@ -14,59 +15,76 @@ internal readonly record struct QueueName(WorkKind Kind, string Name, string Ver
 
     public bool RunsAlone { get; init; }
 
-    /// <summary>The name without what lost attempts add to it.</summary>
-    internal QueueName Plain => this with { IsSuspect = false, RunsAlone = false };
+    public int Priority { get; init; }
+
+    /// <summary>Whether its items have keys. See <see cref="Flow.KeyLanes"/>.</summary>
+    public bool HasLanes { get; init; }
+
+    public bool NeedsSlot { get; init; }
+
+    /// <summary>The parts of the name that an operator sees.</summary>
+    internal QueueName Plain => new(Kind, Name, Version, IsSuspect: false) { Hub = Hub };
 
     public static QueueName Of(WorkItem item) => new(item.Kind, item.Name, item.Version, item.IsSuspect)
     {
         Hub = item.Hub,
         VersionRule = item.VersionRule,
         RunsAlone = item.RunsAlone,
+        Priority = item.Flow.Priority,
+        HasLanes = item.Flow.Key != "" && !item.RunsAlone,
+        NeedsSlot = item.NeedsSlot,
     };
 
     /// <summary>No key is the prefix of another.</summary>
     public StoreKey Encode()
     {
         var hasOptionalParts = Hub != "" || VersionRule != VersionRule.Lenient || RunsAlone;
-        var flags = (byte)((IsSuspect ? 1 : 0) | (hasOptionalParts ? HasOptionalParts : 0));
+        var hasFlowParts = Priority != 0 || HasLanes || NeedsSlot;
+        var flags = (byte)((IsSuspect ? 1 : 0) | (hasOptionalParts ? HasOptionalParts : 0) | (hasFlowParts ? HasFlowParts : 0));
         var key = new StoreKey().Raw([(byte)Kind, flags]).Text(Name).Text(Version);
+        key = hasFlowParts ? key.Raw([(byte)Priority, HasLanes ? (byte)1 : (byte)0, NeedsSlot ? (byte)1 : (byte)0]) : key;
         return hasOptionalParts ? key.Text(Hub).Raw([(byte)VersionRule, RunsAlone ? (byte)1 : (byte)0]) : key;
     }
 }
+
+/// <summary>The first item of a queue. A lower position has joined its queue earlier.</summary>
+internal sealed record QueueFront(QueueName Queue, long Position, WorkItem Item);
 
 /// <summary>The items that wait for a worker, on disk. Only the first item of each queue is in memory.</summary>
 internal sealed class WorkQueues
 {
     private readonly IStore _store;
-    private readonly Dictionary<QueueName, WorkItem> _firsts = [];
+    private readonly Dictionary<QueueName, QueueFront> _fronts = [];
+    private int _withKeysOrPriorities;
 
     public WorkQueues(IStore store)
     {
         _store = store;
         for (byte[] from = []; FirstIn(from, []) is { } first;)
         {
-            _firsts[QueueName.Of(first)] = first;
-            from = StoreKey.PrefixEnd(QueueName.Of(first).Encode());
+            Open(first);
+            from = StoreKey.PrefixEnd(first.Queue.Encode());
         }
     }
 
-    public int Count => _firsts.Count;
+    public int Count => _fronts.Count;
+
+    public bool HasKeysOrPriorities => _withKeysOrPriorities > 0;
 
     /// <summary>The queues that have items.</summary>
-    public IEnumerable<QueueName> Names => _firsts.Keys;
+    public IEnumerable<QueueName> Names => _fronts.Keys;
 
-    /// <summary>The item of each queue that has waited longest.</summary>
-    public IEnumerable<WorkItem> Firsts => _firsts.Values;
+    public IEnumerable<QueueFront> Fronts => _fronts.Values;
 
     /// <summary>The first items of the queues whose items run alone, oldest first.</summary>
     public List<WorkItem> Loners()
     {
         List<WorkItem> loners = [];
-        foreach (var first in _firsts.Values)
+        foreach (var front in _fronts.Values)
         {
-            if (first.RunsAlone)
+            if (front.Item.RunsAlone)
             {
-                loners.Add(first);
+                loners.Add(front.Item);
             }
         }
 
@@ -74,50 +92,79 @@ internal sealed class WorkQueues
         return loners;
     }
 
-    public void Add(WorkItem queued)
+    /// <summary>The position must be above all earlier ones.</summary>
+    public void Add(WorkItem queued, long position)
     {
         var name = QueueName.Of(queued);
-        _store.Put(WorkflowTables.Queues, name.Encode().Number(queued.Number), queued.Key.Encode());
-        _firsts.TryAdd(name, queued);
+        _store.Put(WorkflowTables.Queues, name.Encode().Number(position), queued.Key.Encode());
+        if (!_fronts.ContainsKey(name))
+        {
+            Open(new(name, position, queued));
+        }
     }
 
-    public void Remove(WorkItem queued)
+    /// <summary>Returns whether the item was the first.</summary>
+    public bool Remove(WorkItem queued, long position)
     {
         var name = QueueName.Of(queued);
-        _store.Delete(WorkflowTables.Queues, name.Encode().Number(queued.Number));
-        if (_firsts[name].Number != queued.Number)
+        _store.Delete(WorkflowTables.Queues, name.Encode().Number(position));
+        if (_fronts[name].Position != position)
         {
-            return;
+            return false;
         }
 
-        if (FirstIn(name.Encode().Number(queued.Number + 1), StoreKey.PrefixEnd(name.Encode())) is { } next)
+        if (FirstIn(name.Encode().Number(position + 1), StoreKey.PrefixEnd(name.Encode())) is { } next)
         {
-            _firsts[name] = next;
+            _fronts[name] = next;
         }
         else
         {
-            _firsts.Remove(name);
+            _fronts.Remove(name);
+            _withKeysOrPriorities -= IsOrdinary(name) ? 0 : 1;
+        }
+
+        return true;
+    }
+
+    /// <summary>Sets the <see cref="WorkItem.TurnAmongKeys"/> of a queue's first item, if it has one.</summary>
+    public void SetTurn(QueueName name, long turn)
+    {
+        if (_fronts.TryGetValue(name, out var front))
+        {
+            var first = front.Item with { TurnAmongKeys = turn };
+            _fronts[name] = front with { Item = first };
+            _store.Put(WorkflowTables.Work, first.Key.Encode(), WorkItemCoding.Encode(first).Span);
         }
     }
 
     /// <summary>The item that has waited longest among those that the worker can take now.</summary>
     public WorkItem? NextFor(WorkerSlots worker, Func<WorkerSlots, QueueName, bool> canTake)
     {
-        WorkItem? oldest = null;
-        foreach (var (name, first) in _firsts)
+        QueueFront? oldest = null;
+        foreach (var front in _fronts.Values)
         {
-            if ((oldest is null || first.Number < oldest.Number) && canTake(worker, name))
+            if ((oldest is null || front.Position < oldest.Position) && canTake(worker, front.Queue))
             {
-                oldest = first;
+                oldest = front;
             }
         }
 
-        return oldest;
+        return oldest?.Item;
     }
 
-    private WorkItem? FirstIn(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
+    private static bool IsOrdinary(QueueName name) => name is { HasLanes: false, Priority: 0 };
+
+    private void Open(QueueFront front)
+    {
+        _fronts[front.Queue] = front;
+        _withKeysOrPriorities += IsOrdinary(front.Queue) ? 0 : 1;
+    }
+
+    private QueueFront? FirstIn(ReadOnlySpan<byte> from, ReadOnlySpan<byte> to)
     {
         using var cursor = _store.Scan(WorkflowTables.Queues, from, to);
-        return cursor.MoveNext() ? WorkItem.Find(_store, cursor.Value) : null;
+        return cursor.MoveNext() && WorkItem.Find(_store, cursor.Value) is { } item
+            ? new(QueueName.Of(item), new StoreKeyReader(cursor.Key[^sizeof(long)..]).Number(), item)
+            : null;
     }
 }

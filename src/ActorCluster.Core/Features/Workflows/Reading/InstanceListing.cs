@@ -25,15 +25,25 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
         var infos = new InfoReader(rows, query.WithPayloads) { Depth = query.Waits };
         var scanned = 0;
         List<WorkflowInfo> page = [];
+        Dictionary<WorkflowStatus, long> counts = [];
         foreach (var (position, instance) in query.IdPrefix is null or "" ? NewestFirst(after) : ById(after))
         {
             if (page.Count >= Math.Max(1, query.Limit) || infos.IsPageFull || ++scanned > MaxScanned)
             {
-                return (new WorkflowPage(page, Base64Url.EncodeToString(after)), null);
+                return (new WorkflowPage(page, Base64Url.EncodeToString(after)) { Counts = counts }, null);
             }
 
             after = position;
-            if (Matches(instance) && Chosen(infos.WaitsOf(instance)) is { } waits)
+            if (!Matches(instance) || !HasTags(instance, ref scanned) || Chosen(infos.WaitsOf(instance)) is not { } waits)
+            {
+                continue;
+            }
+
+            if (query.OnlyCounts)
+            {
+                counts[instance.Status] = counts.GetValueOrDefault(instance.Status) + 1;
+            }
+            else
             {
                 var obstacle = query.WithRewindObstacles ? RewindObstacles.Of(rows, instance) : null;
                 scanned += query.WithRewindObstacles ? (int)instance.History.Events : 0;
@@ -41,7 +51,7 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
             }
         }
 
-        return (new WorkflowPage(page, null), null);
+        return (new WorkflowPage(page, null) { Counts = counts }, null);
     }
 
     /// <summary>The rows with a prefix that follow a key.</summary>
@@ -56,9 +66,22 @@ internal sealed class InstanceListing(IStoreReader rows, WorkflowsQuery query)
         && instance.CreatedUnixMs >= query.CreatedFromUnixMs && instance.CreatedUnixMs <= query.CreatedToUnixMs
         && instance.EndedUnixMs >= query.EndedFromUnixMs && instance.EndedUnixMs <= query.EndedToUnixMs;
 
+    /// <summary>The tags stand beside the input, so each KiB of that counts as a scanned row.</summary>
+    private bool HasTags(Instance instance, ref int scanned)
+    {
+        if (query.Tags.Count == 0)
+        {
+            return true;
+        }
+
+        var start = rows.Payload(instance.Id, PayloadSlot.Start)!;
+        scanned += (start.Data?.Length ?? 0) >> 10;
+        return query.Tags.All(tag => start.Tags?.GetValueOrDefault(tag.Name) is { } value && value == (tag.Value ?? value));
+    }
+
     /// <summary>Puts the waits that the query asks for first. Returns null if there is none.</summary>
     private List<Wait>? Chosen(List<Wait> waits) =>
-        query is { Problems: null, Activity: null } ? waits
+        !query.FiltersByWaits ? waits
         : waits.Exists(query.Selects) ? [.. waits.OrderByDescending(query.Selects)]
         : null;
 

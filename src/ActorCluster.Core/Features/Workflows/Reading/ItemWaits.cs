@@ -1,6 +1,7 @@
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Reading;
@@ -17,6 +18,8 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
     private Dictionary<long, WorkerSlots> Workers => field ??= rows.Rows(WorkflowTables.Workers, [], [])
         .Select(row => new WorkerSlots(FieldCoding.Decode(row.Value, Worker.Read))).ToDictionary(each => each.Worker.Id);
 
+    private Dictionary<LimitId, FlowLimit> Limits => field ??= FlowLimit.All(rows).ToDictionary(limit => limit.Id);
+
     public Wait Of(WorkItem item, FailedAttempts? failures = null)
     {
         var isUnserved = item.State == WorkState.Queued && !IsServed(QueueName.Of(item));
@@ -27,7 +30,8 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
             WorkKind.Activity => WaitKind.Activity,
             _ => WaitKind.Entity,
         };
-        return new(kind, _text.Item(item, worker, isUnserved, failures))
+        var held = item.State == WorkState.Queued && !isUnserved ? TextOfHold(item) : null;
+        return new(kind, held ?? _text.Item(item, worker, isUnserved, failures))
         {
             Problem = item.State == WorkState.Parked ? WaitProblem.Parked
                 : item.IsBlocked ? WaitProblem.Mismatch
@@ -82,6 +86,12 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
         rows.RowsWithPrefix(WorkflowTables.Parked, WorkflowTables.KeyOf(id)).Select(row => WorkItem.Find(rows, row.Key)!);
 
     private Wait? BatchOf(string entity) => WorkItem.Find(rows, WorkKey.TurnOf(entity).Encode()) is { } batch ? Of(batch) : null;
+
+    /// <summary>Null unless a limit has held the item at the last operation.</summary>
+    private string? TextOfHold(WorkItem item) => LimitId.Of(item) is { } id && Limits.TryGetValue(id, out var limit)
+        && limit.HoldOf(rows, item.Flow.Key, new Totals(rows).LastOperationUnixMs) is { } hold
+            ? WaitText.Held(item, limit.Effective, hold)
+            : null;
 
     private bool IsServed(QueueName queue)
     {

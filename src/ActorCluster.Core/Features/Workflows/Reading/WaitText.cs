@@ -1,4 +1,5 @@
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 
 namespace ActorCluster.Core.Workflows.Reading;
 
@@ -37,6 +38,20 @@ internal sealed class WaitText(bool hidesOthers)
             ? $"a timer, probably before a retry: {work} has failed with {Error(failures.Last)}"
             : $"a retry of {work}, which has failed {(isHistoryCut ? "at least " : "")}{failures.Count} times, "
                 + $"last with {Error(failures.Last)}";
+    }
+
+    public static string Held(WorkItem item, LimitSettings limit, LimitHold hold)
+    {
+        var work = Work(item.Kind, item.Name);
+        var key = item.Flow.Key == "" ? "work without a key" : $"key '{item.Flow.Key}'";
+        return hold switch
+        {
+            LimitHold.Pause => $"{work}, which an operator has paused",
+            LimitHold.Concurrency => $"{work}, held by its limit of {limit.MaxConcurrent} at once",
+            LimitHold.KeyConcurrency => $"{work}, held by its limit of {limit.MaxConcurrentPerKey} at once for {key}",
+            LimitHold.Rate => FormattableString.Invariant($"{work}, held by its limit of {limit.PerSecond} a second"),
+            _ => FormattableString.Invariant($"{work}, held by its limit of {limit.PerSecondPerKey} a second for {key}"),
+        };
     }
 
     public static string Resume(IReadOnlyList<WorkflowEvent> unread) => $"an operator to resume it{Unread(unread)}";

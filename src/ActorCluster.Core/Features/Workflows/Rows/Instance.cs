@@ -1,6 +1,7 @@
 using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 
 namespace ActorCluster.Core.Workflows.Rows;
 
@@ -99,6 +100,14 @@ internal sealed class Instance(string id, string name)
     /// <summary>The worker whose code has made that commit.</summary>
     public long LastCommitWorker { get; set; }
 
+    public FlowClass Flow { get; set; } = FlowClass.Default;
+
+    /// <summary>Whether it was started or rewound, and has not passed its workflow's limit yet.</summary>
+    public bool NeedsSlot { get; set; }
+
+    /// <summary>Whether that limit counts it as running.</summary>
+    public bool HoldsSlot { get; set; }
+
     /// <summary>The task hub under which it was started; empty for none.</summary>
     public string Hub { get; set; } = "";
 
@@ -164,6 +173,9 @@ internal sealed class Instance(string id, string name)
             instance.TakesCurrentVersion = reader.Flag();
             instance.LastCommitHash = reader.Number();
             instance.LastCommitWorker = reader.Number();
+            instance.Flow = FlowClass.Read(ref reader);
+            instance.NeedsSlot = reader.Flag();
+            instance.HoldsSlot = reader.Flag();
         }
 
         return instance;
@@ -198,6 +210,9 @@ internal sealed class Instance(string id, string name)
         {
             writer.Flag(TakesCurrentVersion);
             writer.Numbers(LastCommitHash, LastCommitWorker);
+            Flow.Write(writer);
+            writer.Flag(NeedsSlot);
+            writer.Flag(HoldsSlot);
         }
 
         return writer.Written;

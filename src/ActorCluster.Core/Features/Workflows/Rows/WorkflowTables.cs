@@ -23,7 +23,7 @@ internal static class WorkflowTables
     /// <summary>The empty key → <see cref="Rows.Totals"/>; a purge's ordinal → its place in the feed.</summary>
     public static readonly Table Totals = new(149);
 
-    /// <summary>Queue and number → the key of a queued item.</summary>
+    /// <summary>Queue and position → the key of a queued item. A flow key has only its first item here.</summary>
     public static readonly Table Queues = new(150);
 
     /// <summary>Number → the key of a leased item.</summary>
@@ -61,6 +61,21 @@ internal static class WorkflowTables
 
     /// <summary>The ID of an instance, and that of a descendant that has not ended. See <see cref="Rules.Descendants"/>.</summary>
     public static readonly Table Descendants = new(170);
+
+    /// <summary>Queue and flow key → the state of a lane. See <see cref="Flow.KeyLanes"/>.</summary>
+    public static readonly Table Lanes = new(171);
+
+    /// <summary>Queue, flow key and number → the key of a queued item.</summary>
+    public static readonly Table LaneItems = new(172);
+
+    /// <summary>Kind and name → <see cref="Flow.FlowLimit"/>.</summary>
+    public static readonly Table Limits = new(173);
+
+    /// <summary>Kind, name and perhaps a flow key → <see cref="Flow.LimitUsage"/>.</summary>
+    public static readonly Table LimitUsage = new(174);
+
+    /// <summary>Due time and the key of a usage. Or time 0 and the key of a changed limit → the next usage to look at.</summary>
+    public static readonly Table LimitTimers = new(175);
 
     public static StoreKey KeyOf(WorkToken token) => KeyOf(token.Worker).Number(token.Lease);
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
@@ -55,14 +56,16 @@ internal class Activities(WorkflowStore workflows)
         return WithOptions(new WorkItem(key, WorkKind.Activity, action.Name!, action.Version ?? ""), instance, action);
     }
 
-    /// <summary>Adds the hub, the rule for versions, the timeouts and the scope.</summary>
+    /// <summary>Adds the hub, the rule for versions, the timeouts, the scope, the key and the priority.</summary>
     protected virtual WorkItem WithOptions(WorkItem item, Instance instance, WorkflowEvent action)
     {
         var inherits = action.Version is null && !string.IsNullOrEmpty(instance.Version);
         var ownRule = instance.FollowsWorkersVersions && item.Version != "" ? VersionRule.Preferred : instance.RuleOf(item.Version);
+        var call = instance.HasFlowControl ? action : action with { Tags = null };
         return item with
         {
             Hub = instance.Hub,
+            Flow = FlowClass.Of(call, Work.Limits.Find(item), instance.Flow),
             Version = inherits ? instance.Version! : item.Version,
             VersionRule = inherits ? VersionRule.Inherited : ownRule,
             TimeoutMs = action.Milliseconds(WorkflowTags.Timeout) ?? 0,
@@ -185,6 +188,11 @@ internal class Activities(WorkflowStore workflows)
         if (action.Milliseconds(WorkflowTags.Timeout) is null || action.Milliseconds(WorkflowTags.HeartbeatTimeout) is null)
         {
             return Failed(WorkflowFailure.OfAction($"activity '{action.Name}': a timeout must be a positive number of milliseconds"));
+        }
+
+        if (instance.HasFlowControl && FlowClass.CheckTags(action.Tags) is { } invalid)
+        {
+            return Failed(WorkflowFailure.OfAction($"activity '{action.Name}': {invalid.Message}"));
         }
 
         return action.Tag(WorkflowTags.TooLate) != "" ? Compensations.Refusal

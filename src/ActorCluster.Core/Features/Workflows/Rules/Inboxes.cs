@@ -17,6 +17,8 @@ internal sealed class Inboxes(WorkflowStore workflows)
         new(WorkKey.TurnOf(instance.Id), WorkKind.Turn, instance.Name, instance.Version ?? "")
         {
             Hub = instance.Hub,
+            Flow = instance.Flow,
+            NeedsSlot = instance.NeedsSlot,
             VersionRule = instance.TakesCurrentVersion ? VersionRule.Current : instance.RuleOf(instance.Version ?? ""),
         };
 
@@ -92,6 +94,8 @@ internal sealed class Inboxes(WorkflowStore workflows)
     public WorkItem TakeMessages(WorkItem turn)
     {
         var instance = workflows.Instances.Find(turn.Key.Id)!;
+        instance.HoldsSlot |= turn.HoldsSlot;
+        instance.NeedsSlot = false;
         if (instance.TakesCurrentVersion)
         {
             CurrentVersion.Assign(workflows, instance, turn);

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
@@ -31,6 +32,13 @@ internal class Lifecycle(WorkflowStore workflows)
         };
         workflows.Instances.Add(instance);
         instance.TakesCurrentVersion = instance.FollowsWorkersVersions && (prefersCurrentVersion || string.IsNullOrEmpty(start.Version));
+        if (instance.HasFlowControl)
+        {
+            var inherited = start.Sender is { } parent ? workflows.Instances.Find(parent.Id)!.Flow : FlowClass.Default;
+            instance.Flow = FlowClass.Of(start, workflows.Work.Limits.Find(WorkKind.Turn, instance.Name), inherited);
+            instance.NeedsSlot = true;
+        }
+
         BeginExecution(instance, start);
         return true;
     }
@@ -72,6 +80,12 @@ internal class Lifecycle(WorkflowStore workflows)
         instance.TentativeRewind = RewindReach.None;
         instance.BeforeRewind.Clear(store);
         ReleaseLocks(instance);
+        if (instance.HoldsSlot)
+        {
+            instance.HoldsSlot = false;
+            workflows.Work.Limits.Release(WorkKind.Turn, instance.Name, instance.Flow.Key);
+        }
+
         if (end.Status != WorkflowStatus.Failed)
         {
             instance.Inbox.Clear(store);

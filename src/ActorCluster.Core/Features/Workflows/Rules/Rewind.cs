@@ -1,3 +1,4 @@
+using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
@@ -125,6 +126,7 @@ internal class Rewind(WorkflowStore workflows, string? reason)
             .ForEach(workflows.Work.Remove);
         instance.Status = WorkflowStatus.Running;
         instance.EndedUnixMs = 0;
+        instance.NeedsSlot = instance.HasFlowControl && !instance.HoldsSlot;
         instance.UpdatedUnixMs = workflows.NowUnixMs;
         Store.SetPayload(instance.Id, PayloadSlot.End, null);
         unread.RemoveAll(each => plan.Removed.Contains(each.TaskId));

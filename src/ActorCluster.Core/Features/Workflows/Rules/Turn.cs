@@ -1,6 +1,7 @@
 using System.Text;
 using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Workflows.Rules;
@@ -137,7 +138,9 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         foreach (var action in actions)
         {
             var isFree = action.TaskId >= 0 && taken.Add(action.TaskId) && IsClosed(action);
-            var problem = CheckNames(action)?.Message ?? (isFree ? null : "its number is negative or in use");
+            var readsTags = action.Kind == WorkflowEventKind.ChildStarted && instance.HasFlowControl;
+            var invalid = CheckNames(action) ?? (readsTags ? FlowClass.CheckTags(action.Tags) : null);
+            var problem = invalid?.Message ?? (isFree ? null : "its number is negative or in use");
             if (problem is not null)
             {
                 return WorkflowFailure.OfAction($"action {action.TaskId}: {problem}");

@@ -21,6 +21,7 @@ internal static class WorkflowTimes
     {
         var count = workflows.Work.Workers.Sum(workflows.Activities.TimeOut);
         count += workflows.Work.Workers.Sum(workflows.Redelivery.TakeBackOverdue) + workflows.Blocked.ContinueWaking();
+        count += workflows.Work.Limits.Advance();
         var commits = new TurnCommits(workflows.Context);
         foreach (var due in workflows.Work.Due(TimersPerEntry))
         {
@@ -59,6 +60,7 @@ internal static class WorkflowTimes
             workflows.Instances.Find(Encoding.UTF8.GetString(ended.Id))!.EndedUnixMs = shift.ToUnixMs;
         }
 
+        workflows.Work.Limits.MoveBackTo(shift.ToUnixMs);
         workflows.Flush();
 
         bool IsAhead(WorkItem lease) => Math.Max(lease.SinceUnixMs, lease.HeartbeatUnixMs) > shift.ToUnixMs

@@ -6,7 +6,8 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>Does not store when an item was queued or parked.</summary>
-internal sealed class Format6Dispatcher(RuleContext context, Totals totals) : Dispatcher(context, totals, new Format6LateAttempts(context))
+internal sealed class Format6Dispatcher(RuleContext context, Totals totals, IWorkOwners owners)
+    : Dispatcher(context, totals, new Format6LateAttempts(context), owners)
 {
     protected override long SinceOf(WorkItem item) => item.SinceUnixMs;
 }

@@ -11,8 +11,8 @@ internal sealed class Format6Workflows : Format7Workflows
 {
     public override InstanceTable InstanceTable(RuleContext context, Totals totals) => new Format6InstanceTable(context, totals);
 
-    public override Dispatcher Dispatcher(RuleContext context, Totals totals, Func<WorkItem, WorkItem> take, Action<string> announce) =>
-        new Format6Dispatcher(context, totals) { TakeMessages = take, ParkingChanged = announce };
+    public override Dispatcher Dispatcher(RuleContext context, Totals totals, IWorkOwners owners) =>
+        new Format6Dispatcher(context, totals, owners);
 
     public override Redelivery Redelivery(RuleContext context, Dispatcher work) => new Format6Redelivery(context, work);
 

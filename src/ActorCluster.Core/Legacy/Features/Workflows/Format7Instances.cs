@@ -13,6 +13,9 @@ internal static class Format7Instances
         /// <summary>Its code expects a cancellation as the failure of an activity.</summary>
         public bool GetsCancelNotice => !instance.IsFromFormat7;
 
+        /// <summary>Its tags set no key or priority, and no limit counts it. The limits of its activities apply.</summary>
+        public bool HasFlowControl => !instance.IsFromFormat7;
+
         /// <summary>A commit that new code has added after its last step runs.</summary>
         public bool ChecksCommits => !instance.IsFromFormat7;
     }

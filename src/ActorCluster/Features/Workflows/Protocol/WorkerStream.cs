@@ -28,6 +28,12 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
     public async Task SendWorkAsync(P.GetWorkItemsRequest request, CancellationToken cancellation)
     {
         DropWhenUnreachable();
+        if (call.GetHttpContext().Request.Headers[WorkerProtocol.LimitsHeader].ToString() is { Length: > 0 } limits)
+        {
+            // The limits are in force before the worker gets its first item.
+            await Task.WhenAll(DeclaredLimits.Parse(limits).Select(change => service.ExecuteAsync(change, cancellation)));
+        }
+
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
         var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(service);

@@ -20,7 +20,8 @@ internal enum BulkChange
 /// <summary>The changes that read before they write: those of open activities, and those of many instances.</summary>
 internal sealed class WorkflowChanges(WorkflowService service)
 {
-    public static readonly string[] Filters = ["status", "name", "prefix", "problem", "activity"];
+    public static readonly string[] Filters =
+        ["status", "name", "prefix", "problem", "activity", "tag", "createdFrom", "createdTo", "endedFrom", "endedTo", "waited"];
 
     private const int MaxOperationsPerCommand = 100;
     private const int MaxTasksNamed = 10;
@@ -67,7 +68,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
     public async Task ChangeAllAsync(HttpContext context, BulkChange change)
     {
         RequireFilter(context);
-        var query = QueryOf(FilterOf(context), change);
+        var query = QueryOf(FilterOf(context, service.Time), change);
         var page = await service.AskAsync<WorkflowPage>(query, Consistency.Linearizable, context.RequestAborted);
         List<(WorkflowInfo Instance, List<WorkflowOperation> Operations)> plans =
             [.. page.Workflows.Select(each => (each, PlanOf(each, change, query, context)))];
@@ -92,7 +93,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
     private static void RequireFilter(HttpContext context)
     {
         var given = Array.FindAll(Filters, context.Request.Query.ContainsKey);
-        if (Array.Find(given, name => TextOf(context, name) is null) is { } empty)
+        if (Array.Find(given, name => context.Request.Query[name].Any(string.IsNullOrEmpty)) is { } empty)
         {
             throw new BadRequestException($"the filter {empty} is empty");
         }
@@ -109,7 +110,7 @@ internal sealed class WorkflowChanges(WorkflowService service)
             : change == BulkChange.Rewind ? WorkflowStatuses.Failed
             : change == BulkChange.Retry && filter.Problems is not null ? WorkflowStatuses.All
             : WorkflowStatuses.All & ~WorkflowStatuses.Ended,
-        Waits = change == BulkChange.Retry || filter is not { Problems: null, Activity: null } ? WaitDepth.ForChange : null,
+        Waits = change == BulkChange.Retry || filter.FiltersByWaits ? WaitDepth.ForChange : null,
         WithRewindObstacles = change == BulkChange.Rewind,
     };
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Workflows.Protocol;
@@ -7,7 +8,19 @@ namespace ActorCluster.Workflows.Routes;
 
 // The bodies of the routes of workflows. The OpenAPI document is made from them. Workers choose the format of payloads, so responses
 // have them as strings.
-internal sealed record StartWorkflowBody(string Name, string? Id = null, JsonElement? Input = null, string? Version = null);
+internal sealed record StartWorkflowBody(
+    string Name, string? Id = null, JsonElement? Input = null, string? Version = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] Dictionary<string, string>? Tags = null);
+
+/// <summary>An <c>Event</c> with its <c>Data</c>, and the workflow to start first if the instance is missing or has ended.</summary>
+internal sealed record StartOrSignalBody(
+    string Name, string Event, JsonElement? Data = null, JsonElement? Input = null, string? Version = null,
+    Dictionary<string, string>? Tags = null);
+
+internal sealed record StartOrSignalReply(string Id, bool IsStarted);
+
+/// <summary>The matching instances of one page. Repeat the request with <c>after</c> until <c>Next</c> is null, and add up.</summary>
+internal sealed record WorkflowCountReply(long Count, IReadOnlyDictionary<string, long> ByStatus, string? Next);
 
 /// <summary>The result of a change. <c>Changed</c> is 0 if there was nothing to do.</summary>
 internal sealed record WorkflowChangeReply(string Id, int Changed);

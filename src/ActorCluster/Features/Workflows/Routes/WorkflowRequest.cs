@@ -1,6 +1,7 @@
 using ActorCluster.Access;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Http;
@@ -39,7 +40,7 @@ internal static class WorkflowRequest
     }
 
     /// <summary>One page of the instances that the request's filters match.</summary>
-    public static WorkflowsQuery FilterOf(HttpContext context) => new(LimitOf(context))
+    public static WorkflowsQuery FilterOf(HttpContext context, TimeProvider time) => new(LimitOf(context))
     {
         Statuses = Choices.Parse<WorkflowStatus>("status", TextOf(context, "status"))?.AsSet() ?? WorkflowStatuses.All,
         Name = TextOf(context, "name"),
@@ -51,6 +52,14 @@ internal static class WorkflowRequest
             AnyProblem => Enum.GetValues<WaitProblem>(),
             var word => [Choices.Parse<WaitProblem>("problem", word)!.Value],
         },
+        Tags = [.. context.Request.Query["tag"].Where(tag => !string.IsNullOrEmpty(tag)).Select(tag => TagOf(tag!))],
+        CreatedFromUnixMs = UnixMsOf(context, "createdFrom", time) ?? 0,
+        CreatedToUnixMs = UnixMsOf(context, "createdTo", time) ?? long.MaxValue,
+
+        // An instance that has not ended has 0 as its end.
+        EndedFromUnixMs = UnixMsOf(context, "endedFrom", time) ?? (TextOf(context, "endedTo") is null ? 0 : 1),
+        EndedToUnixMs = UnixMsOf(context, "endedTo", time) ?? long.MaxValue,
+        WaitingSinceUnixMs = UnixMsOf(context, "waited", time),
         After = TextOf(context, "after"),
     };
 
@@ -62,4 +71,24 @@ internal static class WorkflowRequest
 
     public static Rejection NotFound(string id) =>
         new(RejectionReason.NotFound, $"{(WorkflowNames.IsEntity(id) ? "entity" : "workflow")} '{id}' does not exist");
+
+    private static (string Name, string? Value) TagOf(string text) =>
+        text.Split('=', 2) is [var name, var value] ? (name, value) : (text, null);
+
+    /// <summary>The parameter is a time, or a duration that counts back from now.</summary>
+    private static long? UnixMsOf(HttpContext context, string name, TimeProvider time)
+    {
+        if (TextOf(context, name) is not { } text)
+        {
+            return null;
+        }
+
+        var parsed = DurationText.Parse(text) is { } age ? time.GetUtcNow() - age : TimeText.ParseArgument(text);
+        if (parsed is not { } at)
+        {
+            throw new BadRequestException($"the filter {name} must be a time such as 2030-01-31T12:00:00Z, or a duration such as 2h");
+        }
+
+        return Math.Max(1, at.ToUnixTimeMilliseconds());
+    }
 }

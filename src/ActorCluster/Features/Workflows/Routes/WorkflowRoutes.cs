@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Http;
 using ActorCluster.Routing;
@@ -26,6 +27,9 @@ internal static class WorkflowRoutes
     [
         QueryParameter.OneOf("status", Words.All<WorkflowStatus>()), "name", "prefix",
         QueryParameter.OneOf("problem", [AnyProblem, .. Words.All<WaitProblem>()]), "activity", "after", Limit,
+        new("tag", typeof(string)) { Description = "NAME=VALUE, or NAME for any value. It can be repeated" },
+        TimeFilter("createdFrom"), TimeFilter("createdTo"), TimeFilter("endedFrom"), TimeFilter("endedTo"),
+        new("waited", typeof(string)) { Description = "Only those with a wait that has lasted this long, such as 2h" },
     ];
 
     public static void Declare(HttpRoutes<WorkflowsApi> web)
@@ -33,6 +37,8 @@ internal static class WorkflowRoutes
         DeclareReads(web);
         DeclareActivityChanges(web);
         DeclareBulkChanges(web);
+        DeclareLimits(web);
+        DeclareOtherStarts(web);
         web.Strict("POST", "/v1/workflows", api => api.StartAsync, AccessRule.Request(CheckStartAsync),
             new("startWorkflow", "Starts an instance whose ID is not taken", typeof(WorkflowChangeReply), typeof(StartWorkflowBody))
             {
@@ -60,6 +66,37 @@ internal static class WorkflowRoutes
         void DeclareChange(string verb, string summary, Func<string, string?, WorkflowOperation> change) =>
             web.Strict("POST", $"{One}/{verb}", api => api.Changing((id, context) => change(id, TextOf(context, "reason"))), Writes,
                 new($"{verb}Workflow", summary, typeof(WorkflowChangeReply)) { Query = ["reason"] });
+    }
+
+    private static QueryParameter TimeFilter(string name) =>
+        new(name, typeof(string)) { Description = "A time, or a duration before now such as 2h" };
+
+    private static void DeclareOtherStarts(HttpRoutes<WorkflowsApi> web)
+    {
+        web.Strict("POST", $"{One}/restart", api => api.RestartAsync, Writes,
+            new("restartWorkflow", "Runs an ended instance again from its start", typeof(WorkflowChangeReply))
+            {
+                Query = [new("newId", typeof(bool)) { Description = "true: keeps the old instance, which need not have ended" }],
+            });
+        web.Strict("POST", $"{One}/start-or-signal", api => api.StartOrSignalAsync, AccessRule.Request(CheckStartOrSignalAsync),
+            new("startOrSignalWorkflow", "Raises an event, and first starts the instance unless it runs", typeof(StartOrSignalReply),
+                typeof(StartOrSignalBody)));
+    }
+
+    private static void DeclareLimits(HttpRoutes<WorkflowsApi> web)
+    {
+        web.Strict("GET", "/v1/workflow-limits", api => api.Limits.ListAsync, ReadsAll,
+            new("listWorkflowLimits", "Lists the limits of activities and workflows", typeof(LimitsReply)) { IsRead = true });
+        DeclareChange("POST", "", LimitChange.Set, "Overrides values of a limit; the kind is activity or workflow", typeof(LimitSettings));
+        DeclareChange("POST", "/reset", LimitChange.Reset, "Returns a limit to the values that workers declare");
+        DeclareChange("POST", "/pause", LimitChange.Pause, "Lets no further attempt or instance begin");
+        DeclareChange("POST", "/resume", LimitChange.Resume, "Ends the pause of an activity or a workflow");
+        DeclareChange("DELETE", "", LimitChange.Delete, "Removes a limit until a worker declares it again");
+
+        void DeclareChange(string method, string suffix, LimitChange action, string summary, Type? body = null) =>
+            web.Strict(method, "/v1/workflow-limits/{kind}/{name}" + suffix,
+                api => call => api.Limits.ChangeAsync(call, action), ChangesAll,
+                new($"{Words.Of(action)}WorkflowLimit", summary, typeof(LimitChangeReply), body));
     }
 
     private static void DeclareActivityChanges(HttpRoutes<WorkflowsApi> web)
@@ -112,6 +149,12 @@ internal static class WorkflowRoutes
                 Query = Filters,
                 IsRead = true,
             });
+        web.Strict("GET", "/v1/workflow-counts", api => api.CountAsync, ReadsAll,
+            new("countWorkflows", "Counts a page of the instances that a filter matches", typeof(WorkflowCountReply))
+            {
+                Query = [.. Filters.Except([Limit])],
+                IsRead = true,
+            });
         web.Strict("GET", One, api => api.ShowAsync, Reads,
             new("getWorkflow", "Shows an instance", typeof(WorkflowReply)) { IsRead = true });
         web.Strict("GET", $"{One}/history", api => api.HistoryAsync, Reads,
@@ -139,4 +182,10 @@ internal static class WorkflowRoutes
 
     private static async ValueTask CheckStartAsync(Caller caller, HttpContext context) => caller.Require(
         KeyAccess.Write, WorkflowPermissions.Of((await AccessRule.PeekAsync(context, TypedBodies.BodyAsync<StartWorkflowBody>)).Name));
+
+    private static async ValueTask CheckStartOrSignalAsync(Caller caller, HttpContext context)
+    {
+        var body = await AccessRule.PeekAsync(context, TypedBodies.BodyAsync<StartOrSignalBody>);
+        await WorkflowPermissions.RequireStartAsync(caller, body.Name, IdOf(context));
+    }
 }

@@ -19,11 +19,14 @@ internal sealed class WorkflowsApi(IReplica replica, WorkflowService service)
 
     public WorkflowChanges Changes => new(service);
 
+    public LimitsApi Limits => new(replica, service);
+
     /// <summary>A start over HTTP never replaces an instance, so that a repeated request cannot run the workflow again.</summary>
     public static StartWorkflow StartOf(StartWorkflowBody body, string fallbackId) =>
         new(body.Id ?? fallbackId, body.Name, body.Input?.GetRawText())
         {
             Version = body.Version,
+            Tags = body.Tags?.ToDictionary(tag => tag.Key, tag => tag.Value ?? ""),
             Trace = Traces.Current is { } trace ? new(trace.Parent, trace.State) : null,
             Replaces = WorkflowStatuses.None,
         };
@@ -40,15 +43,36 @@ internal sealed class WorkflowsApi(IReplica replica, WorkflowService service)
         await ChangeAsync(context, IdOf(context), new RaiseWorkflowEvent(IdOf(context), name, await JsonOfAsync(context)));
     }
 
+    public async Task StartOrSignalAsync(HttpContext context)
+    {
+        var body = await context.BodyAsync<StartOrSignalBody>();
+        var start = StartOf(new(body.Name, Id: null, body.Input, body.Version, body.Tags), IdOf(context));
+        var outcome = await service.ExecuteAsync(new StartOrSignal(body.Event, body.Data?.GetRawText(), start), context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new StartOrSignalReply(start.Id, IsStarted: outcome.Changed > 0));
+    }
+
+    public async Task RestartAsync(HttpContext context)
+    {
+        var id = await service.RestartAsync(IdOf(context), FlagOf(context, "newId"), hub: "", context.RequestAborted);
+        await HttpReplies.WriteAsync(context, new WorkflowChangeReply(id, Changed: 1));
+    }
+
     public RequestDelegate Changing(Func<string, HttpContext, WorkflowOperation> change) =>
         context => ChangeAsync(context, IdOf(context), change(IdOf(context), context));
 
     public Task ListAsync(HttpContext context)
     {
-        var query = FilterOf(context);
-        var isFilteredByWaits = query is not { Problems: null, Activity: null };
-        query = query with { Waits = isFilteredByWaits ? WaitDepth.ForChange with { Shown = 1 } : WaitDepth.ForList };
+        var query = FilterOf(context, service.Time);
+        query = query with { Waits = query.FiltersByWaits ? WaitDepth.ForChange with { Shown = 1 } : WaitDepth.ForList };
         return ReadAsync<WorkflowPage>(context, query, page => new WorkflowList([.. page.Workflows.Select(WorkflowReply.Of)], page.Next));
+    }
+
+    public Task CountAsync(HttpContext context)
+    {
+        var query = FilterOf(context, service.Time);
+        query = query with { OnlyCounts = true, Waits = query.FiltersByWaits ? WaitDepth.ForChange : null };
+        return ReadAsync<WorkflowPage>(context, query, page => new WorkflowCountReply(
+            page.Counts.Values.Sum(), page.Counts.ToDictionary(each => Words.Of(each.Key), each => each.Value), page.Next));
     }
 
     public Task ShowAsync(HttpContext context) => ReadAsync<WorkflowFound>(

@@ -33,8 +33,14 @@ const purgeButton = id => confirmed('Purge', {
   done: `${id} is purged.`,
 }, () => remove(path`v1/workflows/${id}`).then(() => { location.hash = address('workflows'); }));
 
+const restartButton = id => confirmed('Restart', {
+  question: `Restart ${id}?`,
+  effect: 'All its steps run again, with the same input. Its history is deleted.',
+  done: `${id} is restarted.`,
+}, () => change(id, 'restart'));
+
 const buttons = ({ id, status, isCanceling }) => ended.includes(status)
-  ? [status === 'failed' && withReason(id, 'Rewind', 'What made it fail runs again.', `${id} goes on.`), purgeButton(id)]
+  ? [status === 'failed' && withReason(id, 'Rewind', 'What made it fail runs again.', `${id} goes on.`), restartButton(id), purgeButton(id)]
   : [
     signalButton(id),
     action(status === 'suspended' ? 'Resume' : 'Suspend', 'Done.', async () => change(id, status === 'suspended' ? 'resume' : 'suspend')),
@@ -99,6 +105,7 @@ export const workflow = {
         'Workflow': link(visible(found.name), 'workflows', { name: found.name }),
         'Version': found.version ? visible(found.version) : undefined,
         'Task hub': found.taskHub ? visible(found.taskHub) : undefined,
+        'Tags': found.tags ? visible(Object.entries(found.tags).map(tag => tag.join('=')).join(', ')) : undefined,
         'Created': time(began),
         'Duration': duration(end - began),
         'History': `${number(found.historyEvents)} events, ${bytes(found.historyBytes)}`,

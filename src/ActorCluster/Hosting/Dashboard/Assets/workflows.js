@@ -4,6 +4,7 @@ import { confirmed } from './actions.js';
 import { get, post } from './api.js';
 import { h } from './dom.js';
 import { duration, number, shorten, time, visible } from './format.js';
+import { limitTable } from './limits.js';
 import { address, badge, field, folded, heading, link, pager, search, section, table } from './parts.js';
 import { parkedTable, problems, summary } from './waits.js';
 
@@ -20,8 +21,8 @@ const bulkEffects = {
   Terminate: 'They end at once. No compensation runs, and their children go on.',
 };
 
-const filterOf = ({ status, problem, prefix, name, activity }) =>
-  ({ status, problem, prefix, name: name?.trim(), activity: activity?.trim() });
+const filterOf = ({ status, problem, prefix, name, activity, tag, waited }) =>
+  ({ status, problem, prefix, name: name?.trim(), activity: activity?.trim(), tag, waited });
 
 /** Goes through all pages of a change while `element` is shown, and keeps the count in it. */
 async function changeAll(verb, query, element, words) {
@@ -71,11 +72,12 @@ export const workflows = {
   tab: 'Workflows',
   head(values) {
     const filter = filterOf(values);
-    const { status, problem, prefix, name, activity } = filter;
+    const { status, problem, prefix, name, activity, tag, waited } = filter;
     return [
       heading('Workflows', link('Workers, parked work and subscriptions', 'workers'), '·', link('Entities', 'entities'),
         search('workflows', { status, problem }, 'Show',
-          field('ID begins with', 'prefix', prefix), field('Workflow', 'name', name), field('Activity', 'activity', activity))),
+          field('ID begins with', 'prefix', prefix), field('Workflow', 'name', name), field('Activity', 'activity', activity),
+          field('Tag', 'tag', tag, { placeholder: 'name=value' }), field('Has waited', 'waited', waited, { placeholder: '2h' }))),
       h('p', { class: 'filters' }, choices(filter, 'status', [undefined, ...statuses], each => each ?? 'all')),
       h('p', { class: 'filters' }, h('small', {}, 'Problem'),
         choices(filter, 'problem', [undefined, 'any', ...Object.keys(problems)], each => each ?? 'no filter')),
@@ -113,8 +115,8 @@ export const workers = {
   tab: 'Workflows',
   head: () => heading('Workers'),
   load: async () => Object.assign({}, ...await Promise.all(
-    [get('v1/workers'), get('v1/parked-work', { limit: 50 }), get('v1/workflow-subscriptions')])),
-  body: ({ workers: connected, queued, queues, items, subscriptions }) => [
+    [get('v1/workers'), get('v1/parked-work', { limit: 50 }), get('v1/workflow-subscriptions'), get('v1/workflow-limits')])),
+  body: ({ workers: connected, queued, queues, items, subscriptions, limits }) => [
     queued > 0 && h('p', { 'class': 'note warn', 'data-key': 'queued' }, `Items that wait for a worker: ${number(queued)}`),
     table([
       ['Address', each => visible(each.address), 'text'],
@@ -129,6 +131,7 @@ export const workers = {
       ['Cause', each => each.isUnserved ? badge('no worker accepts it', 'warn') : 'The workers have no room'],
       ['Oldest item', each => each.since && duration(Math.max(0, Date.now() - Date.parse(each.since))), 'number'],
     ], queues, each => each.work)),
+    limits.length > 0 && section('Limits', limitTable(limits)),
     section('Parked work', parkedTable(items)),
     section('Subscriptions', table([
       ['Topic', each => link(each.topic, 'topic', { name: each.topic }), 'text'],

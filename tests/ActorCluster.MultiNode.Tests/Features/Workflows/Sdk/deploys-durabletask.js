@@ -46,6 +46,48 @@ const cases = {
     steps = steps.toReversed();
     assert.deepEqual([await outputOf(id), ran], ['yes', steps]);
   },
+  async 'an inserted commit'() {
+    let topics = ['js-deposits'];
+    let replays = 0;
+    await deploy({
+      'js-pay': async function* (context) {
+        replays++;
+        for (const topic of topics) {
+          yield context.callActivity('actorcluster.commit', { publish: [{ topic, events: [{ type: 'paid', data: 5 }] }] });
+        }
+        context.setCustomStatus('waiting');
+        yield context.waitForExternalEvent('confirmed');
+      },
+    }, {});
+    const id = await client.scheduleNewOrchestration('js-pay');
+    await eventually(async () => (await client.getOrchestrationState(id, true)).serializedCustomStatus);
+    topics = ['js-audit', 'js-deposits'];
+    replays = 0;
+    await client.raiseOrchestrationEvent(id, 'confirmed');
+    await eventually(() => replays >= 2);
+    topics = ['js-deposits'];
+    await endOf(id);
+    assert.equal((await client.getOrchestrationHistory(id)).filter(each => each.type === 'TaskScheduled').length, 1);
+  },
+  async 'a limit and a version from headers'() {
+    const ran = [];
+    const metadataGenerator = async () => {
+      const headers = new grpc.Metadata();
+      headers.set('actorcluster-newest-version', 'v2.0');
+      headers.set('actorcluster-limits', JSON.stringify({ activities: { 'js-bank': { maxConcurrent: 1, keyFrom: 'customer' } } }));
+      return headers;
+    };
+    await deploy({
+      'js-payroll': async function* (context) {
+        const calls = ['ann', 'ann', 'ann', 'bob'].map(customer => context.callActivity('js-bank', { customer }));
+        const urgent = context.callActivity('js-bank', { customer: 'eve' }, { tags: { 'actorcluster.priority': '1' } });
+        yield sdk.whenAll([...calls, urgent]);
+        return context.version;
+      },
+    }, { 'js-bank': (_, { customer }) => ran.push(customer) }, { metadataGenerator });
+    assert.equal(await outputOf(await client.scheduleNewOrchestration('js-payroll')), '2.0');
+    assert.deepEqual(ran, ['eve', 'bob', 'ann', 'ann', 'ann']);
+  },
   async 'a graceful stop'() {
     const ran = [];
     let finish;

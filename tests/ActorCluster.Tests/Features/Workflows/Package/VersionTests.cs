@@ -48,6 +48,7 @@ public sealed class VersionTests : Deployments
         Task[] starts =
         [
             StartAsync(),
+            Client.StartOrSignalAsync("flow", "signaled", "go"),
             Client.RestartAsync("restart"),
             Client.ScheduleNewOrchestrationInstanceAsync("parent"),
             Client.Entities.SignalEntityAsync(new(nameof(Starter), "1"), nameof(Starter.Start)),
