@@ -28,6 +28,7 @@ internal static class RecoveryCommand
         command.SetAction((parsed, cancellation) => RunAsync(
             parsed.GetValue(config),
             parsed.GetValue(keys), parsed.GetValue(valueSize), parsed.GetValue(times), parsed.GetValue(single) ? 1 : KeysOfOneTransaction, cancellation));
+        command.Add(EventRecoveryCommand.Create());
         return command;
     }
 

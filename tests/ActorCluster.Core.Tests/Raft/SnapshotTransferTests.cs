@@ -8,6 +8,22 @@ namespace ActorCluster.Core.Tests.Raft;
 public sealed class SnapshotTransferTests
 {
     [Fact]
+    public void Chunks_are_small_after_a_skip_and_then_grow_again()
+    {
+        var snapshot = new SnapshotInfo(new SnapshotId(new EntryId(new(1), new(9))), Configuration.None, 1 << 30, 0);
+        var transfer = new SnapshotTransfer(snapshot);
+        List<int> kibibytes = [];
+        foreach (var skipped in new[] { 100, 5 << 20, 0, 0, 0, 0, 0 })
+        {
+            var chunk = transfer.NextChunk(new(1), 1 << 20, Options);
+            transfer.Answered(new SnapshotReply(new(1), snapshot.Id, chunk.Offset + chunk.Length + skipped, IsComplete: false), Options);
+            kibibytes.Add(chunk.Length >> 10);
+        }
+
+        Assert.Equal([1024, 1024, 80, 160, 320, 640, 1024], kibibytes);
+    }
+
+    [Fact]
     public void A_member_that_loses_the_snapshot_again_and_again_gets_it_after_growing_pauses()
     {
         var options = Options;

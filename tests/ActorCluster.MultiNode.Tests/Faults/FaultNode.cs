@@ -28,8 +28,11 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
 
     public string Remoting => place.Remoting;
 
+    /// <summary>The parent of its folder. The nodes share one, unless this is set.</summary>
+    public string DataDirectory { get => field ?? folder; set; }
+
     /// <summary>Where it keeps all it has.</summary>
-    public string DataFolder => Path.Combine(folder, Name);
+    public string DataFolder => Path.Combine(DataDirectory, Name);
 
     /// <summary>The settings that its process is started with.</summary>
     public string SettingsFile => Path.Combine(folder, $"{Name}.conf");
@@ -65,7 +68,7 @@ internal sealed class FaultNode(int number, RunningNode place, string folder, IR
     {
         if (IsRunning) throw new InvalidOperationException($"{Name} runs already");
         process?.Dispose();
-        var start = OwnProcess.Command("node", "--config", SettingsFile, "--name", Name, "--data", folder, "--stop-with-input");
+        var start = OwnProcess.Command("node", "--config", SettingsFile, "--name", Name, "--data", DataDirectory, "--stop-with-input");
         if (Program is not null)
         {
             start = new ProcessStartInfo(Program, start.ArgumentList.SkipWhile(argument => argument != "node"));

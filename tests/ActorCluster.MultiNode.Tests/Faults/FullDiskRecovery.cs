@@ -1,0 +1,177 @@
+using System.Diagnostics;
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.Server.Nodes;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Faults;
+
+/// <summary>
+/// Three node processes with heaps of 384 MiB, each with its own network interface, and a disk in memory that cannot hold its events twice.
+/// A step throws if it costs too much. It needs root.
+/// </summary>
+/// <param name="storedMegabytes">The events that all members have.</param>
+/// <param name="missedMegabytes">The events that a follower misses in each step.</param>
+/// <param name="report">Takes a line for each step.</param>
+internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes, Action<string> report) : IAsyncDisposable
+{
+    /// <summary>With these settings, a member that was away needs a snapshot.</summary>
+    public const string NoHold = "\nactorcluster.raft { hold.max-bytes = 0, compaction.tail-entries = 2 }\n";
+
+    private const string Steady = "\nactorcluster { raft.tick = 100ms, requests.timeout = 30s }\n";
+    private const string HeapVariable = "DOTNET_GCHeapHardLimit";
+    private const string HeapLimit = "0x18000000";
+    private const int EventsOfMegabyte = 128;
+
+    private readonly NamespaceNetwork _network = new(3);
+    private readonly List<SmallDisk> _disks = [];
+    private FaultCluster _cluster = null!;
+    private int _published;
+
+    /// <summary>A quarter is free. A small disk gets more, because the node's reserve and the later steps need that much.</summary>
+    private int DiskMegabytes
+    {
+        get
+        {
+            var atEnd = storedMegabytes + (4 * missedMegabytes);
+            return Math.Max(storedMegabytes * 4 / 3, Math.Min(atEnd + 450, (atEnd * 4 / 3) + 40));
+        }
+    }
+
+    public async Task FillAsync(string settings)
+    {
+        _cluster = await FaultCluster.LayOutAsync(_network, Steady + settings);
+        foreach (var node in _cluster.Nodes)
+        {
+            node.DataDirectory = Directory.CreateDirectory($"{node.DataFolder}-disk").FullName;
+            node.Variables[HeapVariable] = HeapLimit;
+            _disks.Add(await SmallDisk.MountAsync(node.DataDirectory, DiskMegabytes));
+        }
+
+        await StartAllAsync();
+        await PublishAsync(storedMegabytes);
+    }
+
+    public async Task RestartWithAsync(string settings)
+    {
+        await _cluster.WhenServingAsync();
+        await Task.WhenAll(_cluster.Nodes.Select(node => node.KillAsync()));
+        await Task.WhenAll(_cluster.Nodes.Select(node => File.AppendAllTextAsync(node.SettingsFile, settings)));
+        await StartAllAsync();
+    }
+
+    /// <summary>A follower misses events, and may receive twice their size.</summary>
+    /// <returns>Whether it has received a snapshot.</returns>
+    public async Task<bool> CatchUpAsync(string step, bool deletesTopic)
+    {
+        var leader = await _cluster.LeaderAsync();
+        var follower = _cluster.Nodes.First(node => node != leader);
+        using var client = new ActorClusterClient(_cluster.Calls(leader));
+        await client.Topics.PublishAsync("scratch", NewEvent.Of("", "", 1));
+        await _cluster.WhenServingAsync();
+        var usedPercent = 100 * UsedMegabytes(follower) / DiskMegabytes;
+        await follower.KillAsync();
+        await PublishAsync(missedMegabytes);
+        if (deletesTopic)
+        {
+            var rounds = ErasuresOf(leader);
+            await client.Topics.DeleteAsync("scratch");
+            await Eventually.HoldsAsync("the leader has erased the topic", () => ErasuresOf(leader) > rounds);
+        }
+
+        var snapshots = _cluster.SnapshotsReceived;
+        var bytesBefore = await ReceivedBytesAsync(follower);
+        var clock = Stopwatch.StartNew();
+        follower.Start();
+        await _cluster.WhenServingAsync();
+        var received = (await ReceivedBytesAsync(follower) - bytesBefore) >> 20;
+        var isSnapshot = _cluster.SnapshotsReceived > snapshots;
+        report($"{step}: on a disk {usedPercent}% full, a follower missed {missedMegabytes} MiB and received {received} MiB "
+            + $"{(isSnapshot ? "with" : "without")} a snapshot, in {clock.Elapsed.TotalSeconds:F1} s");
+        Assert.InRange(received, missedMegabytes / 2, 2 * missedMegabytes);
+        await AssertEventsAsync(follower);
+        return isSnapshot;
+    }
+
+    /// <summary>The backup may have 1.1 times the events' size, and must fit the emptied disks.</summary>
+    public async Task BackUpAndRestoreAsync()
+    {
+        var first = _cluster.Nodes[0];
+        var backup = Path.ChangeExtension(first.SettingsFile, "backup");
+        await RunAsync("snapshot", "save", backup, "--endpoints", first.Client);
+        var savedMegabytes = new FileInfo(backup).Length >> 20;
+        report($"backup: {savedMegabytes} MiB, of {_published / EventsOfMegabyte} MiB of events");
+        Assert.InRange(savedMegabytes, 0, 1.1 * _published / EventsOfMegabyte);
+
+        await Task.WhenAll(_cluster.Nodes.Select(node => node.KillAsync()));
+        var clock = Stopwatch.StartNew();
+        foreach (var node in _cluster.Nodes)
+        {
+            node.LoseFolder();
+            Assert.Matches(@"restored \d+ of \d+ MiB", (await RunAsync("snapshot", "restore", backup, "--data", node.DataDirectory)).Error);
+        }
+
+        await StartAllAsync();
+        report($"restore: {UsedMegabytes(first)} of {DiskMegabytes} MiB used; {clock.Elapsed.TotalSeconds:F1} s for three nodes in turn");
+        await PublishAsync(1);
+        await AssertEventsAsync(first);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_cluster.Nodes.Where(node => node.IsRunning).Select(node => node.KillAsync()));
+        await Task.WhenAll(_disks.Select(disk => disk.DisposeAsync().AsTask()));
+        await _cluster.DisposeAsync();
+    }
+
+    private static string DataOf(int number) => $"{number}".PadRight((1 << 20) / EventsOfMegabyte, 'x');
+
+    private static int ErasuresOf(FaultNode node) => node.Output.Count(line => line.Contains("have left this node's files"));
+
+    private long UsedMegabytes(FaultNode node) => DiskMegabytes - (DiskSpace.Of(node.DataDirectory)!.Value.FreeBytes >> 20);
+
+    private async Task StartAllAsync()
+    {
+        _cluster.Nodes.ToList().ForEach(node => node.Start());
+        await _cluster.WhenServingAsync();
+    }
+
+    private async Task PublishAsync(int megabytes)
+    {
+        using var client = new ActorClusterClient(_cluster.Calls(await _cluster.LeaderAsync()));
+        foreach (var numbers in Enumerable.Range(_published, megabytes * EventsOfMegabyte).Chunk(EventsOfMegabyte / 2))
+        {
+            await client.Topics.PublishAsync("orders", [.. numbers.Select(number => NewEvent.Of("", "", DataOf(number)))]);
+            _published += numbers.Length;
+        }
+    }
+
+    private async Task AssertEventsAsync(FaultNode node)
+    {
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(10));
+        using var client = new ActorClusterClient(_cluster.Calls(node));
+        await using var events = client.Topics.SubscribeAsync("orders", 1, timeout.Token).GetAsyncEnumerator();
+        for (var number = 0; number < _published; number++)
+        {
+            Assert.True(await events.MoveNextAsync() && events.Current.DataAs<string>() == DataOf(number), $"event {number} is wrong");
+        }
+    }
+
+    /// <summary>All bytes that have reached the node's network interfaces, as the kernel counts them.</summary>
+    private async Task<long> ReceivedBytesAsync(FaultNode node)
+    {
+        var prefix = _network.CommandPrefix(node.Number);
+        var links = await Tool.RunAsync(new ProcessStartInfo(prefix[0], [.. prefix.Skip(1), prefix[0], "-json", "-stats", "link"]));
+        return JsonElement.Parse(links.Output).EnumerateArray()
+            .Sum(link => link.GetProperty("stats64").GetProperty("rx").GetProperty("bytes").GetInt64());
+    }
+
+    private async Task<ToolResult> RunAsync(params string[] arguments)
+    {
+        var start = _network.AsClient(OwnProcess.Command(arguments));
+        start.Environment[HeapVariable] = HeapLimit;
+        var result = await Tool.RunAsync(start);
+        Assert.True(result.ExitCode == 0, result.ToString());
+        return result;
+    }
+}

@@ -1,0 +1,21 @@
+using ActorCluster.MultiNode.Tests.Faults;
+using Xunit;
+using Xunit.Abstractions;
+
+namespace ActorCluster.MultiNode.Tests.Snapshots;
+
+[Long]
+public sealed class FullDiskRecoveryTests(ITestOutputHelper output)
+{
+    [TheoryNeeding("ip", "mount")]
+    [InlineData("")]
+    [InlineData(FaultCluster.SqlJournal)]
+    public async Task Disks_that_cannot_hold_their_events_twice_suffice_for_a_snapshot_after_a_deletion_and_for_a_restore(string journal)
+    {
+        await using var recovery = new FullDiskRecovery(storedMegabytes: 180, missedMegabytes: 20, output.WriteLine);
+        await recovery.FillAsync(journal + FullDiskRecovery.NoHold);
+
+        Assert.True(await recovery.CatchUpAsync("after a deletion", deletesTopic: true));
+        await recovery.BackUpAndRestoreAsync();
+    }
+}
