@@ -76,7 +76,11 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
                 checkpoint.Dispose();
             }
 
-            var loader = new StateLoader(store) { EventFiles = [.. eventFiles.Where(each => each.StoreName is null)] };
+            var loader = new StateLoader(store)
+            {
+                EventFiles = [.. eventFiles.Where(each => each.StoreName is null)],
+                Unpack = Decompression.Unpack,
+            };
             var state = Read(file, loader, unload);
             return state.Applied == id.Last && storedIndex == id.Last.Index.Value
                 ? (new SnapshotInfo(id, state.Configuration, file.Length + eventFiles.Sum(each => each.Length), checksum), state)

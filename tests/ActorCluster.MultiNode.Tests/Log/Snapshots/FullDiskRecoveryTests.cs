@@ -7,10 +7,13 @@ namespace ActorCluster.MultiNode.Tests.Snapshots;
 [Long]
 public sealed class FullDiskRecoveryTests(ITestOutputHelper output)
 {
-    [TheoryNeeding("ip", "mount")]
-    [InlineData("")]
-    [InlineData(FaultCluster.SqlJournal)]
-    public async Task Disks_that_cannot_hold_their_events_twice_suffice_for_a_snapshot_after_a_deletion_and_for_a_restore(string journal)
+    [FactNeeding("ip", "mount")]
+    public Task Disks_that_cannot_hold_their_events_twice_suffice_for_a_snapshot_after_a_deletion_and_for_a_restore() => RunAsync("");
+
+    [FactNeeding("ip", "mount")]
+    public Task They_also_suffice_with_an_SQL_journal() => RunAsync(FaultCluster.SqlJournal);
+
+    private async Task RunAsync(string journal)
     {
         await using var recovery = new FullDiskRecovery(storedMegabytes: 180, missedMegabytes: 20, output.WriteLine);
         await recovery.FillAsync(journal + FullDiskRecovery.NoHold);
