@@ -5,7 +5,9 @@ using ActorCluster.Core.StateMachine;
 namespace ActorCluster.Snapshots;
 
 /// <summary>Tells a transfer which files and batches this member already has. Anything missing or unreadable is sent again.</summary>
-internal sealed class HeldFiles(ISnapshotFolder folder)
+/// <param name="folder">The snapshots' folder.</param>
+/// <param name="unconfirmed">Snapshots that the journal does not reach. If the cluster has lost their entries, it reuses offsets.</param>
+internal sealed class HeldFiles(ISnapshotFolder folder, IEnumerable<SnapshotId> unconfirmed)
 {
     /// <summary>If each transfer read all files again, a member might never catch up with a large store.</summary>
     private readonly HashSet<string> _checked = [];
@@ -20,7 +22,7 @@ internal sealed class HeldFiles(ISnapshotFolder folder)
     /// <summary>The batches of unfinished transfers, and those of the newest snapshot that can be read.</summary>
     public HeldBatches[] Batches()
     {
-        var own = new SnapshotFiles(folder).List().Select(IndexOf).FirstOrDefault(index => index is not null);
+        var own = new SnapshotFiles(folder).List().Except(unconfirmed).Select(IndexOf).FirstOrDefault(index => index is not null);
         return [Usable(ReceivedBatches.ReadAll(folder)), Usable(own?.Held ?? [])];
     }
 

@@ -18,11 +18,12 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
     private readonly SnapshotFiles _files = new(folder);
     private readonly EventFiles _events = new(folder);
     private readonly List<SnapshotId> _whole = [];
+    private readonly HashSet<SnapshotId> _unconfirmed = [];
     private readonly ILoggingAdapter _log = LogScope.LoggerOf(Context);
     private (SnapshotId Id, Configuration At, long EventBytes, SnapshotPart Part)? _writing;
     private (SnapshotInfo Info, SnapshotReceiver Part)? _receiving;
     private SnapshotReceiver? _fetching;
-    private HeldFiles _held = new(folder);
+    private HeldFiles? _held;
     private HeldFiles? _heldInRepair;
     private string? _shortage;
 
@@ -101,6 +102,11 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
 
     private SnapshotMessage.Loaded LoadNewest(SnapshotId? olderThan, bool allowsLostEvents)
     {
+        if (olderThan is { } refused)
+        {
+            _unconfirmed.Add(refused);
+        }
+
         IReadOnlyList<SnapshotId> ids = [];
         const string Unlisted = "the snapshots cannot be listed";
         Exception? readFailure = Try(Unlisted, () => ids = _files.List()) ? null : new IOException(Unlisted);
@@ -210,7 +216,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
         if (Try($"{writing.Id} cannot be written", () => written = writing.Part.Complete(writing.Id, writing.At)))
         {
             _writing = null;
-            _held = new(folder);
+            _held = null;
             NowWhole(written!.Id);
             Context.Parent.Tell(new SnapshotMessage.Written(written with { Size = written.Size + writing.EventBytes }));
         }
@@ -254,6 +260,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
     {
         if (chunk.Offset == 0)
         {
+            _held ??= new(folder, _unconfirmed);
             _receiving = (chunk.Snapshot, new SnapshotReceiver(folder, chunk.Snapshot, _held) { OnPlanned = MakeRoom });
         }
 
@@ -270,7 +277,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
         catch (DamagedFileException)
         {
             // The next attempt does without this member's damaged files.
-            _held = new(folder) { IsSuspect = true };
+            _held = new(folder, _unconfirmed) { IsSuspect = true };
             throw;
         }
     }
@@ -313,7 +320,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
             if (offset == 0)
             {
                 _fetching?.Dispose();
-                _heldInRepair ??= new(folder) { IsSuspect = true };
+                _heldInRepair ??= new(folder, _unconfirmed) { IsSuspect = true };
                 _fetching = new SnapshotReceiver(folder, info, _heldInRepair, "fetched") { OnPlanned = (_, needed) => RequireRoom(needed) };
             }
 
@@ -364,6 +371,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
 
     private void NowWhole(SnapshotId id)
     {
+        _unconfirmed.Remove(id);
         _whole.Remove(id);
         _whole.Add(id);
         _whole.Sort((a, b) => a.Last.Index.CompareTo(b.Last.Index));

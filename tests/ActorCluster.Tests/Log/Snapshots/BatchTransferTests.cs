@@ -101,11 +101,27 @@ public sealed class BatchTransferTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Transfers_beside_retention_compaction_erasure_and_kills_give_the_senders_events(int seed)
+    public void Transfers_beside_retention_compaction_erasure_and_kills_give_the_senders_events(int seed) => Simulate(seed, false);
+
+    [Fact]
+    public void The_seeds_find_a_sender_that_hides_its_erasures() =>
+        Assert.Contains(Enumerable.Range(0, 10), seed => Record.Exception(() => Simulate(seed, true)) is Xunit.Sdk.TrueException);
+
+    [Fact]
+    public void The_events_of_a_snapshot_that_the_journal_does_not_reach_are_not_trusted()
+    {
+        FillBoth("plain", areBatches: true);
+        _follower.Unconfirmed.Add(_follower.Newest!.Id);
+        _history.Add(new MaintainTopic("plain"));
+
+        Assert.InRange(CatchUp(), 2_000_000, 2_200_000);
+    }
+
+    private static void Simulate(int seed, bool hidesErasures)
     {
         var random = new Random(seed);
         var history = new EventHistory(random);
-        FilingMember[] members = [new(history.Log), new(history.Log), new(history.Log)];
+        FilingMember[] members = [new(history.Log), new(history.Log), new(history.Log) { HidesErasures = hidesErasures }];
         Array.ForEach(members, member => member.Snapshot());
         for (var step = 0; step < 200; step++)
         {

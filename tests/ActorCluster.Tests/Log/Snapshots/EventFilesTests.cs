@@ -220,7 +220,7 @@ public sealed class EventFilesTests
     {
         var info = new SnapshotFiles(_folder).Load(id).Info;
         using var source = new SnapshotSource(_folder, id, _damaged.Add);
-        using var receipt = new SnapshotReceiver(_other, info, new(_other) { IsSuspect = true });
+        using var receipt = new SnapshotReceiver(_other, info, new(_other, []) { IsSuspect = true });
         while (receipt.Length < info.Size)
         {
             // Each piece overlaps what is there, as one does that was on its way during a skip.

@@ -1,6 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Tests.Events;
 using ActorCluster.Snapshots;
 using Xunit;
@@ -13,6 +14,11 @@ internal sealed class FilingMember(IReadOnlyList<Command> log)
     private const int PieceBytes = 8 << 10;
 
     public SeededFolder Folder { get; } = new("member");
+
+    public List<SnapshotId> Unconfirmed { get; } = [];
+
+    /// <summary>A planted bug: its snapshots name too early an entry as their last erasure.</summary>
+    public bool HidesErasures { get; init; }
 
     public ReplicatedState State { get; private set; } = new();
 
@@ -49,7 +55,8 @@ internal sealed class FilingMember(IReadOnlyList<Command> log)
         part.Append(EventManifest.Encode(files));
         while (cursor.Next() is { } block)
         {
-            part.Append(block.Span);
+            var hides = HidesErasures && files.Length > 0 && StateFormat.KindOf(block) == StateFormat.Block.End;
+            part.Append(hides ? [.. block.Span[..^1], 0] : block.Span);
         }
 
         var own = part.Complete(new(State.Applied), State.Configuration);
@@ -62,7 +69,7 @@ internal sealed class FilingMember(IReadOnlyList<Command> log)
     {
         var info = sender.Newest!;
         using var source = new SnapshotSource(sender.Folder, info.Id, file => Assert.Fail($"{file.Name} is damaged"));
-        using var receiver = new SnapshotReceiver(Folder, info, new(Folder));
+        using var receiver = new SnapshotReceiver(Folder, info, new(Folder, Unconfirmed));
         while (receiver.Length < info.Size && receiver.ReceivedBytes < maxBytes)
         {
             receiver.Take(receiver.Length, source.Read(receiver.Length, (int)Math.Min(PieceBytes, info.Size - receiver.Length)));
