@@ -17,7 +17,10 @@ internal static class EventRecoveryCommand
         };
         command.SetAction(async (parsed, _) =>
         {
-            await using var recovery = new FullDiskRecovery(parsed.GetValue(stored), parsed.GetValue(missed), Console.WriteLine);
+            await using var recovery = new FullDiskRecovery(parsed.GetValue(stored), parsed.GetValue(missed), Console.WriteLine)
+            {
+                DiskMegabytes = DiskFor(parsed.GetValue(stored), parsed.GetValue(missed)),
+            };
             await recovery.FillAsync(parsed.GetValue(sql) ? FaultCluster.SqlJournal : "");
             await recovery.CatchUpAsync("within the hold", deletesTopic: false);
             await recovery.CatchUpAsync("within the hold, after a deletion", deletesTopic: true);
@@ -27,5 +30,12 @@ internal static class EventRecoveryCommand
             await recovery.BackUpAndRestoreAsync();
         });
         return command;
+    }
+
+    /// <summary>A quarter is free. A small disk gets more, because the node's reserve and the four steps need that much.</summary>
+    private static int DiskFor(int storedMegabytes, int missedMegabytes)
+    {
+        var atEnd = storedMegabytes + (4 * missedMegabytes);
+        return Math.Max(storedMegabytes * 4 / 3, Math.Min(atEnd + 450, (atEnd * 4 / 3) + 60));
     }
 }

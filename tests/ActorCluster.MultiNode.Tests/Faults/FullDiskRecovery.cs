@@ -28,15 +28,7 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
     private FaultCluster _cluster = null!;
     private int _published;
 
-    /// <summary>A quarter is free. A small disk gets more, because the node's reserve and the later steps need that much.</summary>
-    private int DiskMegabytes
-    {
-        get
-        {
-            var atEnd = storedMegabytes + (4 * missedMegabytes);
-            return Math.Max(storedMegabytes * 4 / 3, Math.Min(atEnd + 450, (atEnd * 4 / 3) + 40));
-        }
-    }
+    public required int DiskMegabytes { get; init; }
 
     public async Task FillAsync(string settings)
     {

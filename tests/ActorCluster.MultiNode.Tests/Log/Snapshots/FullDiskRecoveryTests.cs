@@ -15,7 +15,7 @@ public sealed class FullDiskRecoveryTests(ITestOutputHelper output)
 
     private async Task RunAsync(string journal)
     {
-        await using var recovery = new FullDiskRecovery(storedMegabytes: 180, missedMegabytes: 20, output.WriteLine);
+        await using var recovery = new FullDiskRecovery(storedMegabytes: 80, missedMegabytes: 10, output.WriteLine) { DiskMegabytes = 160 };
         await recovery.FillAsync(journal + FullDiskRecovery.NoHold);
 
         Assert.True(await recovery.CatchUpAsync("after a deletion", deletesTopic: true));
