@@ -44,6 +44,9 @@ internal sealed class RecordWriter
     /// <summary>Begins again in the same buffer.</summary>
     public void Clear() => Length = 0;
 
+    /// <summary>Takes back the bytes after a length, which no caller may have got from <see cref="Written"/>.</summary>
+    public void Truncate(int length) => Length = length;
+
     public void Octet(byte value) => Reserve(1)[0] = value;
 
     public void Flag(bool value) => Octet(value ? (byte)1 : (byte)0);

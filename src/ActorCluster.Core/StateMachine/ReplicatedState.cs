@@ -156,6 +156,7 @@ public sealed partial class ReplicatedState
             : (block, topic, chunk) => ChunkRecords.WriteDetached(block, topic, chunk, detach);
         return cursor;
     }
+
     /// <summary>Whether the last entry may have been applied before, with events that are lost now.</summary>
     internal bool IsReplayingOverLoss => Applied.Index.Value <= EventArchive.Losses.ReplaysThrough && !EventArchive.Losses.IsEmpty;
 

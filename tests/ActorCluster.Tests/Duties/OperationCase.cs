@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
@@ -89,6 +90,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, Of(new RedriveGroup("t", "g", []))),
         new(Nothing, Of(new RedriveGroup("t", "g", [], Discard: true))),
         new(Nothing, Of(new PauseGroup("t", "g", IsPaused: false))),
+        new(Nothing, WireOperations.Of(LogKind.AcceptLoss, new AcceptLoss("none", 1, 1).Encode().Span)),
         new(Nothing, Of(new SeekGroup("t", "g", StartAt.First))),
         new(Nothing, Of(new LeaveGroup("t", "g", "m"))),
         new(Nothing, Of(new DeleteGroup("t", "none"))),

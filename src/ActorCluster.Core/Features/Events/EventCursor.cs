@@ -13,7 +13,7 @@ namespace ActorCluster.Core.Events;
 /// <code>
 /// record := 1 topic plain-event     the first event of the next topic, in the order of their names
 ///         | 3 topic exists generation first stored removed-bytes options     the next topic
-///         | 4, 5, 12, 15, 16, 19, 20                                         its next chunk: see <see cref="ChunkRecords"/>
+///         | 4, 5, 12, 15, 16, 19, 20, 30                                     its next chunk: see <see cref="ChunkRecords"/>
 ///         | 0 plain-event | 6 event | 18                                     its next event, or a gap
 ///         | 7 message-id offset at | 9 message-id offset at content-hash command-hash
 ///         | 11 is-indexed indexed-through delayed next-number due            its index and delayed events
@@ -232,7 +232,7 @@ internal sealed class EventCursor : IRecordSource
             _runs.Enqueue((1, (block, _) => block.Numbers(cleanup)));
         }
 
-        _runs.Enqueue((chunks.Count, (block, i) => WriteChunk(block, topic.Name, i)));
+        _runs.Enqueue((chunks.Count, (block, i) => WriteChunk(block, log, i)));
         _runs.Enqueue((tail.Length, (block, i) => WriteEvent(block, topic.Name, tail[i], beginsTopic: isPlain && i == 0)));
     }
 
@@ -258,9 +258,9 @@ internal sealed class EventCursor : IRecordSource
     }
 
     /// <summary>A move may have joined chunks since they were counted.</summary>
-    private void WriteChunk(RecordWriter block, string topic, int index)
+    private void WriteChunk(RecordWriter block, EventLog log, int index)
     {
-        if (_chunks[topic].ElementAtOrDefault(index) is not { } chunk)
+        if (_chunks[log.Topic].ElementAtOrDefault(index) is not { } chunk)
         {
             return;
         }
@@ -269,13 +269,33 @@ internal sealed class EventCursor : IRecordSource
         {
             ChunkRecords.WritePlace(block, chunk, _fileNumbers[place.File], place.Position, place.Checksum);
         }
-        else if (Copier is not null && (_keepsBatches || chunk.Batch is null))
+        else if (log.IsStillLost(chunk) || !TryCopy(block, log, chunk))
         {
-            Copier(block, topic, chunk);
+            ChunkRecords.WriteLost(block, chunk);
         }
-        else
+    }
+
+    /// <returns>False if the chunk's only copy turns out to be damaged.</returns>
+    private bool TryCopy(RecordWriter block, EventLog log, EventChunk chunk)
+    {
+        var length = block.Length;
+        try
         {
-            ChunkRecords.WriteEvents(block, chunk);
+            if (Copier is not null && (_keepsBatches || chunk.Batch is null))
+            {
+                Copier(block, log.Topic, chunk);
+            }
+            else
+            {
+                ChunkRecords.WriteEvents(block, chunk);
+            }
+
+            return true;
+        }
+        catch (Exception failure) when (log.NoteLoss(chunk, failure))
+        {
+            block.Truncate(length);
+            return false;
         }
     }
 
@@ -331,4 +351,5 @@ internal enum EventRecord : byte
     Gap = 18,
     StoredChunk = 19,
     DetachedChunk = 20,
+    LostChunk = 30,
 }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ActorCluster.Access;
 using ActorCluster.Backups;
 using ActorCluster.Client.Wire;
@@ -12,7 +13,8 @@ namespace ActorCluster.Upkeep;
 
 /// <summary>Sends a backup to a client.</summary>
 internal sealed class BackupStream(
-    IReplica log, SideDataReader sideData, AccessGate gate, ReplicaGroup group, Task whenServing, JournalSettings journal)
+    IReplica log, SideDataReader sideData, AccessGate gate, ReplicaGroup group, Task whenServing, JournalSettings journal,
+    Func<IEnumerable<string>> lossWarnings)
 {
     private const int MaxBlobBytes = 1 << 20;
 
@@ -39,6 +41,12 @@ internal sealed class BackupStream(
         var warning = side.Warning;
         await BackupWriter.WriteAsync(log, async bytes =>
         {
+            // The checksum comes last, when all damage has been met. The client shows the warning of the last piece.
+            if (bytes.Length == SHA256.HashSizeInBytes && lossWarnings().FirstOrDefault() is { } loss)
+            {
+                warning = string.Join("; ", new[] { side.Warning, $"the backup is incomplete: {loss}" }.Where(text => text != ""));
+            }
+
             for (var at = 0; at < bytes.Length; at += MaxBlobBytes)
             {
                 await RequireAdministratorAsync();

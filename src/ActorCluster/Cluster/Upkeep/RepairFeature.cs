@@ -1,4 +1,5 @@
 using ActorCluster.Background;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Journal.Segments;
 
 namespace ActorCluster.Upkeep;
@@ -7,6 +8,7 @@ namespace ActorCluster.Upkeep;
 internal sealed class RepairFeature : Feature
 {
     private const int MaxLossWarnings = 10;
+    private const string UnnamedLosses = "events are lost: see 'actorcluster loss list'";
 
     private static readonly TimeSpan JournalCheckInterval = TimeSpan.FromSeconds(1);
 
@@ -32,8 +34,12 @@ internal sealed class RepairFeature : Feature
     {
         var losses = replica.View.Counts?.Losses.List() ?? [];
         var shown = losses.Take(withCauses ? MaxLossWarnings : 0).Select(lost => lost.Message).ToList();
-        return shown.Count < losses.Count ? [.. shown, "events are lost: see 'actorcluster loss list'"] : shown;
+        return shown.Count < losses.Count ? [.. shown, UnnamedLosses] : shown;
     }
+
+    /// <summary>Recognizes these warnings among those that the node's other replicas report.</summary>
+    public static bool IsOfLoss(string warning) =>
+        warning.EndsWith(LostEvents.Advice, StringComparison.Ordinal) || warning.EndsWith(UnnamedLosses, StringComparison.Ordinal);
 
     public static ChunkRepair ChunkRepairOf(Replica replica) =>
         new(replica.SpareState, replica.PeerCalls, replica.Maintenance, replica.Log.Actors, replica.Settings.Snapshot);

@@ -50,7 +50,9 @@ internal sealed class UpkeepFeature : ServedFeature
         var status = new EtcdStatus(
             replica.Status, () => DataDirectory.JournalBytes(settings), replica.View, replica.Group, replica.Capacity, replica.Alarms,
             replica.EtcdHeaders);
-        var backups = new BackupStream(replica, replica.SideData, replica.Gate, replica.Group, replica.WhenServing, settings.Journal);
+        var backups = new BackupStream(
+            replica, replica.SideData, replica.Gate, replica.Group, replica.WhenServing, settings.Journal,
+            () => replica.Warnings(withCauses: true).Where(RepairFeature.IsOfLoss));
         var transfer = new RemoteTransfer(replica.PeerCalls, settings.Requests.Timeout);
         var leader = new LeaderMove(replica.Status, replica.Group, transfer, replica.EtcdHeaders);
         return new(replica, replica.EtcdHeaders, replica.Alarms, status, backups, leader);

@@ -68,7 +68,7 @@ internal sealed class EventFile(ISnapshotFolder folder, byte[] hash, long length
 
     public bool IsReadFailure(Exception cause) => cause is IOException or UnauthorizedAccessException;
 
-    public bool IsDamage(Exception cause) => cause is DamagedFileException;
+    public bool IsDamage(Exception cause) => cause is DamagedFileException or FileNotFoundException;
 
     public IDisposable Hold()
     {

@@ -87,5 +87,37 @@ public sealed class LoneLossTests
         Assert.Contains("\"position\":18", await node.GetAsync("/v1/topics/t/groups/g"));
     }
 
+    [Theory]
+    [InlineData(FileDamage.FlippedBit, 1)]
+    [InlineData(FileDamage.Missing, 6)]
+    public async Task A_backup_and_a_salvage_keep_the_rest_and_a_restored_cluster_still_knows_the_loss(FileDamage damage, int lastLost)
+    {
+        await using var cluster = await StartAsync(1);
+        var node = cluster.Nodes[0];
+        var backup = Path.Combine(node.Folder, "saved.backup");
+        var lost = $"offsets 1 to {lastLost} of topic";
+        damage.Inflict(Files(node, "events")[0], position: 1000);
+
+        Assert.Contains($"the backup is incomplete: {lost}", (await node.RunAsync("snapshot", "save", backup)).Error);
+        await node.StopAsync();
+        var folder = node.Node.Settings.DataDirectory;
+        Assert.Contains(lost, (await CommandLine.RunAsync("snapshot", "salvage", $"{backup}.2", "--from", folder)).Error);
+        Assert.Equal(Value(0), await Salvage.ValueAsync("k0", "--from", folder, "--force"));
+
+        var members = ServedNode.Member("a") + ServedNode.Member("b");
+        await using var restored = new FilledCluster([new("a", members), new("b", members)]);
+        foreach (var each in restored.Nodes)
+        {
+            await MemberCommands.ToolAsync(0, "snapshot", "restore", backup, "--data", each.Folder);
+        }
+
+        await restored.StartAsync();
+        await Eventually.HoldsAsync("a snapshot is written", () => restored.Nodes[0].Node.Replica.Maintenance.SnapshotAsync());
+        await Eventually.HoldsAsync("a group learns the loss", async () => (await ReceiveAsync(restored.Nodes[0])).Contains(lost));
+        Assert.Contains(lost, (await restored.Nodes[0].RunAsync("loss", "accept")).Output);
+        await using var client = new ActorClusterClient(restored.Nodes[1].Client, ServedNode.Patience);
+        Assert.Equal(18 - lastLost, await client.Topics.ReadAsync("t").CountAsync());
+    }
+
     private static Task<string> ReceiveAsync(ServedNode node) => node.PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m"}""");
 }

@@ -14,6 +14,7 @@ internal delegate void ChunkWriter(RecordWriter block, string topic, EventChunk 
 ///         | 12 count offset…                                                        erased events that the last chunk's file still has
 ///         | 19 head events content [form] dropped                                   with its stored bytes
 ///         | 20 head events length [form] dropped                                    without its bytes: see <see cref="BatchId"/>
+///         | 30 head events                                                          its events are lost
 /// head    := offsets last-at bytes
 /// place   := file position length
 /// dropped := count (distance-from-first length)… [kept-events kept-bytes]
@@ -22,7 +23,10 @@ internal delegate void ChunkWriter(RecordWriter block, string topic, EventChunk 
 internal static class ChunkRecords
 {
     public static bool IsChunk(EventRecord kind) => kind is EventRecord.Chunk or EventRecord.FiledChunk or EventRecord.SparseChunk
-        or EventRecord.DescribedChunk or EventRecord.StoredChunk or EventRecord.DetachedChunk;
+        or EventRecord.DescribedChunk or EventRecord.StoredChunk or EventRecord.DetachedChunk or EventRecord.LostChunk;
+
+    /// <summary>Writes only the offsets and the totals.</summary>
+    public static void WriteLost(RecordWriter block, EventChunk chunk) => WriteHead(block, EventRecord.LostChunk, chunk);
 
     /// <summary>Writes the events, in the node's own encoding.</summary>
     public static void WriteEvents(RecordWriter block, EventChunk chunk)
@@ -115,6 +119,8 @@ internal static class ChunkRecords
                 var place = EventCursor.ReadPlace(ref reader, source.Files) with { Checksum = (uint?)reader.OptionalNumber() };
                 var unpack = (place.File as IBatchFile)?.Unpack;
                 return new(range, lastAtUnixMs, stored, default, place) { Batch = ReadForm(ref reader, unpack) };
+            case EventRecord.LostChunk:
+                return new(range, lastAtUnixMs, stored, default) { IsLost = true };
             case EventRecord.StoredChunk:
                 return new(range, lastAtUnixMs, stored, reader.Bytes()) { Batch = ReadForm(ref reader, source.Unpack) };
             case EventRecord.DetachedChunk:

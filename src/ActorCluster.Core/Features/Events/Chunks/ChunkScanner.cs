@@ -16,7 +16,7 @@ internal sealed class ChunkScanner(ChunkSource source)
     /// <summary>That topic's first offset. Its first chunk may begin earlier.</summary>
     public long FirstOffset { get; private set; }
 
-    /// <summary>Splits the next block's records. The chunk is null for records that are none.</summary>
+    /// <summary>Splits the next block's records. The chunk is null for other records, and for lost events.</summary>
     public IEnumerable<(ReadOnlyMemory<byte> Records, EventChunk? Chunk)> Split(ReadOnlyMemory<byte> records)
     {
         while (!records.IsEmpty)
@@ -36,7 +36,7 @@ internal sealed class ChunkScanner(ChunkSource source)
         {
             var chunk = ChunkRecords.Read(ref reader, kind, Topic, _nextOffset, source);
             _nextOffset = chunk.Last + 1;
-            return chunk;
+            return chunk.IsLost ? null : chunk;
         }
 
         if (kind == EventRecord.Topic)

@@ -50,6 +50,10 @@ internal sealed partial class EventLog
         }
     }
 
+    /// <summary>Whether a chunk is known to be lost, and a further read fails too. Any thread may ask.</summary>
+    public bool IsStillLost(EventChunk chunk) =>
+        chunk.IsLost || (archive.Losses.Contains(chunk) && !TryRead(chunk, static (_, each) => each.Stored(), out _));
+
     /// <summary>Whether a failed read means that a chunk's events are lost. If so, the loss is recorded. Any thread may call it.</summary>
     public bool NoteLoss(EventChunk chunk, Exception failure)
     {

@@ -11,7 +11,7 @@ internal sealed class FileHolds : IDisposable
         {
             foreach (var file in files)
             {
-                _holds.Add(file.Hold());
+                Hold(file);
             }
         }
         catch
@@ -25,5 +25,17 @@ internal sealed class FileHolds : IDisposable
     {
         _holds.ForEach(hold => hold.Dispose());
         _holds.Clear();
+    }
+
+    private void Hold(IEventFile file)
+    {
+        try
+        {
+            _holds.Add(file.Hold());
+        }
+        catch (Exception cause) when (file is IBatchFile missing && missing.IsDamage(cause))
+        {
+            // Each read of the missing file fails by itself, and can name its events.
+        }
     }
 }
