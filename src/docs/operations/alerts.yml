@@ -16,6 +16,26 @@ groups:
         for: 1m
         annotations:
           summary: "The keys are near their quota: delete some and compact"
+      - alert: SpaceQuotaNear
+        expr: max by (space) (actorcluster_space_size_bytes / actorcluster_space_quota_bytes) > 0.8
+        for: 1m
+        annotations:
+          summary: "Space {{ $labels.space }} is near its quota: delete data, or raise the quota"
+      - alert: DiskNearlyFull
+        expr: actorcluster_disk_used_bytes / (actorcluster_disk_used_bytes + actorcluster_disk_free_bytes) > 0.8
+        for: 5m
+        annotations:
+          summary: "The disk of {{ $labels.node }} is more than 80 % full"
+      - alert: ReplicasMissing
+        expr: actorcluster_members_missing + actorcluster_spaces_missing_replicas > 0
+        for: 5m
+        annotations:
+          summary: "{{ $labels.node }} misses replicas: actorcluster status names them"
+      - alert: MajorityInOneZone
+        expr: max(actorcluster_members_majority_in_one_zone + actorcluster_spaces_majority_in_one_zone) > 0
+        for: 15m
+        annotations:
+          summary: "An outage of one zone would stop the cluster or a space: actorcluster status names it"
       - alert: DeadLetters
         expr: max by (topic, group) (actorcluster_consumer_group_dead_letters) > 0
         for: 1m

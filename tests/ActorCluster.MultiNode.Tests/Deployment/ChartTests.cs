@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorCluster.Hocon;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Deployment;
@@ -70,6 +71,18 @@ public sealed class ChartTests
         var result = await Tool.RunAsync(RenderedChart.Template(release, value));
         Assert.Equal(1, result.ExitCode);
         Assert.Contains(error, result.Error);
+    }
+
+    [FactNeeding("helm")]
+    [Long]
+    public async Task A_node_gets_its_zone_from_the_label_of_its_pod()
+    {
+        var chart = await RenderedChart.OfAsync();
+        var variable = chart.Container["env"]!.AsArray().Single(each => $"{each!["valueFrom"]}".Contains("topology.kubernetes.io/zone"))!;
+
+        var settings = HoconFile.Parse($"{variable["name"]} = west\n{chart.Find("ConfigMap", "shop-settings")["data"]!["node.conf"]}");
+
+        Assert.Equal("west", settings.GetString("actorcluster.spaces.zone"));
     }
 
     /// <summary>The server checks mounts and pod security only for a pod, which the controller would create like this.</summary>

@@ -81,8 +81,12 @@ internal sealed class Pod(string name, int slot, RenderedChart chart, Sandbox sa
         var environment = new Dictionary<string, string> { ["ACTORCLUSTER_PORT"] = "tcp://10.77.0.200:2379" };
         foreach (var variable in container["env"]!.AsArray())
         {
-            var isName = (string?)variable!["valueFrom"]?["fieldRef"]?["fieldPath"] == "metadata.name";
-            environment[$"{variable["name"]}"] = isName ? name : Expand(variable["value"]!.ToString());
+            environment[$"{variable!["name"]}"] = (string?)variable["valueFrom"]?["fieldRef"]?["fieldPath"] switch
+            {
+                "metadata.name" => name,
+                "metadata.labels['topology.kubernetes.io/zone']" => $"zone-of-{name}",
+                _ => Expand(variable["value"]!.ToString()),
+            };
         }
 
         var security = chart.Pod["securityContext"]!;

@@ -45,6 +45,10 @@ env:
   - name: ACTORCLUSTER_NAME
     valueFrom:
       fieldRef: { fieldPath: metadata.name }
+  {{- /* Kubernetes copies this label from the machine to the pod. Without the label, the value is empty. */}}
+  - name: ACTORCLUSTER_ZONE
+    valueFrom:
+      fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" }
   - name: ACTORCLUSTER_MEMBERS
     value: {{ include "actorcluster.members" . }}
   {{- /* For the command line in kubectl exec. */}}

@@ -4,6 +4,7 @@ actorcluster {
   listen-host = "0.0.0.0"
   data-directory = "/var/lib/actorcluster"
   repair.join-when-empty = on
+  spaces.zone = ${?ACTORCLUSTER_ZONE}
   log.file = ""
   {{- if .Values.tls.enabled }}
   tls.clients {

@@ -1,15 +1,18 @@
 using ActorCluster.Background;
+using ActorCluster.Telemetry;
 using Akka.Event;
 
 namespace ActorCluster.Health;
 
-/// <summary>Watches the process and its machine, publishes the metrics to meter listeners, and logs lasting warnings.</summary>
+/// <summary>Watches the process, its machine and its peers, publishes the metrics to meter listeners, and logs lasting warnings.</summary>
 internal sealed class MonitoringFeature : Feature
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     public override void Start(Replica replica)
     {
+        var survey = replica.Services.Add(new MemberSurvey(replica.View, replica.PeerCalls, replica.Node.Settings.Spaces.Zone));
+        replica.Background.Add(BackgroundTask.Every(Interval, "the survey of the members", TaskRole.Replica, survey.RunAsync));
         if (!replica.IsDefault)
         {
             return;
@@ -31,5 +34,15 @@ internal sealed class MonitoringFeature : Feature
             lasting.Check(replica.Warnings(withCauses: true)).ForEach(text => replica.Scope.Log.Warning("Unresolved: {0}", text))));
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => SurveyOf(replica).Warnings();
+
+    public override IEnumerable<Metric> Metrics(Replica replica) =>
+    [
+        Metric.Gauges("members.missing", "{member}", "Members that have not responded to this node for about 15 seconds.",
+            () => replica.IsDefault ? [new Sample(SurveyOf(replica).Missing.Count)] : []),
+        Metric.Gauges("members.majority_in_one_zone", null, "1 while most voters are in one zone, else 0.",
+            () => replica.IsDefault ? [new Sample(SurveyOf(replica).ZoneOfMajority is null ? 0 : 1)] : []),
+    ];
+
+    private static MemberSurvey SurveyOf(Replica replica) => replica.Services.Get<MemberSurvey>();
 }

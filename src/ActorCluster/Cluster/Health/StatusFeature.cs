@@ -25,6 +25,8 @@ internal sealed class StatusFeature : ServedFeature
         {
             SagaDefinitions = replica.Control.IsAside ? null : SagaHandover.DefinitionsOf(replica.SagaService.Registry),
             Projections = replica.Positions.Initial,
+            Zone = replica.Node.Settings.Spaces.Zone,
+            Leader = replica.View.Member.Leader?.Name,
         });
     }
 

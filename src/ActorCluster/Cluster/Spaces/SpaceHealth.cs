@@ -22,18 +22,27 @@ internal sealed class SpaceHealth(PlanView plans, NodeBeats beats, HostedSpaces 
         var layout => layout.Replicas.Any(replica => beats.Of(replica.Node, layout.Group) is not null) ? "awake" : "asleep",
     };
 
-    /// <summary>The problems of this node's replicas, and the spaces without a majority anywhere.</summary>
+    /// <summary>The problems of this node's replicas, and the spaces that have lost their majority or could soon lose it.</summary>
     public IEnumerable<string> Warnings(bool withCauses)
     {
         var own = held.All.SelectMany(
             replica => replica.Shortage is { } shortage ? [shortage] : replica.Report?.Warnings ?? [],
             (replica, text) => $"space {replica.Space.Name}: {text}");
-        var down = plans.Current.Spaces.Where(space => StateOf(space) == "unavailable")
-            .Select(space => $"space {space.Name} has no majority of {string.Join(", ", space.Layout.Replicas.Select(each => each.Node))}");
-        var all = down.Concat(own.Order(StringComparer.Ordinal)).ToList();
+        var spaces = plans.Current.Spaces.ToLookup(space => StateOf(space) == "unavailable");
+        var risks = spaces[false].SelectMany(RisksOf, (space, text) => $"space {space.Name}: {text}");
+        List<string> all = [.. spaces[true].Select(OutageOf), .. own.Order(StringComparer.Ordinal), .. risks];
         var shown = withCauses ? MaxWarnings : 0;
         return all.Count > shown ? [.. all.Take(shown), $"spaces have {all.Count} warnings: see 'actorcluster space list'"] : all;
     }
+
+    /// <summary>The nodes that should have a replica of a space, but are silent or whose replica has failed.</summary>
+    public List<NodeId> MissingOf(Space space) =>
+    [
+        .. space.Layout.Replicas.Select(replica => replica.Node)
+            .Where(node => beats.IsLost(node) || beats.Of(node, space.Layout.Group)?.Role == "failed"),
+    ];
+
+    public string? ZoneOfMajority(Space space) => Zones.OfMajority([.. space.Layout.Replicas.Select(each => beats.ZoneOf(each.Node))]);
 
     /// <summary>Why a member cannot be removed; null if it can. The replicas of a dead one are rebuilt from the others.</summary>
     public string? ObjectionToRemoval(NodeId member)
@@ -54,6 +63,29 @@ internal sealed class SpaceHealth(PlanView plans, NodeBeats beats, HostedSpaces 
         return plan.Spaces.FirstOrDefault(space => space.Layout.Replicas.Count > staying) is { } needy
             ? $"space '{needy.Name}' needs {needy.Layout.Replicas.Count} nodes, and only {staying} would stay: add a member first"
             : null;
+    }
+
+    private string OutageOf(Space space) =>
+        $"space {space.Name} has no majority of {string.Join(", ", space.Layout.Replicas.Select(each => each.Node))}"
+        + (space.Layout.Replicas.Any(each => beats.IsLost(each.Node)) ? $", or {cluster.Self} is cut off from it" : "");
+
+    public IEnumerable<string> RisksOf(Space space)
+    {
+        if (MissingOf(space) is [_, ..] missing)
+        {
+            yield return $"replicas are missing: this node hears none at {string.Join(", ", missing)}";
+        }
+
+        if (ZoneOfMajority(space) is { } zone)
+        {
+            yield return $"a majority of the voters is in zone '{zone}', so an outage of that zone stops the space";
+        }
+
+        // A replica that is awake warns by itself.
+        if (beats.SleptBytesOf(cluster.Self, space.Layout.Group) is { } bytes && FillLevel.IsHigh(bytes, space.QuotaBytes))
+        {
+            yield return $"it uses more than {FillLevel.WarningPercent} % of its quota of {space.QuotaBytes} bytes";
+        }
     }
 
     /// <summary>The nodes may all be up, while most of them have lost their replicas' data.</summary>

@@ -20,6 +20,14 @@ internal sealed class SpaceMetrics(PlanView plans, SpaceHealth health, HostedSpa
             let bytes = hosted.Bytes
             where bytes is not null
             select new Sample(bytes.Value, new Tag("space", hosted.Space.Name)), "space"),
+        Metric.Gauges("space.quota", "By", "The quota of a space that has one.", () =>
+            from hosted in held.All
+            where hosted.Space.QuotaBytes > 0
+            select new Sample(hosted.Space.QuotaBytes, new Tag("space", hosted.Space.Name)), "space"),
+        Metric.Gauge("spaces.missing_replicas", "{replica}", "Replicas of all spaces that have failed, or whose node is silent.",
+            () => plans.Current.Spaces.Sum(space => health.MissingOf(space).Count)),
+        Metric.Gauge("spaces.majority_in_one_zone", "{space}", "Spaces with most of their replicas in one zone.",
+            () => plans.Current.Spaces.Count(space => health.ZoneOfMajority(space) is not null)),
     ];
 
     private IEnumerable<Sample> ByState()

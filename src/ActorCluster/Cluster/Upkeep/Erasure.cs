@@ -118,7 +118,7 @@ internal sealed class Erasure(
             return "a backup or a long read still uses them";
         }
 
-        if (view.Member.Base < round.Through || !round.IsRewritten)
+        if (view.Member.Base <= round.Through || !round.IsRewritten)
         {
             round.OldSnapshotFiles = folder.Names();
             if (!await RewriteFilesAsync(round, RetireFilesWithRemovedEventsAsync))

@@ -18,7 +18,8 @@ internal enum DiskLevel
 /// </summary>
 /// <param name="view">Provides the members.</param>
 /// <param name="measure">Returns the disk's size and free space.</param>
-internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
+/// <param name="time">Ages the other members' reports.</param>
+internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure, TimeProvider time)
 {
     private const long MaxReserveBytes = 256 << 20;
     private const long MaxCompactionBytes = 1 << 30;
@@ -76,10 +77,10 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
         : limits.HasFlag(Limits.Overdraft) ? ProblemAt(DiskLevel.RefusesLargeResults, "large results of running work are")
         : null;
 
-    public void Hear(NodeId member, DiskLevel level) => _peers[member] = (level, Environment.TickCount64 + ReportCountsMs);
+    public void Hear(NodeId member, DiskLevel level) => _peers[member] = (level, time.NowMs + ReportCountsMs);
 
     /// <summary>While a member is down, every write needs the disks of the others.</summary>
-    public void NoteReply(NodeId member, bool isSilent) => _silentUntilMs[member] = isSilent ? Environment.TickCount64 + ReportCountsMs : 0;
+    public void NoteReply(NodeId member, bool isSilent) => _silentUntilMs[member] = isSilent ? time.NowMs + ReportCountsMs : 0;
 
     public void Measure()
     {
@@ -99,11 +100,11 @@ internal sealed class DiskReserve(NodeView view, Func<DiskSpace?> measure)
     private static long ReserveOf(long totalBytes) => Math.Min(totalBytes / 4, MaxReserveBytes);
 
     private DiskLevel LevelOf(NodeId member) =>
-        _peers.TryGetValue(member, out var peer) && Environment.TickCount64 <= peer.UntilMs ? peer.Level : DiskLevel.Roomy;
+        _peers.TryGetValue(member, out var peer) && time.NowMs <= peer.UntilMs ? peer.Level : DiskLevel.Roomy;
 
     private bool LeavesNoMajority(DiskLevel level) => _peers.Keys.Any(member => LevelOf(member) >= level)
         && !view.Member.Configuration.IsQuorum(
-            member => LevelOf(member) < level && _silentUntilMs.GetValueOrDefault(member) < Environment.TickCount64);
+            member => LevelOf(member) < level && _silentUntilMs.GetValueOrDefault(member) <= time.NowMs);
 
     private string? ProblemAt(DiskLevel level, string what) => _own < level && _ofMajority < level
         ? null

@@ -48,7 +48,9 @@ internal sealed class NodeCapacity(
     public IEnumerable<string> Warnings()
     {
         var ofDisk = Disk?.ProblemOf(Limits.Storage) ?? Disk?.ProblemOf(Limits.Reserve);
-        string?[] problems = [ProblemOfState(Limits.Keys), ofDisk, ProblemOfState(Limits.Storage), ProblemOf(Limits.Overdraft)];
+        var ofKeys = ProblemOfState(Limits.Keys) ?? view.KeySpace.EarlyWarning(KeyRoom);
+        var ofQuota = ProblemOfState(Limits.Storage) ?? Quota?.EarlyWarning;
+        string?[] problems = [ofKeys, ofDisk, ofQuota, ProblemOf(Limits.Overdraft)];
         return problems.OfType<string>().Concat(Counts.Warnings());
     }
 

@@ -14,6 +14,10 @@ internal sealed class SpaceQuota(string space, Func<long> quotaBytes, NodeView v
 
     public static long SizeOf(NodeView view) => view.KeySpace.CountedBytes + (view.Counts?.RowAndEventBytes ?? 0);
 
+    public string? EarlyWarning => FillLevel.IsHigh(SizeOf(view), quotaBytes())
+        ? $"space '{space}' uses more than {FillLevel.WarningPercent} % of its quota of {quotaBytes()} bytes; {Remedy}"
+        : null;
+
     /// <summary>Why a command with these limits is refused; null if it is not.</summary>
     public string? ProblemOf(Limits limits)
     {

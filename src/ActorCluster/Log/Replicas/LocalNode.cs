@@ -29,7 +29,7 @@ internal sealed class LocalNode
         Platform = platform;
         Peers = platform.Connect(system);
         _definition = definition;
-        Checkup = new NodeCheckup(settings, system.Log)
+        Checkup = new NodeCheckup(settings, () => platform.Disk.SpaceOf(settings.DataDirectory), platform.UpkeepTime, system.Log)
         {
             OtherWarnings = () => Default.Check(),
             HasLog = () => Default.View.Member.Last.Value > 0,

@@ -17,6 +17,8 @@ internal sealed class LogMetrics(
         Gauge("warnings", "{warning}", "Warnings that the status of this node has.", () => countWarnings()),
         Gauges("disk.free", "By", "Free space on the disk of the data directory.",
             () => checkup.Last.FreeBytes is { } free ? [new Sample(free)] : []),
+        Gauges("disk.used", "By", "Used space on the disk of the data directory.",
+            () => checkup.Last.UsedBytes is { } used ? [new Sample(used)] : []),
         Gauges("tls.expiry_timestamp", "s", "When this node's certificate or one of its issuers expires, in Unix time.",
             Expiries, "section"),
         Gauge("raft.has_leader", null, "1 while this node knows a leader, else 0.", () => view.Member.Leader is null ? 0 : 1),

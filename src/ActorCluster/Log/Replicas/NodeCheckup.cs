@@ -11,7 +11,7 @@ namespace ActorCluster.Replicas;
 /// Checks a running node for problems that raise no error: in its folder, disk, heap, clock, certificates and projections. Requests read
 /// the latest findings, so that a hanging disk does not block them.
 /// </summary>
-internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
+internal sealed class NodeCheckup(NodeSettings settings, Func<DiskSpace?> measureDisk, TimeProvider time, ILoggingAdapter log)
 {
     private const int RefusalWarningMs = 60_000;
 
@@ -37,7 +37,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
     public Func<IEnumerable<string>> OtherWarnings { get; init; } = () => [];
 
     /// <summary>Records that a connection did not fit into the <see cref="ConnectionBudget"/>. Any thread may call this.</summary>
-    public void NoteRefusedClient() => Volatile.Write(ref _refusalWarningUntil, Environment.TickCount64 + RefusalWarningMs);
+    public void NoteRefusedClient() => Volatile.Write(ref _refusalWarningUntil, time.NowMs + RefusalWarningMs);
 
     /// <summary>Checks once, and logs each new warning.</summary>
     public void Run()
@@ -53,7 +53,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
     private Findings Check()
     {
-        var certificates = Array.ConvertAll(_certificates, check => check.Run(DateTimeOffset.UtcNow));
+        var certificates = Array.ConvertAll(_certificates, check => check.Run(time.GetUtcNow()));
         List<string> warnings = [.. certificates.SelectMany(found => found.Warnings)];
 
         // The journal goes on writing to a deleted file. The node is not stopped, because it may hold the last copy of the data.
@@ -76,7 +76,7 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
             warnings.Add($"the process may open only {OpenFiles.Limit} files, so it takes few connections: raise 'ulimit -n'");
         }
 
-        if (Environment.TickCount64 < Volatile.Read(ref _refusalWarningUntil))
+        if (time.NowMs < Volatile.Read(ref _refusalWarningUntil))
         {
             warnings.Add($"connections of clients were refused or closed, as only {OpenFiles.Limit} files may be open: raise 'ulimit -n'");
         }
@@ -93,14 +93,20 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
         }
 
         warnings.AddRange(OtherWarnings());
-        var free = DiskSpace.Of(settings.DataDirectory)?.FreeBytes;
+        var disk = measureDisk();
+        var free = disk?.FreeBytes;
         if (free < LowDiskMiB << 20)
         {
             warnings.Add($"less than {LowDiskMiB} MiB are free on the disk of the data directory");
         }
 
+        if (disk is { } space && FillLevel.IsHigh(space.UsedBytes, space.UsedBytes + space.FreeBytes))
+        {
+            warnings.Add($"the disk of the data directory is more than {FillLevel.WarningPercent} % full: enlarge it, or delete data");
+        }
+
         string[] putAside = [.. PutAsideData.Of(settings.DataDirectory).Select(PutAsideData.WarningOf)];
-        return new([.. warnings, .. putAside], free, certificates) { PutAside = putAside };
+        return new([.. warnings, .. putAside], free, certificates) { PutAside = putAside, UsedBytes = disk?.UsedBytes };
     }
 
     /// <summary>
@@ -146,6 +152,8 @@ internal sealed class NodeCheckup(NodeSettings settings, ILoggingAdapter log)
 
     internal sealed record Findings(IReadOnlyList<string> Warnings, long? FreeBytes, IReadOnlyList<CertificateFindings> Certificates)
     {
+        public long? UsedBytes { get; init; }
+
         /// <summary>The warnings that name folders with data that was put aside.</summary>
         public IReadOnlyList<string> PutAside { get; init; } = [];
 

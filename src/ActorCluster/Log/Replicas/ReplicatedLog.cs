@@ -35,7 +35,10 @@ internal sealed class ReplicatedLog : IReplica
         Actors = new(scope);
         Requests = new InFlightRequests(settings, View, scope.System.Scheduler, platform.Wake);
         scope.OnStop(() => Requests.Close(Failures.Stopped()));
-        Disk = new(View, () => platform.Disk.SpaceOf(settings.DataDirectory)) { BytesInFlight = Requests.BytesInFlight };
+        Disk = new(View, () => platform.Disk.SpaceOf(settings.DataDirectory), platform.UpkeepTime)
+        {
+            BytesInFlight = Requests.BytesInFlight,
+        };
         Admission = AdmissionOf(replica);
         _repair = new JournalRepair(settings, replica.PeerCalls, Actors, _fault, scope, platform.UpkeepTime);
         replica.PeerCalls.Answer(JournalRepair.Entries, (wanted, _) => _repair.OfferAsync(wanted));

@@ -34,6 +34,10 @@ internal sealed record KeySpace(long Bytes, IReadOnlyList<KeyAlarm> Alarms)
         : Alarms.Count > 0 ? "puts are refused: a client has raised an alarm; 'actorcluster alarm disarm' clears it"
         : null;
 
+    public string? EarlyWarning(KeyRoom room) => FillLevel.IsHigh(CountedBytes, room.Bytes)
+        ? $"the keys take more than {FillLevel.WarningPercent} % of their quota of {room.Bytes} bytes; {Remedy}"
+        : null;
+
     private static string NameOf(KeyRoom room) => room.QuotaBytes > 0
         ? $"actorcluster.keys.quota-bytes is {room.QuotaBytes}"
         : $"may take two fifths of this node's heap, which is limited to {room.HeapBytes >> 20} MiB";

@@ -93,4 +93,10 @@ internal sealed partial class NodeView
     {
         public KeySpace KeySpace { set => view.KeySpace = value; }
     }
+
+    /// <summary>Owned by the survey of the other members.</summary>
+    public sealed class SurveyWriter(NodeView view)
+    {
+        public string? LeaderOfOthers { set => view._leaderOfOthers = value; }
+    }
 }

@@ -20,6 +20,7 @@ internal sealed partial class NodeView(NodeId name)
     private volatile MemberPart _member =
         new("recovering", Term.Zero, null, LogIndex.Zero, LogIndex.Zero, Configuration.None, LogIndex.Zero, LogIndex.Zero);
     private volatile Warning? _warning;
+    private volatile string? _leaderOfOthers;
     private volatile IReadOnlyList<Era> _eras = [];
     private volatile Configuration? _committedMembers;
     private long _committedAt = -1;
@@ -92,11 +93,16 @@ internal sealed partial class NodeView(NodeId name)
     /// <summary>The log's named space; null for the default space.</summary>
     public string? SpaceName { get; init; }
 
-    /// <summary>In a named space, the advice for a request that has found no leader; otherwise null.</summary>
-    public string? SpaceAdvice => SpaceName is null
+    /// <summary>Describes the fault if this node has no leader while other members have one; otherwise null.</summary>
+    public string? BrokenLink => _member.Leader is null && _leaderOfOthers is { } leader
+        ? $"this node does not hear the leader {leader}, but other members do: check the network between {name} and {leader}"
+        : null;
+
+    /// <summary>The advice for a request that has found no leader; null if the general one applies.</summary>
+    public string? LeaderAdvice => BrokenLink ?? (SpaceName is null
         ? null
-        : $"space '{SpaceName}' needs a majority of its replicas (see 'actorcluster space list'; "
-            + "if they are lost for good, 'actorcluster space rebuild')";
+        : $"space '{SpaceName}' needs a majority of its replicas, or this node is cut off from them (see 'actorcluster space list'; "
+            + "if they are lost for good, 'actorcluster space rebuild')");
 
     /// <summary>Users and roles.</summary>
     public AuthView Auth { get; init; } = new();

@@ -17,7 +17,7 @@ internal static class LeaderLoss
             ? new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText)
             {
                 Detail = $"{view.Name} has known no leader for {time.TotalSeconds:0} s; "
-                    + (view.SpaceAdvice ?? "try again once a majority of the members runs"),
+                    + (view.LeaderAdvice ?? "try again once a majority of the members runs"),
             }
             : null;
 

@@ -4,11 +4,45 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Spaces;
 
-/// <summary>Four node processes, one of them a learner. Some of a space's nodes are cut off, but clients still reach them.</summary>
+/// <summary>Node processes. Some of a space's nodes are cut off, but clients still reach them.</summary>
 [Long]
 [Collection(nameof(RunsAlone))]
 public sealed class CutOffSpaceTests
 {
+    [FactNeeding("ip")]
+    public async Task A_replica_with_one_broken_link_names_the_link_and_no_lost_majority()
+    {
+        var network = new NamespaceNetwork(3);
+        await using var cluster = await FaultCluster.StartAsync(network);
+        using var client = new ActorClusterClient(cluster.Calls(cluster.Nodes[0]));
+        await client.Spaces.CreateAsync("a");
+        await client.InSpace("a").Keys.PutAsync("k", "");
+
+        // Leadership may move meanwhile, so the cut follows it.
+        FaultNode? leader = null;
+        await Eventually.HoldsAsync("the replica names the link", async () =>
+        {
+            using var witness = new ActorClusterClient(cluster.Calls(leader is null ? cluster.Nodes[0] : OthersOf(leader)[1]));
+            var name = (await witness.Spaces.ListAsync()).Single().Leader;
+            if (cluster.Nodes.FirstOrDefault(node => node.Name == name) is { } current && current != leader)
+            {
+                leader = current;
+                network.HealAll();
+                network.Cut(leader.Number, OthersOf(leader)[0].Number);
+                network.Cut(OthersOf(leader)[0].Number, leader.Number);
+            }
+
+            var status = leader is null ? "" : await StatusAsync(OthersOf(leader)[0]);
+            return status.Contains($"space a: this node does not hear the leader {name}") && status.Contains("gets no response")
+                && !status.Contains("majority");
+        });
+
+        FaultNode[] OthersOf(FaultNode node) => [.. cluster.Nodes.Except([node])];
+
+        async Task<string> StatusAsync(FaultNode node) =>
+            $"{await cluster.Calls(node).SendAsync(new(HttpMethod.Get, "/status"), Client.Wire.Repetition.Idempotent, default)}";
+    }
+
     [FactNeeding("ip")]
     public async Task A_space_is_replaced_only_when_its_old_replicas_can_acknowledge_nothing_more()
     {

@@ -17,7 +17,7 @@ public sealed class DiskSpaceTests
     [InlineData(100_000, 127, true, true)]
     public void Publishes_are_refused_before_other_growth(long totalMiB, long freeMiB, bool refusesEvents, bool refusesGrowth)
     {
-        var reserve = new DiskReserve(new NodeView(new("n1")), () => new(totalMiB << 20, freeMiB << 20));
+        var reserve = new DiskReserve(new NodeView(new("n1")), () => new(totalMiB << 20, freeMiB << 20), TimeProvider.System);
 
         reserve.Count(1);
 

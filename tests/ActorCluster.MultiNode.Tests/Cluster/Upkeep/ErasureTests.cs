@@ -42,6 +42,33 @@ public sealed class ErasureTests
 
     [Fact]
     [Long]
+    public async Task A_restored_idle_cluster_finishes_the_erasure_of_its_backup()
+    {
+        await using var original = await ServedNode.AloneAsync();
+        await using var client = new ActorClusterClient(original.Client);
+        await client.Topics.PublishAsync("people", NewEvent.Of("", "", 1));
+        await client.Topics.DeleteAsync("people");
+        var backup = Path.Combine(original.Folder, "saved.backup");
+        await MemberCommands.ToolAsync(0, "snapshot", "save", backup, "--endpoints", original.Client);
+
+        // The round begins before the first election, at the backup's last entry.
+        var slowElection = "actorcluster.raft { tick = 100ms, election-timeout-ticks { min = 50, max = 70 } }";
+        var settings = ServedNode.Member("a") + ServedNode.Member("b") + slowElection;
+        await using var restored = new FilledCluster([new("a", settings), new("b", settings)]);
+        foreach (var node in restored.Nodes)
+        {
+            await MemberCommands.ToolAsync(0, "snapshot", "restore", backup, "--data", node.Folder);
+        }
+
+        await restored.StartAsync();
+
+        await Eventually.HoldsAsync(
+            "every node has finished",
+            () => restored.Nodes.All(node => File.Exists(Path.Combine(node.Node.Settings.DataDirectory, "erased"))));
+    }
+
+    [Fact]
+    [Long]
     public async Task A_deleted_topic_leaves_the_files_that_it_shares_and_the_others_are_not_rewritten()
     {
         await using var cluster = await FilledCluster.StartAsync(1);

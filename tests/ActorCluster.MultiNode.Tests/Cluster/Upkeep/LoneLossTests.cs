@@ -56,8 +56,9 @@ public sealed class LoneLossTests
         var file = Files(node, "events")[0];
         await using var client = new ActorClusterClient(node.Client, TimeSpan.FromSeconds(3));
         FileDamage.FlippedBit.Inflict(file, position: 1000);
-        var failure = await Assert.ThrowsAnyAsync<ActorClusterException>(() => client.Topics.ReadAsync("t").CountAsync().AsTask());
-        Assert.Contains("offsets 1 to 1 of topic 't' are lost", failure.Message);
+        await Eventually.HoldsAsync("a read fails with the offsets", async () =>
+            await Record.ExceptionAsync(() => client.Topics.ReadAsync("t").CountAsync().AsTask()) is { } failure
+            && failure.Message.Contains("offsets 1 to 1 of topic 't' are lost"));
         await node.WarnsAsync(file);
         var adding = client.Members.AddAsync("n2", new("127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"));
         await Assert.ThrowsAnyAsync<ActorClusterException>(() => adding);

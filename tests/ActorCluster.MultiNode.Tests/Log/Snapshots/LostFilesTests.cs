@@ -67,8 +67,7 @@ public sealed class LostFilesTests
             // A file that is lost before its first snapshot is complete is simply written again.
             Array.ForEach(Directory.GetFiles(DataDirectory.SnapshotsFolder(node.Node.Settings), "*.events"), File.Delete);
             await node.Node.Keys.PutAsync("k", "v");
-            return node.Node.Replica.Status().Warnings.Any(
-                text => text.Contains("snapshot could not be written", StringComparison.Ordinal));
+            return node.Warns("of topic 't' are lost");
         });
     }
 

@@ -66,11 +66,28 @@ public sealed class DataDirectorySpec : IDisposable
         var settings = Settings();
         Directory.CreateDirectory(settings.DataDirectory);
         var limitMiB = (long)(timesFree * (new DriveInfo(_folder).AvailableFreeSpace >> 20));
-        var checkup = new NodeCheckup(settings, NoLogger.Instance) { LowDiskMiB = limitMiB };
+        var checkup = new NodeCheckup(settings, () => DiskSpace.Of(_folder), TimeProvider.System, NoLogger.Instance)
+        {
+            LowDiskMiB = limitMiB,
+        };
 
         checkup.Run();
 
         Assert.Equal(isWarned, checkup.Last.Warnings.Contains($"less than {limitMiB} MiB are free on the disk of the data directory"));
+    }
+
+    [Theory]
+    [InlineData(80, 20, false)]
+    [InlineData(81, 19, true)]
+    [InlineData(10, 10, false)]
+    public void A_disk_is_warned_of_above_four_fifths_of_its_usable_size(long usedGiB, long freeGiB, bool isWarned)
+    {
+        var disk = new DiskSpace(100L << 30, freeGiB << 30) { UsedBytes = usedGiB << 30 };
+        var checkup = new NodeCheckup(Settings(), () => disk, TimeProvider.System, NoLogger.Instance);
+
+        checkup.Run();
+
+        Assert.Equal(isWarned, checkup.Last.Warnings.Any(warning => warning.Contains("more than 80 % full")));
     }
 
     [Theory]
@@ -80,7 +97,8 @@ public sealed class DataDirectorySpec : IDisposable
     {
         var settings = Settings();
         Directory.CreateDirectory(DataDirectory.SnapshotsFolder(settings));
-        var (checkup, file) = (new NodeCheckup(settings, NoLogger.Instance), Path.Combine(settings.DataDirectory, name));
+        var checkup = new NodeCheckup(settings, () => null, TimeProvider.System, NoLogger.Instance);
+        var file = Path.Combine(settings.DataDirectory, name);
         await File.WriteAllTextAsync(file, "");
         checkup.Run();
         var before = checkup.Last.Warnings;

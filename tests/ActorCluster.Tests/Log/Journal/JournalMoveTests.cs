@@ -41,6 +41,25 @@ public sealed class JournalMoveTests(PostgresServer server) : IDisposable
         Assert.Equal(0L, PostgresServer.Query(database, "SELECT count(*) FROM journal_n1"));
     }
 
+    [FactNeeding("postgres"), Long]
+    public async Task A_wrong_journal_setting_can_be_changed_back()
+    {
+        var inServer = $"database = postgresql, connection-string = \"{server.NewDatabase()}\"";
+        await RunAsync(inServer);
+
+        var refusal = await Assert.ThrowsAsync<SettingsException>(() => RunAsync(Segments));
+        Assert.Contains("change it back", refusal.Message);
+        Assert.Null(await RunAsync(inServer));
+
+        foreach (var wrong in new[] { Sqlite, $"database = postgresql, connection-string = \"{server.NewDatabase()}\"" })
+        {
+            var node = ClusterNode.Start(ConfigOf(wrong), new("n1"));
+            await node.WhenTerminated.WaitAsync(LocalCluster.Patience);
+            Assert.Contains("change it back", node.Failed?.What);
+            Assert.Null(await RunAsync(inServer));
+        }
+    }
+
     [Fact]
     public async Task A_move_that_was_killed_goes_on_and_two_different_journals_are_refused()
     {

@@ -38,7 +38,8 @@ internal sealed class RunningReplica(
         ? failure with { Kind = NodeFailureKind.Broken }
         : fault.Failure;
 
-    public IEnumerable<string> LeaderWarnings => view.WithoutLeader > LeaderlessWarningAfter ? [ReplicaReport.Leaderless] : [];
+    public IEnumerable<string> LeaderWarnings =>
+        view.WithoutLeader > LeaderlessWarningAfter && view.BrokenLink is null ? [ReplicaReport.Leaderless] : [];
 
     public ReplicaReport Report(IReadOnlyList<string> warnings)
     {

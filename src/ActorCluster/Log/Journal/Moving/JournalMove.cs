@@ -24,7 +24,7 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
     public string? Problem { get; private set; }
 
     /// <returns>The journal that has the node's events now.</returns>
-    /// <exception cref="SettingsException">Two journals have different events.</exception>
+    /// <exception cref="SettingsException">Two journals have different events, or the settings do not name the node's journal.</exception>
     /// <exception cref="IOException">A move cannot be finished or undone now.</exception>
     public JournalSettings Run()
     {
@@ -45,6 +45,7 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
             }
         }
 
+        RefuseNewJournalBesideOld();
         ClearRemains();
         return settings.Journal;
     }
@@ -59,7 +60,8 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
         if (copied.SequenceNr != copy.SequenceNr || !copied.Message.AsSpan().SequenceEqual(copy.Message))
         {
             var rule = $"has two different journals of '{id}': {source.Place} through event {copied.SequenceNr}, and {target.Place} "
-                + $"through event {copy.SequenceNr}. Move the one away that this node did not use last";
+                + $"through event {copy.SequenceNr}. Move the one away with which this node did not serve last. "
+                + "A start with a wrong setting can leave a journal of a few events";
             throw new SettingsException([new SettingsError("actorcluster.journal", null, rule)]);
         }
     }
@@ -77,6 +79,19 @@ internal sealed class JournalMove(NodeSettings settings, Action<string> report)
         if (last < mark.Flushed)
         {
             throw new SerializationException($"it has lost its end, with event {mark.Flushed}");
+        }
+    }
+
+    /// <summary>A new journal would make the way back ambiguous, so the node stops before it has written anything.</summary>
+    private void RefuseNewJournalBesideOld()
+    {
+        var folder = settings.DataDirectory;
+        if (settings.Journal.IsSegments && !DiskJournalFolder.OfLog(folder).Exists && MarkOf(SegmentLogs.DefaultId).Flushed > 0)
+        {
+            var rule = "names segment files, but this node has kept its log in a database. Nothing was written: "
+                + "if actorcluster.journal was changed, change it back. To move the log out of PostgreSQL, set earlier-connection-string. "
+                + $"If that database is lost, delete {SqlMarks.FolderOf(folder, SegmentLogs.DefaultId).MarkPath} and repair this member";
+            throw new SettingsException([new SettingsError("actorcluster.journal", null, rule)]);
         }
     }
 

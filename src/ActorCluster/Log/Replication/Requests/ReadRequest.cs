@@ -64,7 +64,7 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
         + "no leader has confirmed it; allow a greater age, or read locally");
 
     /// <summary>Fails the read because it has timed out.</summary>
-    public void FailLate(TimeSpan waited, string? spaceAdvice = null)
+    public void FailLate(TimeSpan waited, string? leaderAdvice = null)
     {
         if (Stage == ReadStage.Running)
         {
@@ -83,7 +83,7 @@ internal sealed class ReadRequest(Query? query, ReadDemand level)
                 + "the node is behind, or there is no such revision yet",
 
             // Some writes begin with a read, and pass this text on.
-            _ when spaceAdvice is not null => $"no leader answered within {seconds}: {spaceAdvice}",
+            _ when leaderAdvice is not null => $"no leader answered within {seconds}: {leaderAdvice}",
             _ => $"no leader answered within {seconds}; repeat the request once a majority of the members runs "
                 + "(the first start needs all of them; local reads need no leader)",
         });

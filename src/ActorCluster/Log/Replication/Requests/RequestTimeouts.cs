@@ -88,7 +88,7 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
             if (!pending.IsCompleted)
             {
                 requests.Complete(pending, pending.TryWithdraw()
-                    ? Failures.NoLeader(timeout, view.SpaceAdvice)
+                    ? Failures.NoLeader(timeout, view.LeaderAdvice)
                     : Failures.TimedOut(timeout, view.SpaceName));
             }
         }
@@ -120,7 +120,7 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
 
             foreach (var read in _slowReads.TakeWhile(read => now - read.EnqueuedAt >= timeout).Where(read => !read.IsCompleted))
             {
-                read.FailLate(timeout, view.SpaceAdvice);
+                read.FailLate(timeout, view.LeaderAdvice);
             }
 
             _slowReads.RemoveAll(static read => read.IsCompleted);
