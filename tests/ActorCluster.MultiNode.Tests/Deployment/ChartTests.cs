@@ -73,7 +73,7 @@ public sealed class ChartTests
         Assert.Contains(error, result.Error);
     }
 
-    [FactNeeding("helm")]
+    [FactNeeding("helm", "kubectl")]
     [Long]
     public async Task A_node_gets_its_zone_from_the_label_of_its_pod()
     {

@@ -253,7 +253,7 @@ internal sealed class StateMachineActor(
         (_state, _term) = (state, state.Applied.Term);
         _shown.Counts = state.Counts;
         _damage.StateLoaded();
-        state.EventArchive.Losses.Found += view.Damage.Suspect;
+        state.EventArchive.Losses.Found = view.Damage.Suspect;
         view.Auth.Show(state.Auth);
         view.QuerySignals.Replaced();
         _keys.Adopt(state.Keys);

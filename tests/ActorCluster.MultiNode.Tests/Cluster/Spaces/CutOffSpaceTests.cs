@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
 using Xunit;
 
@@ -40,7 +41,7 @@ public sealed class CutOffSpaceTests
         FaultNode[] OthersOf(FaultNode node) => [.. cluster.Nodes.Except([node])];
 
         async Task<string> StatusAsync(FaultNode node) =>
-            $"{await cluster.Calls(node).SendAsync(new(HttpMethod.Get, "/status"), Client.Wire.Repetition.Idempotent, default)}";
+            $"{await cluster.Calls(node).SendAsync(new(HttpMethod.Get, "/status"), Repetition.Idempotent, default)}";
     }
 
     [FactNeeding("ip")]

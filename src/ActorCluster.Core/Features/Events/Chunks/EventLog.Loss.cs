@@ -10,6 +10,7 @@ internal sealed partial class EventLog
 {
     /// <summary>The log that this one is a frozen copy of; otherwise null.</summary>
     private EventLog? _live;
+    private bool _isForQuery;
 
     public string Topic { get; init; } = "";
 
@@ -57,9 +58,10 @@ internal sealed partial class EventLog
     /// <summary>Whether a failed read means that a chunk's events are lost. If so, the loss is recorded. Any thread may call it.</summary>
     public bool NoteLoss(EventChunk chunk, Exception failure)
     {
-        // A frozen log may refer to a file that was rewritten and deleted since. That read is repeated instead.
+        // A query may refer to a file that was rewritten and deleted since. That read is repeated instead.
         var live = _live ?? this;
-        var isLost = archive.Losses.IsOnlyCopy && chunk.Place?.File is IBatchFile file && file.IsDamage(failure) && live.Holds(chunk);
+        var isCurrent = (_isForQuery ? live : this).Holds(chunk);
+        var isLost = archive.Losses.IsOnlyCopy && chunk.Place?.File is IBatchFile file && file.IsDamage(failure) && isCurrent;
         if (isLost)
         {
             archive.Losses.Add(live, chunk);
@@ -72,7 +74,7 @@ internal sealed partial class EventLog
     public EventLog Copy()
     {
         var copy = Freeze();
-        copy._live = null;
+        copy._isForQuery = false;
         return copy;
     }
 
@@ -86,7 +88,7 @@ internal sealed partial class EventLog
             return events;
         }
 
-        return _live is null ? StandInsFor(chunk) : throw new LostEventsException(LossOf(chunk));
+        return _isForQuery ? throw new LostEventsException(LossOf(chunk)) : StandInsFor(chunk);
     }
 
     private bool TryRead<T>(EventChunk chunk, Func<EventArchive, EventChunk, T> read, out T result)

@@ -150,6 +150,7 @@ internal sealed partial class EventLog(EventArchive archive)
     {
         var frozen = (EventLog)MemberwiseClone();
         frozen._live = _live ?? this;
+        frozen._isForQuery = true;
         frozen._tail = [.. _tail];
         frozen.Ceilings = [.. Ceilings];
         return frozen;

@@ -11,8 +11,8 @@ internal sealed class EventLosses
 {
     private readonly ConcurrentDictionary<EventChunk, EventLog> _unreadable = [];
 
-    /// <summary>Raised on the reading thread when a further chunk is found to be lost.</summary>
-    public event Action? Found;
+    /// <summary>Called on the reading thread when a further chunk is found to be lost.</summary>
+    public Action? Found { get; set; }
 
     /// <summary>
     /// Whether no other member applies this log. Only then may rules go on without a damaged chunk: a member that can read the chunk would
