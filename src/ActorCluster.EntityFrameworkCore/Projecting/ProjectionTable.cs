@@ -96,6 +96,7 @@ internal abstract class ProjectionTable(ProjectionSite site)
             {
                 if (await change(db, services).ConfigureAwait(false) is { } last)
                 {
+                    await SingleAttempt.RequireIntactAsync("the rebuild", () => taken.AnyAsync(cancellation)).ConfigureAwait(false);
                     await MoveAsync(taken, last, cancellation).ConfigureAwait(false);
 
                     // The query reads this variable again when the transaction is checked.

@@ -41,7 +41,7 @@ internal sealed class SingleAttempt(DbContext db) : ExecutionStrategy(db, maxRet
     /// A commit can succeed and store nothing. After an SQL error, PostgreSQL refuses every query and turns COMMIT into ROLLBACK. After
     /// a deadlock, MySQL has rolled back already, and COMMIT finds nothing to do.
     /// </summary>
-    private static async Task RequireIntactAsync(string subject, Func<Task<bool>> hasFirstWrite)
+    public static async Task RequireIntactAsync(string subject, Func<Task<bool>> hasFirstWrite)
     {
         var lost = $"the transaction for {subject} cannot commit";
         const string Remedy = "If your code catches an SQL error, set a savepoint before the statement and roll back to it";
