@@ -58,7 +58,8 @@ public sealed class DirectionTests
         ["Schedules", "Subscriptions", "Commits"],
     ];
 
-    private static readonly string[][] Cluster = [["Offline", "Backups", "Members+Rejoin"], ["Upkeep"], ["Spaces", "Health"], ["Archive"]];
+    private static readonly string[][] Cluster =
+        [["Offline", "Backups", "Members+Rejoin"], ["Upkeep"], ["Spaces"], ["Health"], ["Archive"]];
 
     [Fact]
     public void Projects_reference_in_one_direction()
