@@ -29,6 +29,10 @@ public sealed class PurityTests
     /// <summary>What the compiler puts into an iterator, to tell whether the thread that asks first is the one that made it.</summary>
     private const string IteratorsOwn = "System.Environment.get_CurrentManagedThreadId";
 
+    /// <summary>A hash depends only on its input, unlike the keys and random numbers in the same namespace.</summary>
+    private static readonly string[] Hashes =
+        [.. new[] { "SHA256", "IncrementalHash", "HashAlgorithmName" }.Select(name => $"System.Security.Cryptography.{name}")];
+
     [Fact]
     public void Core_references_nothing_but_the_base_class_library() =>
         Assert.All(typeof(Role).Assembly.GetReferencedAssemblies(), reference => Assert.StartsWith("System.", reference.Name));
@@ -38,7 +42,7 @@ public sealed class PurityTests
     {
         using var file = new PEReader(File.OpenRead(typeof(Role).Assembly.Location));
         var metadata = file.GetMetadataReader();
-        var types = metadata.TypeReferences.Select(handle => NameOf(metadata, handle)).Except([CacheLock, StoreFailure]).ToList();
+        var types = metadata.TypeReferences.Select(handle => NameOf(metadata, handle)).Except([CacheLock, StoreFailure, .. Hashes]).ToList();
         var members = metadata.MemberReferences.Select(metadata.GetMemberReference)
             .Where(member => member.Parent.Kind == HandleKind.TypeReference)
             .Select(member => $"{NameOf(metadata, (TypeReferenceHandle)member.Parent)}.{metadata.GetString(member.Name)}").ToList();
