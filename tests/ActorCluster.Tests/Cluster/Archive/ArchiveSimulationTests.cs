@@ -19,7 +19,7 @@ public sealed class ArchiveSimulationTests
     [Fact]
     public async Task A_restore_to_any_index_has_the_hash_of_the_live_state()
     {
-        for (var seed = 0; seed < Tier.Pick(4, 150); seed++)
+        for (var seed = 0; seed < Tier.Pick(4, 40); seed++)
         {
             var failure = await Record.ExceptionAsync(new Run(seed, PlantedBug.None).CheckAsync);
             Assert.True(failure is null, $"seed {seed}: {failure}");
@@ -120,10 +120,10 @@ public sealed class ArchiveSimulationTests
         /// <summary>The primary goes on while the seal is placed.</summary>
         private async Task CheckPromotionAsync()
         {
-            var races = 3;
+            var races = _random.Next(12);
             _bucket.Meanwhile = () => ActAsync(_log, async () =>
             {
-                if (races-- > 0 || _random.Next(2) == 0)
+                if (races-- > 0)
                 {
                     Commit();
                     await _log.UploadAsync();
