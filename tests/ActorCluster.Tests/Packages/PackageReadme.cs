@@ -36,6 +36,8 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
 
             // Applications get this package only as a dependency, so its README has no example.
             "ActorCluster.Core" => RunProgramAsync(packed, """Console.WriteLine(new ActorCluster.Core.NodeId("n1"));"""),
+            "ActorCluster.S3" => RunStoreAsync(packed, "s3://bucket?mistyped=1", "Its options are"),
+            "ActorCluster.AzureBlobs" => RunStoreAsync(packed, "azure://container?mistyped=1", "without a port or options"),
             _ => RunFragmentsAsync(packed),
         });
     }
@@ -72,6 +74,30 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         using var response = await http.PostAsJsonAsync($"{url}/orders/1", new { item = "tea", total = 5 });
         response.EnsureSuccessStatusCode();
         await Eventually.HoldsAsync("the order is paid", async () => (await http.GetStringAsync($"{url}/orders")).Contains("\"paid\""));
+    }
+
+    /// <summary>A store's package has no API. Only its own code can refuse this location, which it does before any request.</summary>
+    private async Task RunStoreAsync(PackedClone packed, string location, string refusal)
+    {
+        const string Program = """
+            using ActorCluster.Hosting;
+
+            try
+            {
+                var builder = Host.CreateApplicationBuilder(args);
+                builder.Services.AddActorCluster();
+                using var host = builder.Build();
+                await host.StartAsync();
+            }
+            catch (Exception failure)
+            {
+                Console.WriteLine(failure);
+            }
+
+            return 0;
+            """;
+        string[] arguments = [.. ShownProgram.OneNodeOnFreePorts, $"--ActorCluster:Archive:Location={location}"];
+        Assert.Contains(refusal, await RunProgramAsync(packed, Program, arguments));
     }
 
     private async Task RunCommandsAsync(PackedClone packed)
