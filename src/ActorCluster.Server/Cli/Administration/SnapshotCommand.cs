@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
+using ActorCluster.Core.StateMachine.Restoring;
 using ActorCluster.Replication.Persistence;
 using ActorCluster.Server.Terminal;
 using ActorCluster.Store;
@@ -17,6 +18,8 @@ internal static class SnapshotCommand
     {
         Description = "Accept a copy of etcd's member/snap/db, which has no checksum. A wrong checksum is still refused",
     };
+
+    private static readonly Option<bool> Paused = new("--paused") { Description = "Run no automatic work until 'actorcluster resume'" };
 
     public static Command Create() =>
         new("snapshot", "Makes backups, and new clusters from them") { Save(), Salvage(), Status(), Restore() };
@@ -147,7 +150,7 @@ internal static class SnapshotCommand
         };
         var command = new Command("restore", "Prepares an empty data directory: a cluster founded there begins with the backup")
         {
-            Source, data, bump, compacted, SkipHashCheck,
+            Source, data, bump, compacted, Paused, SkipHashCheck,
         };
         return command.Running((parsed, _) => (parsed.GetValue(bump) != 0) == parsed.GetValue(compacted)
             ? RestoreAsync(parsed, parsed.GetValue(data)!, parsed.GetValue(bump))
@@ -160,6 +163,7 @@ internal static class SnapshotCommand
         using var scratch = ScratchIn(Path.GetTempPath());
         var source = OpenSource(parsed, scratch);
         var blocks = source.BumpedBy(bumpRevisions);
+        blocks = parsed.GetValue(Paused) ? PausedState.Of(blocks) : blocks;
         OwnerOnly.CreateFolder(folder.FullName);
         if (!source.IsFromEtcd && bumpRevisions == 0 && DiskSpace.Of(folder.FullName)?.FreeBytes is { } free && free < source.Bytes)
         {
@@ -175,6 +179,11 @@ internal static class SnapshotCommand
         if (bumpRevisions != 0)
         {
             Stdio.Out.WriteLine("The history of the keys is compacted: read models over keys get only the latest version of each.");
+        }
+
+        if (parsed.GetValue(Paused))
+        {
+            Stdio.Out.WriteLine("The cluster is paused until 'actorcluster resume'. Give --paused on each machine.");
         }
 
         Stdio.Out.WriteLine($"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}");

@@ -61,6 +61,22 @@ public sealed class PauseCommandTests : IAsyncLifetime
         Assert.Equal(2, await PublishAndCountAsync(Client.InSpace("copy")));
     }
 
+    [Fact]
+    public async Task A_cluster_that_is_restored_as_paused_keeps_its_spaces_events_through_a_restart()
+    {
+        await using var node = new ServedNode("n1", ServedNode.Member("n1"));
+        await MemberCommands.ToolAsync(0, "snapshot", "restore", Backup, "--data", node.Folder, "--paused");
+        await node.StartAsync();
+        await using var restored = new ActorClusterClient(node.Client, ServedNode.Patience);
+        Assert.Equal(2, await PublishAndCountAsync(restored.InSpace("a")));
+        await node.StopAsync();
+        await node.StartAsync();
+        Assert.Equal(3, await PublishAndCountAsync(restored.InSpace("a")));
+
+        await restored.Spaces.ResumeClusterAsync();
+        await Eventually.HoldsAsync("retention runs", async () => await PublishAndCountAsync(restored.InSpace("a")) == 1);
+    }
+
     private static async Task<long> PublishAndCountAsync(IActorCluster space)
     {
         await space.Topics.PublishAsync("t", NewEvent.Of("type", "key", 1));

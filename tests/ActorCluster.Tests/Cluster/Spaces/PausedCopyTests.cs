@@ -22,7 +22,9 @@ public sealed class PausedCopyTests : IAsyncLifetime
 
     public async Task InitializeAsync() => _host = await ActorClusterTestHost.StartAsync(services => services
         .AddSingleton(this)
-        .AddActorCluster(node => node.AddSaga(SagaDefinition.Named("order").Step("charge", (_, _) => NoteAsync("step"))))
+        .AddActorCluster(node => node
+            .AddSaga(SagaDefinition.Named("slow").Step("wait", (_, cancellation) => HangOnceAsync(cancellation)))
+            .AddSaga(SagaDefinition.Named("order").Step("charge", (_, _) => NoteAsync("step"))))
         .AddConsumer<Handler>("jobs", "g", consumer => consumer.Spaces = "t-*")
         .AddWorkflows(tasks => tasks
             .AddActivityFunc("Work", _ => NoteAsync("activity"))
@@ -75,6 +77,35 @@ public sealed class PausedCopyTests : IAsyncLifetime
         await Cluster.Spaces.ResumeClusterAsync();
         await Eventually.HoldsAsync("the work is done", async () =>
             DoneIn("t-copy").Length == 3 && (await topics.GetGroupAsync("jobs", "hook"))!.Position == 1);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_step_that_a_pause_has_cancelled_runs_again_after_it()
+    {
+        await Cluster.CommitAsync(new AtomicCommit().StartSaga("slow"));
+        await Eventually.HoldsAsync("the step runs", () => _done.Contains("hangs"));
+
+        await Cluster.Spaces.PauseAsync("default");
+        await Eventually.HoldsAsync("the step is cancelled", () => _done.Contains("cancelled"));
+        await Cluster.Spaces.ResumeAsync("default");
+
+        await _host.Clock.AdvanceAsync(Hour);
+        await Eventually.HoldsAsync("the step runs again", () => _done.Contains("repeated"));
+    }
+
+    private async Task<string> HangOnceAsync(CancellationToken cancellation)
+    {
+        if (_done.IsEmpty)
+        {
+            _done.Enqueue("hangs");
+            await Task.Delay(Timeout.Infinite, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _done.Enqueue("cancelled");
+            throw new OperationCanceledException(cancellation);
+        }
+
+        _done.Enqueue("repeated");
+        return "1";
     }
 
     private async Task<Stream> SaveOriginalAsync()
