@@ -1,12 +1,9 @@
-using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Net.Sockets;
 using ActorCluster.Server.Nodes;
 using Amazon.Runtime;
 using Amazon.S3;
 using Azure.Storage;
 using Azure.Storage.Blobs;
-using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Harness;
 
@@ -21,10 +18,9 @@ internal sealed class ObjectServer : IAsyncDisposable
     private const string Secret = "dGVzdHRlc3R0ZXN0";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-store-");
-    private readonly ConcurrentQueue<string?> _output = [];
     private readonly int _port = FreePorts.Take(1)[0];
     private readonly bool _isS3;
-    private readonly Process _process;
+    private readonly ChildProgram _process;
 
     /// <summary>Replaces the machine's cloud settings, for this process and its children, so that no SDK looks for credentials.</summary>
     static ObjectServer()
@@ -49,12 +45,7 @@ internal sealed class ObjectServer : IAsyncDisposable
         _isS3 = program == SeaweedFs;
         var start = ForeignProgram.Command(program, _isS3 ? SeaweedArguments() : AzuriteArguments());
         start.WorkingDirectory = _folder.FullName;
-        start.RedirectStandardOutput = start.RedirectStandardError = true;
-        _process = Process.Start(start)!;
-        _process.OutputDataReceived += (_, line) => _output.Enqueue(line.Data);
-        _process.ErrorDataReceived += (_, line) => _output.Enqueue(line.Data);
-        _process.BeginOutputReadLine();
-        _process.BeginErrorReadLine();
+        _process = new(start);
     }
 
     public string Endpoint => $"http://127.0.0.1:{_port}";
@@ -84,16 +75,11 @@ internal sealed class ObjectServer : IAsyncDisposable
     /// <param name="path">A bucket or container, and any prefix.</param>
     public string LocationOf(string path) => _isS3 ? $"s3://{path}?endpoint={Endpoint}" : $"{Endpoint}/{Account}/{path}";
 
-    public Task KillAsync()
-    {
-        _process.Kill(entireProcessTree: true);
-        return _process.WaitForExitAsync();
-    }
+    public Task KillAsync() => _process.KillAsync();
 
     public async ValueTask DisposeAsync()
     {
-        await KillAsync();
-        _process.Dispose();
+        await _process.DisposeAsync();
         _folder.Delete(recursive: true);
     }
 
@@ -115,7 +101,7 @@ internal sealed class ObjectServer : IAsyncDisposable
 
     private async Task<bool> ListensAsync()
     {
-        Assert.False(_process.HasExited, string.Join('\n', _output));
+        _process.AssertRuns();
         using var client = new TcpClient();
         try
         {

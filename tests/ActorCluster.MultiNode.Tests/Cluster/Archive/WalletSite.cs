@@ -1,0 +1,88 @@
+using System.Diagnostics;
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.Client.Administration;
+using ActorCluster.Client.Wire;
+using ActorCluster.Server.Nodes;
+
+namespace ActorCluster.MultiNode.Tests.Archive;
+
+/// <summary>Processes of the wallet example, each with an embedded node. All their files are in one folder.</summary>
+internal sealed class WalletSite : IAsyncDisposable
+{
+    private readonly List<(string Name, ChildProgram Program)> _started = [];
+    private readonly Dictionary<string, string> _urls = [];
+    private readonly List<string> _settings;
+    private readonly string _folder;
+
+    public WalletSite(string folder, int nodes, string location, string keyFile)
+    {
+        _folder = Directory.CreateDirectory(folder).FullName;
+        _settings = [$"DataDirectory={folder}", $"Archive:Location={location}", $"Archive:KeyFile={keyFile}", "Archive:BaseEvery=10s"];
+        List<string> endpoints = [];
+        foreach (var name in Enumerable.Range(1, nodes).Select(number => $"n{number}"))
+        {
+            string[] at = [.. FreePorts.Take(4).Select(port => $"127.0.0.1:{port}")];
+            _settings.AddRange($"Members:{name}:Client={at[0]}", $"Members:{name}:Http={at[1]}", $"Members:{name}:Remoting={at[2]}");
+            _urls[name] = $"http://{at[3]}";
+            endpoints.Add(at[0]);
+        }
+
+        Cluster = new(string.Join(',', endpoints), ServedNode.Patience);
+    }
+
+    public ActorClusterClient Cluster { get; }
+
+    public HttpClient Http { get; } = new(new SocketsHttpHandler { UseProxy = false });
+
+    public string AnyUrl => _urls.Values.ElementAt(Random.Shared.Next(_urls.Count));
+
+    public string Log => string.Join('\n', _started.Select(each => $"== {each.Name}\n{each.Program.Output}"));
+
+    public Task StartAsync() => Task.WhenAll(_urls.Keys.Select(StartAsync));
+
+    public Task StartAsync(string name)
+    {
+        var tests = Path.Combine(AppContext.BaseDirectory, "ActorCluster.MultiNode.Tests");
+        string[] arguments =
+        [
+            "exec", "--depsfile", $"{tests}.deps.json", "--runtimeconfig", $"{tests}.runtimeconfig.json",
+            Path.Combine(AppContext.BaseDirectory, "ActorCluster.Wallet.dll"),
+            $"--urls={_urls[name]}", $"--Database=Data Source={name}.db", "--hostBuilder:reloadConfigOnChange=false",
+            "--Logging:LogLevel:Default=Warning", "--Logging:LogLevel:Microsoft.Hosting.Lifetime=Information",
+            .. _settings.Append($"Node={name}").Select(setting => $"--ActorCluster:{setting}"),
+        ];
+        var program = new ChildProgram(new ProcessStartInfo("dotnet", arguments) { WorkingDirectory = _folder });
+        _started.Add((name, program));
+        return program.WhenPrintedAsync("Now listening");
+    }
+
+    /// <returns>Its name.</returns>
+    public async Task<string> KillLeaderAsync()
+    {
+        var leader = await Eventually.GetAsync("a node leads", async () =>
+            (await Cluster.Members.GetStatusAsync()).FirstOrDefault(member => member.Role == MemberStanding.Leader));
+        await _started.FindLast(each => each.Name == leader.Name).Program.KillAsync();
+        return leader.Name;
+    }
+
+    /// <summary>Kills all nodes at once, and deletes their disks.</summary>
+    public async Task DestroyAsync()
+    {
+        await Task.WhenAll(_started.Select(each => each.Program.KillAsync()));
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    public async Task<long> BalanceOfAsync(string owner) =>
+        JsonElement.Parse(await Http.GetStringAsync($"{AnyUrl}/accounts/{owner}")).GetProperty("state").GetProperty("balance").GetInt64();
+
+    public async Task<int> CountWorkflowsAsync(string status) =>
+        (await Cluster.Calls.GetAsync($"/v1/workflows?status={status}&limit=1000", default)).GetProperty("workflows").GetArrayLength();
+
+    public async ValueTask DisposeAsync()
+    {
+        await Task.WhenAll(_started.Select(each => each.Program.DisposeAsync().AsTask()));
+        await Cluster.DisposeAsync();
+        Http.Dispose();
+    }
+}
