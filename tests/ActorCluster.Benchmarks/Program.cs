@@ -1,5 +1,6 @@
 using System.CommandLine;
 using ActorCluster.Benchmarks;
+using ActorCluster.Benchmarks.Archive;
 using ActorCluster.Benchmarks.Events;
 using ActorCluster.Benchmarks.ReadModels;
 using ActorCluster.Benchmarks.Sizes;
@@ -28,6 +29,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     SteadyCommand.Create(),
     UpgradeCommand.Create(),
     CatchUpCommand.Create(),
+    ArchiveCommand.Create(),
     IdleCommand.Create(),
     SpacesCommand.Create(),
     JournalCommand.Create(),
