@@ -1,3 +1,5 @@
+using ActorCluster.Workflows.Canceling;
+
 namespace ActorCluster.Workflows;
 
 /// <summary>
@@ -15,4 +17,6 @@ public sealed class WorkflowCanceledException : Exception
         : base("the workflow instance was canceled")
     {
     }
+
+    internal ThrowPoint LastThrow { get; set; }
 }

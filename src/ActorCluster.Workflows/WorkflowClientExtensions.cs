@@ -28,7 +28,10 @@ public static class WorkflowClientExtensions
     }
 
     /// <summary>Raises an event, and in the same log entry first starts the instance if it is missing or has ended.</summary>
-    /// <remarks>The client's converter must write JSON. The values pass no gRPC interceptor.</remarks>
+    /// <remarks>
+    /// An instance that ends without reading the event drops it. The client's converter must write JSON. The values pass no gRPC
+    /// interceptor.
+    /// </remarks>
     /// <param name="client">The client.</param>
     /// <param name="workflow">The workflow. An instance of another one with the same ID is a conflict.</param>
     /// <param name="instanceId">The instance.</param>

@@ -38,10 +38,10 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
     public override void ContinueAsNew(ContinueAsNewOptions options) => sdk.ContinueAsNew(options);
 
     public override Task<T> CallActivityAsync<T>(TaskName name, object? input = null, TaskOptions? options = null) =>
-        run.Begin(WaitKind.Call, () => sdk.CallActivityAsync<T>(name, input, options));
+        run.Begin(WaitKind.Call, () => sdk.CallActivityAsync<T>(name, input, options), name.Name);
 
     public override Task<T> CallSubOrchestratorAsync<T>(TaskName orchestratorName, object? input = null, TaskOptions? options = null) =>
-        run.Begin(WaitKind.Child, () => sdk.CallSubOrchestratorAsync<T>(orchestratorName, input, options));
+        run.Begin(WaitKind.Child, () => sdk.CallSubOrchestratorAsync<T>(orchestratorName, input, options), orchestratorName.Name);
 
     /// <summary>The SDK splits a long timer into several. An interrupted one must not set its next part.</summary>
     public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken) => run.Begin(WaitKind.Timer, async () =>

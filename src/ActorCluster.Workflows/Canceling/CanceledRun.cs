@@ -24,11 +24,16 @@ internal sealed class CanceledRun
     /// </summary>
     private static readonly AsyncLocal<bool> IsUnwinding = new();
 
+    /// <summary>Flows in the same way. Null if only other exceptions have reached the method.</summary>
+    private static readonly AsyncLocal<Unwinding?> LastCancel = new();
+
     /// <summary>In the order in which they began, which is the same in each replay.</summary>
     private readonly SortedDictionary<int, OpenWait> _open = [];
     private readonly TaskCompletionSource _canceled = new();
     private readonly TaskCompletionSource _stalled = new();
     private readonly TaskOrchestrationContext _sdk;
+    private readonly SwallowedThrows _swallowed;
+    private readonly DryRun? _dry;
     private int _waits;
     private int _refusals;
 
@@ -37,7 +42,12 @@ internal sealed class CanceledRun
 
     static CanceledRun() => AppDomain.CurrentDomain.FirstChanceException += NoteException;
 
-    private CanceledRun(TaskOrchestrationContext sdk) => _sdk = sdk;
+    private CanceledRun(TaskOrchestrationContext sdk, SwallowedThrows swallowed, DryRun? dry)
+    {
+        _sdk = sdk;
+        _swallowed = swallowed;
+        _dry = dry;
+    }
 
     /// <summary>Null outside the code of a canceled instance.</summary>
     public static CanceledRun? Current => Ambient.Value;
@@ -52,9 +62,16 @@ internal sealed class CanceledRun
     /// <summary>Whether the code awaits the cancel event itself. It may then clean up without an exception, and return a result.</summary>
     public bool IsHandledByCode { get; set; }
 
-    public static async Task<object?> RunAsync(ITaskOrchestrator code, TaskOrchestrationContext sdk, object? input)
+    private static bool IsInScope => ScopePart.Current is { IsUndoing: false, Scope.CleansUp: false };
+
+    private static ThrowPoint LastThrow => LastCancel.Value?.Point ?? default;
+
+    private bool MayTakeAnyStep => !HasNotice || ScopePart.Current is { IsUndoing: true } || (IsHandledByCode && !IsInScope);
+
+    public static async Task<object?> RunAsync(
+        ITaskOrchestrator code, TaskOrchestrationContext sdk, object? input, SwallowedThrows swallowed, DryRun? dry)
     {
-        var run = new CanceledRun(sdk);
+        var run = new CanceledRun(sdk, swallowed, dry);
         Ambient.Value = run;
         _ = run.InterruptAsync();
         var result = await code.RunAsync(new CancelableContext(sdk, run), input);
@@ -62,16 +79,22 @@ internal sealed class CanceledRun
     }
 
     /// <summary>Begins a call of the SDK, unless the cancellation forbids it.</summary>
-    public Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call)
+    public Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name = "")
     {
-        var isRefused = IsRefused(kind);
+        var isAdmitted = Admit(name);
+        if (isAdmitted && _dry is { HasReachedCancel: true })
+        {
+            return _dry.NextResult<T>();
+        }
+
+        var isRefused = !isAdmitted || WaitsTooLong(kind);
         var result = new TaskCompletionSource<T>();
         var wait = new OpenWait(kind, result.Task, result.SetException);
         if (isRefused && Canceled.IsCompleted)
         {
             if (++_refusals <= MaxRefusals)
             {
-                wait.Fail();
+                wait.Fail(LastThrow);
             }
 
             return result.Task;
@@ -94,9 +117,9 @@ internal sealed class CanceledRun
     /// <exception cref="WorkflowCanceledException">The code may send no event or signal now.</exception>
     public void CheckSend()
     {
-        if (IsRefused(WaitKind.Call))
+        if (!Admit(name: ""))
         {
-            throw new WorkflowCanceledException();
+            throw new WorkflowCanceledException { LastThrow = LastThrow };
         }
     }
 
@@ -105,17 +128,36 @@ internal sealed class CanceledRun
         if (Current is { HasNotice: true })
         {
             IsUnwinding.Value = true;
+            if (thrown.Exception is WorkflowCanceledException canceled)
+            {
+                canceled.LastThrow = canceled.LastThrow with { Throws = canceled.LastThrow.Throws + 1 };
+                LastCancel.Value = new(canceled, canceled.LastThrow);
+            }
         }
     }
 
-    private bool IsRefused(WaitKind kind) => HasNotice && ScopePart.Current switch
+    /// <summary>Returns false if the code is canceled and is not cleaning up.</summary>
+    private bool Admit(string name)
     {
-        { IsUndoing: true } => false,
+        if (MayTakeAnyStep)
+        {
+            _dry?.Note(name, after: null, IsInScope);
+            return true;
+        }
 
-        // The compensations follow the steps, so those may not wait for long.
-        { Scope.CleansUp: false } => !IsUnwinding.Value || kind is WaitKind.Event or WaitKind.Timer or WaitKind.Child,
-        _ => !IsHandledByCode && (!IsUnwinding.Value || kind == WaitKind.Event),
-    };
+        // The turns before the cancel event had no dry run, and must replay as they ran.
+        if (!IsUnwinding.Value || (Canceled.IsCompleted && _swallowed.Contains(LastThrow, IsInScope)))
+        {
+            return false;
+        }
+
+        _dry?.Note(name, LastCancel.Value, IsInScope);
+        return true;
+    }
+
+    /// <summary>Cleanup waits for no event. Compensations follow a scope's steps, so those may not wait for long either.</summary>
+    private bool WaitsTooLong(WaitKind kind) =>
+        !MayTakeAnyStep && (kind == WaitKind.Event || (IsInScope && kind is WaitKind.Timer or WaitKind.Child));
 
     private async Task InterruptAsync()
     {
@@ -128,6 +170,7 @@ internal sealed class CanceledRun
         }
 
         await _sdk.WaitForExternalEvent<object?>(OrchestratorState.CancelEvent);
+        _dry?.HasReachedCancel = true;
         Complete(FailInterruptedWaits);
     }
 
@@ -143,7 +186,7 @@ internal sealed class CanceledRun
         foreach (var (number, wait) in waits.Where(each => each.Value.IsInterrupted))
         {
             _open.Remove(number);
-            wait.Fail();
+            wait.Fail(new(number, Throws: 0));
         }
     }
 

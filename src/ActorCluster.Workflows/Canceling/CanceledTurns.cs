@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Microsoft.DurableTask;
+using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 using P = Microsoft.DurableTask.Protobuf;
@@ -14,7 +16,12 @@ internal sealed class CanceledTurns(IServiceProvider services, string worker)
 {
     private const string Suffix = " (canceled ";
 
+    /// <summary>Compares keys by reference. Each turn gets its own copy of the instance's ID, which the SDK passes to the code.</summary>
+    private static readonly ConditionalWeakTable<string, SwallowedThrows> ByTurn = [];
+
     private readonly ConcurrentDictionary<(string Name, string Version), int?> _places = [];
+
+    private DurableTaskRegistry Registry => services.GetRequiredService<IOptionsMonitor<DurableTaskRegistry>>().Get(worker);
 
     /// <summary>The number in the second name is the orchestrator's place among the versions of its name.</summary>
     public static void Register(DurableTaskRegistry registry, IServiceProvider services)
@@ -42,7 +49,7 @@ internal sealed class CanceledTurns(IServiceProvider services, string worker)
     }
 
     /// <summary>If a worker without this class has read the notice, it has not sent it back. The history then needs its rules.</summary>
-    public void Redirect(P.OrchestratorRequest turn)
+    public async Task RedirectAsync(P.OrchestratorRequest turn)
     {
         var isCanceled = turn.NewEvents.Any(each => each.EventRaised?.Name == CanceledRun.NoticeEvent)
             || turn.PastEvents.Any(each => each.EventSent?.Name == CanceledRun.NoticeEvent);
@@ -52,11 +59,17 @@ internal sealed class CanceledTurns(IServiceProvider services, string worker)
         }
 
         var start = first.ExecutionStarted;
-        if (_places.GetOrAdd((start.Name, start.Version ?? ""), key => PlaceOf(key.Name, key.Version)) is { } place)
+        var isDryRun = IsSecondName(start.Name);
+        if (!isDryRun && _places.GetOrAdd((start.Name, start.Version ?? ""), key => PlaceOf(key.Name, key.Version)) is { } place)
         {
             var renamed = first.Clone();
             renamed.ExecutionStarted.Name = SecondName(start.Name, place);
             turn.PastEvents[turn.PastEvents.IndexOf(first)] = renamed;
+
+            var instance = renamed.ExecutionStarted.OrchestrationInstance;
+            instance.InstanceId = new string(instance.InstanceId.AsSpan());
+            await FindSwallowedAsync(turn, renamed.ExecutionStarted.Name, ByTurn.GetOrCreateValue(instance.InstanceId))
+                .ConfigureAwait(false);
         }
     }
 
@@ -66,10 +79,32 @@ internal sealed class CanceledTurns(IServiceProvider services, string worker)
 
     private static int CountIn(DurableTaskRegistry registry, TaskName name) => registry.GetOrchestrators().Count(each => each.Key == name);
 
+    /// <summary>Reads the history only up to the cancel event, so that all later turns get the same result.</summary>
+    private Task FindSwallowedAsync(P.OrchestratorRequest turn, string name, SwallowedThrows swallowed)
+    {
+        List<P.HistoryEvent> events = [.. turn.PastEvents, .. turn.NewEvents];
+        var cancel = events.FindIndex(each => each.EventRaised?.Name == OrchestratorState.CancelEvent);
+        if (cancel < 0)
+        {
+            return Task.CompletedTask;
+        }
+
+        var history = new P.OrchestratorRequest
+        {
+            InstanceId = turn.InstanceId,
+            ExecutionId = turn.ExecutionId,
+            EntityParameters = turn.EntityParameters,
+            PastEvents = { events.Take(cancel + 1) },
+        };
+        var create = Registry.GetOrchestrators().First(each => each.Key == name).Value;
+        var options = services.GetRequiredService<IOptionsMonitor<DurableTaskWorkerOptions>>().Get(worker);
+        return swallowed.FindAsync(history, name, dry => ((Wrapper)create(services)).For(dry), options);
+    }
+
     /// <summary>Null if the worker lacks the orchestrator, which the SDK then reports.</summary>
     private int? PlaceOf(string name, string version)
     {
-        if (CountIn(services.GetRequiredService<IOptionsMonitor<DurableTaskRegistry>>().Get(worker), name) == 1)
+        if (CountIn(Registry, name) == 1)
         {
             return 0;
         }
@@ -88,12 +123,15 @@ internal sealed class CanceledTurns(IServiceProvider services, string worker)
         }
     }
 
-    private sealed class Wrapper(ITaskOrchestrator code) : ITaskOrchestrator
+    private sealed class Wrapper(ITaskOrchestrator code, DryRun? dry = null) : ITaskOrchestrator
     {
         public Type InputType => code.InputType;
 
         public Type OutputType => code.OutputType;
 
-        public Task<object?> RunAsync(TaskOrchestrationContext context, object? input) => CanceledRun.RunAsync(code, context, input);
+        public Wrapper For(DryRun run) => new(code, run);
+
+        public Task<object?> RunAsync(TaskOrchestrationContext context, object? input) =>
+            CanceledRun.RunAsync(code, context, input, ByTurn.GetOrCreateValue(context.InstanceId), dry);
     }
 }

@@ -63,9 +63,9 @@ internal sealed class OpenWait(WaitKind kind, Task result, Action<Exception> fai
 
     public void Interrupt() => _interrupted.Cancel();
 
-    public void Fail()
+    public void Fail(ThrowPoint after)
     {
-        fail(new WorkflowCanceledException());
+        fail(new WorkflowCanceledException { LastThrow = after });
         _ = result.Exception; // The code may have left this wait long ago. That must not raise UnobservedTaskException.
     }
 }

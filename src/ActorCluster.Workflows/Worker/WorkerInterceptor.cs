@@ -231,7 +231,7 @@ internal sealed class WorkerInterceptor(
 
                 if (Current.OrchestratorRequest is { } turn)
                 {
-                    canceled.Redirect(turn);
+                    await canceled.RedirectAsync(turn).ConfigureAwait(false);
                 }
 
                 if (!work.IsStopping)

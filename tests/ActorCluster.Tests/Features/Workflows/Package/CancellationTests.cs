@@ -1,3 +1,4 @@
+using ActorCluster.Client;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;
@@ -204,6 +205,107 @@ public sealed class CancellationTests : Deployments
         await CancelAsync();
 
         Assert.Equal((OrchestrationRuntimeStatus.Terminated, "close"), ((await EndAsync()).RuntimeStatus, Steps));
+    }
+
+    [Theory]
+    [InlineData(1, "release, refund, report")]
+    [InlineData(3, "release, refund, report")]
+    [InlineData(50, "refund, report")]
+    public async Task Steps_of_a_scope_that_swallow_the_cancellation_charge_nothing(int mails, string expected)
+    {
+        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            try
+            {
+                await context.WithCompensationAsync(undo => OrderAsync(context, undo));
+            }
+            finally
+            {
+                await context.CallActivityAsync("step", "report");
+            }
+        }));
+        await Client.WaitForInstanceStartAsync(await StartAsync());
+
+        await CancelAsync();
+
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, expected), ((await EndAsync()).RuntimeStatus, Steps));
+
+        async Task OrderAsync(TaskOrchestrationContext context, CompensationScope undo)
+        {
+            undo.Add("refund", () => context.CallActivityAsync("step", "refund"));
+            try
+            {
+                for (var mail = 0; mail < mails; mail++)
+                {
+                    try
+                    {
+                        await context.CallActivityAsync(mail == 0 ? "unserved" : "step", "mail");
+                    }
+                    catch (Exception tolerated) when (tolerated is not OutOfMemoryException)
+                    {
+                        context.SetCustomStatus("a mail was not sent");
+                    }
+                }
+
+                await context.CallActivityAsync("step", "charge");
+            }
+            finally
+            {
+                await context.CommitAsync(new AtomicCommit().PutValue("released", true));
+                await context.CallActivityAsync("step", "release");
+            }
+        }
+    }
+
+    [Fact]
+    public async Task A_monitor_that_tolerates_every_failure_ends()
+    {
+        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            while (true)
+            {
+                try
+                {
+                    await context.CallActivityAsync("step", "poll");
+                    await context.CreateTimer(TimeSpan.FromHours(1), default);
+                }
+                catch (Exception tolerated) when (tolerated is not OutOfMemoryException)
+                {
+                    context.SetCustomStatus("the last poll has failed");
+                }
+            }
+        }));
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        await CancelAsync();
+
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, "poll"), ((await EndAsync()).RuntimeStatus, Steps));
+    }
+
+    [Fact]
+    public async Task A_catch_without_a_rethrow_and_its_finally_clean_up_outside_a_scope()
+    {
+        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            try
+            {
+                await context.CallActivityAsync("unserved");
+            }
+            catch (Exception failure) when (failure is not OutOfMemoryException)
+            {
+                await context.CallActivityAsync("step", "refund");
+            }
+            finally
+            {
+                await context.CallActivityAsync("step", "release");
+            }
+        }));
+        await Client.WaitForInstanceStartAsync(await StartAsync());
+
+        await CancelAsync();
+
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, "refund, release"), ((await EndAsync()).RuntimeStatus, Steps));
     }
 
     private sealed class Account : TaskEntity<int>
