@@ -10,6 +10,9 @@ namespace ActorCluster.Core.Events.Loss;
 internal sealed class EventLosses
 {
     private readonly ConcurrentDictionary<EventChunk, EventLog> _unreadable = [];
+    private volatile bool _isFoundSinceAsked;
+    private bool _hadDamage;
+    private long _damagedThrough;
 
     /// <summary>Called on the reading thread when a further chunk is found to be lost.</summary>
     public Action? Found { get; set; }
@@ -25,12 +28,32 @@ internal sealed class EventLosses
 
     public bool IsEmpty => _unreadable.IsEmpty;
 
+    /// <summary>Whether a file has failed. A chunk that came lost from a backup is lost in each copy of the state alike.</summary>
+    public bool HasDamage => Chunks().Exists(each => !each.Chunk.IsLost);
+
+    /// <summary>
+    /// The last entry that rules may have applied without a damaged chunk; 0 if none. A replay that has the chunk can reach another state.
+    /// Only the applying thread may ask.
+    /// </summary>
+    public long DamagedThrough(long applied)
+    {
+        if (_isFoundSinceAsked || _hadDamage)
+        {
+            _isFoundSinceAsked = false;
+            _hadDamage = HasDamage;
+            _damagedThrough = applied;
+        }
+
+        return _damagedThrough;
+    }
+
     public bool Contains(EventChunk chunk) => chunk.Kept.Count > 0 && _unreadable.ContainsKey(chunk.Original);
 
     public void Add(EventLog log, EventChunk chunk)
     {
         if (_unreadable.TryAdd(chunk.Original, log))
         {
+            _isFoundSinceAsked |= !chunk.IsLost;
             Found?.Invoke();
         }
     }

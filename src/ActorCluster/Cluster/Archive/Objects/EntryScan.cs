@@ -2,6 +2,7 @@ using System.Text;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
@@ -107,6 +108,7 @@ internal sealed class EntryScan(OperationCatalog operations, bool withSingleKeys
         ConfigureTopic topic when topic.Options.HasRetention || topic.Options.Compact => $"set the retention of topic '{topic.Topic}'",
         DeleteRecords records => $"delete records of topic '{records.Topic}'",
         EraseStream stream => $"erase a stream of topic '{stream.Topic}' (a restore repeats this)",
+        AcceptLoss loss => $"accept the loss of offsets {loss.First} to {loss.Last} of topic '{loss.Topic}'",
         DeleteGroup group => $"delete group '{group.Group}' of topic '{group.Topic}'",
         SeekGroup group => $"seek group '{group.Group}' of topic '{group.Topic}'",
         DeleteKafkaGroup group => $"delete Kafka group '{group.Group}'",

@@ -43,6 +43,9 @@ internal sealed record LogObject(LogObjectKind Kind, long First, long Last)
     /// <summary>The name of the newest object of erasures, so that its loss is noticed; 0 without one.</summary>
     public long LastErasure { get; init; }
 
+    /// <summary>The last entry that a lone member has applied while it could not read some events; 0 without one.</summary>
+    public long DamagedThrough { get; init; }
+
     /// <summary>The live state's hash of positions after the last entry; null if the writer did not see that state.</summary>
     public long? Positions { get; init; }
 
@@ -70,6 +73,7 @@ internal sealed record LogObject(LogObjectKind Kind, long First, long Last)
             GapUnixMs = reader.Number(),
             LastCommand = reader.Number(),
             LastErasure = reader.Number(),
+            DamagedThrough = reader.Number(),
             Positions = reader.OptionalNumber(),
             PreviousHash = reader.Text(),
         };
@@ -90,7 +94,7 @@ internal sealed record LogObject(LogObjectKind Kind, long First, long Last)
     {
         var writer = new RecordWriter();
         writer.Raw(Magic);
-        writer.Numbers((byte)Kind, First, Last, ClockUnixMs, MissingThrough, GapUnixMs, LastCommand, LastErasure);
+        writer.Numbers((byte)Kind, First, Last, ClockUnixMs, MissingThrough, GapUnixMs, LastCommand, LastErasure, DamagedThrough);
         writer.OptionalNumber(Positions);
         writer.Text(PreviousHash);
         writer.Number(Entries.Count);

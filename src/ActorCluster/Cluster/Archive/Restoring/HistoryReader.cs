@@ -89,6 +89,7 @@ internal sealed record HistoryReader(HistoryStore Store, List<BaseName> Bases, L
             obstacle = cause.Message.TrimEnd('.');
         }
 
+        WarnOfLoss(state, tools);
         if (obstacle is null)
         {
             return state;
@@ -120,6 +121,20 @@ internal sealed record HistoryReader(HistoryStore Store, List<BaseName> Bases, L
         }
 
         return null;
+    }
+
+    private void WarnOfLoss(ReplayedState replayed, ReplayTools tools)
+    {
+        if (replayed.HasPassedDamage)
+        {
+            tools.Warn($"space '{Space}' could not read some events before entry {replayed.Index}, so the replay is not checked: "
+                + "the consumers of their topics, and what those have committed since, may differ from the cluster's");
+        }
+
+        foreach (var lost in replayed.State.EventArchive.Losses.List())
+        {
+            tools.Warn($"space '{Space}' lacks offsets {lost.First} to {lost.Last} of topic '{lost.Topic}': an earlier time may have them");
+        }
     }
 
     /// <returns>Why the point is not reached; null if it is.</returns>

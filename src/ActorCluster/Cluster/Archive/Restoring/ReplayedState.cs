@@ -27,6 +27,7 @@ internal sealed class ReplayedState : IDisposable
     private readonly ReplayTools _tools;
     private readonly string _folder;
     private readonly EventFiles _files;
+    private readonly long _baseIndex;
     private long _unfiledBytes;
 
     private ReplayedState(BaseReader reader, ReplayTools tools)
@@ -49,6 +50,7 @@ internal sealed class ReplayedState : IDisposable
         }
 
         State = loader.State ?? throw new FormatException("a base ends too early");
+        _baseIndex = Index;
     }
 
     public ReplicatedState State { get; }
@@ -57,6 +59,9 @@ internal sealed class ReplayedState : IDisposable
 
     /// <summary>False after an entry has failed halfway, because it needed an unreadable event.</summary>
     public bool IsBetweenEntries { get; private set; } = true;
+
+    /// <summary>Whether the cluster has applied a replayed entry without events that the replay has, so their states may differ.</summary>
+    public bool HasPassedDamage { get; private set; }
 
     /// <summary>The base's registers and shared data.</summary>
     public List<ReadOnlyMemory<byte>> SideBlocks { get; } = [];
@@ -79,7 +84,8 @@ internal sealed class ReplayedState : IDisposable
 
         State.Commit();
         IsBetweenEntries = true;
-        if (Index == source.Last && source.Positions is { } live && live != StateDigest.OfPositions(State.Context))
+        HasPassedDamage = source.DamagedThrough > _baseIndex;
+        if (Index == source.Last && !HasPassedDamage && source.Positions is { } live && live != StateDigest.OfPositions(State.Context))
         {
             throw new StateMismatchException($"after entry {Index}, the replayed state differs from the one that the cluster had");
         }

@@ -41,7 +41,7 @@ internal static class Verification
             {
                 tools.Warn($"space '{history.Space}' has a gap between entries {replayed.Index} and {to.Index}");
             }
-            else if (!isEqual)
+            else if (!isEqual && !replayed.HasPassedDamage)
             {
                 throw new StateMismatchException($"the replay from entry {from.Index} has another hash than {reader.Store.Bases}{to}");
             }

@@ -20,6 +20,9 @@ internal sealed record ArchiveProgress
     /// <inheritdoc cref="LogObject.LastCommand"/>
     public long LastCommand { get; init; }
 
+    /// <inheritdoc cref="LogObject.DamagedThrough"/>
+    public long DamagedThrough { get; init; }
+
     public BaseName? NewestBase { get; init; }
 
     /// <summary>The weight of the entries that a restore would replay, as far as running nodes have counted them.</summary>
@@ -29,6 +32,8 @@ internal sealed record ArchiveProgress
     public long PruneAtUnixMs { get; init; }
 
     public bool NeedsBase() => NewestBase is null || NewestBase.Index < MissingThrough;
+
+    public bool ReplaysOverDamage() => NewestBase?.Index < Math.Min(DamagedThrough, LastCommand);
 }
 
 /// <summary>Holds one history's progress at a node, also while its space sleeps. Thread-safe.</summary>

@@ -20,8 +20,11 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
 
     public bool IsWorking => _isWorking;
 
-    private bool IsBaseUrgent =>
-        tracker.Progress.NeedsBase() || tracker.Progress.BytesSinceBase > Math.Max(MaxReplayedBytes, _uploader?.StateBytes ?? 0);
+    /// <summary>While events are unreadable, the last base and the log still have them, and a new base would not.</summary>
+    private bool IsBaseDue => tracker.Progress.NeedsBase()
+        || ((IsReplayLong || IsBaseOld || tracker.Progress.ReplaysOverDamage()) && !source.HasUnreadableEvents);
+
+    private bool IsReplayLong => tracker.Progress.BytesSinceBase > Math.Max(MaxReplayedBytes, _uploader?.StateBytes ?? 0);
 
     private bool IsBaseOld => IsLongAgo(tracker.Progress.NewestBase?.WrittenUnixMs ?? 0) && IsLongAgo(_comparedUnixMs);
 
@@ -36,7 +39,7 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
 
     public void WakeIfDue()
     {
-        if (IsBaseUrgent || IsBaseOld || IsPruneDue)
+        if (IsBaseDue || IsPruneDue)
         {
             _task?.Wake();
         }
@@ -57,7 +60,7 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
                 baseChanged();
             }
 
-            if (IsBaseUrgent || IsBaseOld)
+            if (IsBaseDue)
             {
                 await WriteIfChangedAsync(history, term);
                 baseChanged();
@@ -76,6 +79,14 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
         finally
         {
             _isWorking = false;
+        }
+    }
+
+    private void RefuseNewDamage()
+    {
+        if (source.HasUnreadableEvents && !tracker.Progress.NeedsBase())
+        {
+            throw new IOException("the base is given up, because events became unreadable while it was written");
         }
     }
 
@@ -102,7 +113,7 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
             await source.MarkAsync(term);
         }
 
-        _uploader ??= new(history, source);
+        _uploader ??= new(history, source) { Check = RefuseNewDamage };
         var written = await _uploader.UploadAsync(side, archive.KeyId, archive.NowUnixMs, term);
         tracker.Update(known => known with
         {

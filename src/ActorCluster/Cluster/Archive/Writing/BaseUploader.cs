@@ -14,6 +14,9 @@ internal sealed class BaseUploader(HistoryStore history, IArchiveSource source)
     /// <summary>The size of the last base without its events, all of which the next one reads again.</summary>
     public long StateBytes { get; private set; }
 
+    /// <summary>Runs before a base becomes visible, and throws to prevent that.</summary>
+    public Action? Check { get; init; }
+
     /// <summary>The records come in no fixed order.</summary>
     public static long HashOf(IEnumerable<SideRecord> side, string keyId) =>
         (uint)Core.StableId.Of([keyId]) + side.Sum(record => (long)Crc32C.Append(0, record.Encode().Span));
@@ -36,6 +39,7 @@ internal sealed class BaseUploader(HistoryStore history, IArchiveSource source)
         var writer = new BaseWriter(chunks, keyId, reusable, Chunker.ForBucket()) { Stored = _unfinished.Add };
         await source.CopyStateAsync(writer, side);
         var manifest = await writer.CompleteAsync();
+        Check?.Invoke();
         var head = writer.Beginning;
         var name = new BaseName(head.Applied.Index.Value, nowUnixMs, head.NowUnixMs, HashOf(side, keyId), manifest.HasRemovedEvents);
         await history.Store.CreateAsync(history.Bases + name, manifest.Encode(), cancellation);

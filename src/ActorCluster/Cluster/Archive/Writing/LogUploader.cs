@@ -1,7 +1,9 @@
 using ActorCluster.Archive.Objects;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.StateMachine.Archiving;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Archive.Writing;
 
@@ -26,8 +28,7 @@ internal sealed class LogUploader(HistoryStore history, IArchiveSource source, O
     /// <param name="cancellation">Ends the upload.</param>
     public async Task UploadAsync(string keyId, Action<LogObject, long> advanced, CancellationToken cancellation)
     {
-        var live = await source.InspectAsync(
-            state => new LiveState(state.Entry.Index.Value, state.NowUnixMs, StateDigest.OfPositions(state)));
+        var live = await source.InspectAsync(LiveState.Of);
         if (End is null)
         {
             await history.History.RegisterAsync(history.Store, keyId, cancellation);
@@ -46,7 +47,12 @@ internal sealed class LogUploader(HistoryStore history, IArchiveSource source, O
     private async Task<LogObject> PrepareAsync(LogObject end, LiveState live, CancellationToken cancellation)
     {
         var entries = await source.ReadAsync(end.Last, live.Index, cancellation);
-        end = end with { ClockUnixMs = live.ClockUnixMs, LastErasure = await UploadErasuresAsync(end.LastErasure, cancellation) };
+        end = end with
+        {
+            ClockUnixMs = live.ClockUnixMs,
+            LastErasure = await UploadErasuresAsync(end.LastErasure, cancellation),
+            DamagedThrough = Math.Max(end.DamagedThrough, live.DamagedThrough),
+        };
         if (entries is null)
         {
             // A history that begins late, as in a new location, has lost nothing.
@@ -119,5 +125,13 @@ internal sealed class LogUploader(HistoryStore history, IArchiveSource source, O
         return found with { Entries = [] };
     }
 
-    private sealed record LiveState(long Index, long ClockUnixMs, long Positions);
+    private sealed record LiveState(long Index, long ClockUnixMs, long Positions, long DamagedThrough)
+    {
+        public static LiveState Of(RuleContext state)
+        {
+            var index = state.Entry.Index.Value;
+            var losses = state.Get<EventStore>().Archive.Losses;
+            return new(index, state.NowUnixMs, StateDigest.OfPositions(state), losses.DamagedThrough(index));
+        }
+    }
 }

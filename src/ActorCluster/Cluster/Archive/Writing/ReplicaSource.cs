@@ -27,6 +27,8 @@ internal sealed class ReplicaSource(
     /// <summary>The archive may then have the last copy of some data.</summary>
     public bool IsDamaged => view.Damage.Problem is not null;
 
+    public bool HasUnreadableEvents => view.Counts?.Losses.HasDamage == true;
+
     private string Id => History.IdOf(group ?? cluster.ClusterId);
 
     /// <summary>Catches up with the earlier leaders, and begins the history if none of them has.</summary>

@@ -132,6 +132,7 @@ internal sealed class SpaceArchiver(
             MissingThrough = end.MissingThrough,
             GapUnixMs = end.GapUnixMs,
             LastCommand = end.LastCommand,
+            DamagedThrough = end.DamagedThrough,
             BytesSinceBase = known.BytesSinceBase + addedBytes,
 
             // A chain that has shrunk was deleted by hand, perhaps with its bases.
