@@ -3,7 +3,7 @@ using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces;
 
-/// <summary>Archives a space's latest writes before it is deleted, because no replica can do that afterwards.</summary>
+/// <summary>Archives a space's latest writes before it is deleted or replaced, because no replica can do that afterwards.</summary>
 internal sealed class LastUpload(SpaceAccess access)
 {
     /// <summary>Answers <see cref="RelayProtocol.LastUpload"/>.</summary>

@@ -108,6 +108,25 @@ public sealed class ArchiveCommandTests : IAsyncLifetime
 
     [Fact]
     [Long]
+    public async Task An_erasure_and_the_last_writes_of_a_replaced_space_do_not_wait_for_the_next_upload()
+    {
+        var live = await StartWithShopAsync(settings: "every = 5m");
+        await OrderAsync(live, "archived");
+        await live.Client.InSpace("shop").Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("type", "ann", 1)]);
+        await WhenArchivedAsync(live);
+        await live.Client.InSpace("shop").Streams.EraseAsync("people", "ann");
+        await Eventually.HoldsAsync("the erasure is archived", async () => (await RunAsync(0, "list")).Contains("erase a stream"));
+        var old = JsonElement.Parse(await RunAsync(0, "list", "-o", "json")).GetProperty("histories")[1].GetProperty("history");
+
+        await OrderAsync(live, "last");
+        await RunAsync(0, "restore-space", "shop", "--replace", "-e", live.Endpoints);
+        await RunAsync(0, "restore-space", "copy", "--from-space", "shop", "--history", $"{old}", "-e", live.Endpoints);
+
+        Assert.Equal("last", await LastAsync(live, "copy"));
+    }
+
+    [Fact]
+    [Long]
     public async Task An_outage_stops_no_write_and_its_lag_and_gap_reach_the_dashboard()
     {
         var live = await StartWithShopAsync();

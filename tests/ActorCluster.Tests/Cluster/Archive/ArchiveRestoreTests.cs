@@ -55,6 +55,36 @@ public sealed class ArchiveRestoreTests : IDisposable
     }
 
     [Fact]
+    public async Task An_erasure_after_a_second_restore_reaches_the_history_of_the_first()
+    {
+        var first = new ArchivedLog(_log.History.Store, "c2", "c1");
+        first.Commit(Publish("t", "ann", "secret"));
+        await first.WriteBaseAsync();
+        var second = new ArchivedLog(_log.History.Store, "c3", "c1");
+        await (second.History.History with { OpenedUnixMs = first.NowUnixMs }).RegisterAsync(_log.History.Store, second.KeyId, default);
+        second.Commit(Index("t"));
+        second.Commit(Erase("t", "ann"));
+        await second.UploadAsync();
+
+        Assert.True(HasSecret(await first.RestoreAsync(new(), erasuresOf: ["none"])));
+        Assert.False(HasSecret(await first.RestoreAsync(new(), erasuresOf: ["c3"])));
+    }
+
+    [Fact]
+    public async Task A_replay_does_not_collect_notifications()
+    {
+        _log.Commit(Index("t"));
+        await _log.WriteBaseAsync();
+        _log.Commit(Erase("t", "ann"));
+        await _log.UploadAsync();
+
+        using var restored = await _log.RestoreAsync(new());
+
+        Assert.NotEmpty(_log.Live.State.Context.TakeNotices());
+        Assert.Empty(restored.State.Context.TakeNotices());
+    }
+
+    [Fact]
     public async Task Erased_bytes_leave_the_store_with_the_window_of_the_second_base()
     {
         _log.Commit(Index("t"));

@@ -7,6 +7,8 @@ namespace ActorCluster.Core.Events.Cleanup;
 /// <summary>An erasure in the entry <paramref name="Index"/>. It has only hashes, because a key can itself be personal data.</summary>
 internal sealed record ErasedStream(long Index, string TopicHash, string KeyHash);
 
+internal sealed record ErasureListed;
+
 /// <summary>
 /// Lists the erased streams of an archived space, so that a restore of an earlier state can erase them again. The list is part of the
 /// state, because the archive may never get the entry of an erasure.
@@ -25,6 +27,7 @@ internal static class ErasureLog
         if (context.Store.Get(Rows, []) is not null)
         {
             context.Store.Put(Rows, new StoreKey().Number(context.Entry.Index.Value).Text(HashOf(topic, "")).Text(HashOf(topic, key)), []);
+            context.NotifyOnce(new ErasureListed());
         }
     }
 

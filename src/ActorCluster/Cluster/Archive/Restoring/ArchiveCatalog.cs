@@ -67,7 +67,7 @@ internal sealed record ArchiveCatalog(IObjectStore Store, List<History> All, His
         var restored = reader.Store.History;
         var erased = await reader.Store.ReadErasuresAsync(index, reader.End, cancellation);
         List<History> undecided = [];
-        foreach (var later in All.Where(each => each.Ancestors.Contains(restored.Id)))
+        foreach (var later in All.Where(each => MaySucceed(each, restored)))
         {
             var isSameSpace = later.Cluster == restored.Cluster && later.Space == restored.Space;
             var counts = isSameSpace || ofCopies?.Any(id => id == later.Id || id == later.Cluster) == true;
@@ -86,6 +86,10 @@ internal sealed record ArchiveCatalog(IObjectStore Store, List<History> All, His
             $"streams were erased in copies of space '{restored.Space}': {Describe(undecided)}. "
             + "Name the copies that were no drills with --erasures-of, or give --erasures-of none");
     }
+
+    /// <summary>A second attempt at a restore descends from the same history as the first one, and not from the first one.</summary>
+    private static bool MaySucceed(History later, History earlier) => later.Ancestors.Contains(earlier.Id)
+        || (later.OpenedUnixMs > earlier.OpenedUnixMs && later.Ancestors.Intersect(earlier.Ancestors).Any());
 
     private static FormatException Ambiguous(string problem, List<History> candidates) =>
         new($"{problem}. Choose one with --history: {Describe(candidates)}");

@@ -1,5 +1,6 @@
 using ActorCluster.Archive.Objects;
 using ActorCluster.Background;
+using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Raft;
 using ActorCluster.Peers;
 
@@ -15,6 +16,9 @@ internal sealed class SpaceArchiver(
 
     /// <summary>A space that wakes with a late backlog gets this long for another attempt.</summary>
     private const int AttemptMs = 15_000;
+
+    /// <summary>Until an erasure is uploaded, a restore would undo it. It also purges the journal soon, which would leave a gap.</summary>
+    private static readonly TimeSpan AfterErasure = TimeSpan.FromMilliseconds(100);
 
     private static readonly Question<ProgressRequest, ProgressReport> Progress = new("archive-progress", TimeSpan.FromSeconds(2));
 
@@ -37,6 +41,7 @@ internal sealed class SpaceArchiver(
         bases.Start(runner, () => _uploading?.Wake());
         _uploading = runner.Add(new("the archiving of the log", TaskRole.LeaderEvenIfPaused, UploadAsync));
         _following = runner.Add(BackgroundTask.Every(archive.Settings.Every, "the watching of the archive", TaskRole.Replica, FollowAsync));
+        runner.On<ErasureListed>(_ => _uploading.WakeAfter(AfterErasure));
         peers.Answer(Progress, request =>
         {
             if (request.IsUrgent)

@@ -13,6 +13,9 @@ internal sealed class SpaceRestorer(
 {
     private const int UploadPieceBytes = 64 << 10;
 
+    /// <summary>Null without an archive.</summary>
+    public LastUpload? LastUpload { get; init; }
+
     public async Task RestoreAsync(string name, Stream backup, SpaceRestoreOptions options, CancellationToken cancellation)
     {
         var plan = await plans.ReadAsync(Consistency.Linearizable, cancellation);
@@ -30,6 +33,10 @@ internal sealed class SpaceRestorer(
             plan = await plans.ReadAsync(Consistency.Linearizable, cancellation);
             var old = plan.Find(name);
             await (old is null ? Task.CompletedTask : retirement.RequirePossibleAsync(old, options.GoneNodes, cancellation));
+            if (old is not null && LastUpload is not null && await LastUpload.RunAsync(old, cancellation) is { } unarchived)
+            {
+                logger.Warning("Space {0} is being replaced, but {1}.", name, unarchived);
+            }
 
             // An etcd snapshot records no write, and has no original here.
             var isCopy = original != name && lastWrite is not null && (original == Space.Default || plan.Find(original) is not null);
