@@ -5,7 +5,7 @@ namespace ActorCluster.Core.Storage;
 /// <code>
 ///   1–15 keys and leases     32–47 groups and message IDs    128–143 event indexes    160–167 schedules    192–207 the log itself
 ///  16–31 sagas               48–63 persistent actors         144–159 workflows        176–191 Kafka        208–223 spaces
-///                                                           168–175 workflows        224–231 Kafka        240–241 the archive
+///                                                           168–175 workflows        224–231 Kafka        240–242 the archive
 /// </code>
 /// Backups copy tables from <see cref="FirstPortable"/> on row by row. Lower ones have records of their own, as in earlier releases.
 /// </summary>

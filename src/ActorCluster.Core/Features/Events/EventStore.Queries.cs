@@ -94,9 +94,6 @@ public sealed partial class EventStore
 
     private static TopicInfo InfoOf(Topic topic) => new(topic.Name, new(topic.Log.Last));
 
-    private static WebhookGroup? HookOf(string topic, ConsumerGroup group) =>
-        group.Options.Webhook is { } hook ? new(topic, group.Name, hook, group.Options.RedeliverAfterMs) : null;
-
     private static IEnumerable<T> Named<T>(IEnumerable<T> ordered, Func<T, string> nameOf, string prefix, string from) => ordered
         .SkipWhile(each => string.CompareOrdinal(nameOf(each), from) < 0 || string.CompareOrdinal(nameOf(each), prefix) < 0)
         .TakeWhile(each => nameOf(each).StartsWith(prefix, StringComparison.Ordinal));
@@ -123,6 +120,10 @@ public sealed partial class EventStore
         WebhookQuery(var name, var group) => new WebhookResult(HookOf(name, GroupOf(name, group))),
         _ => throw new ArgumentOutOfRangeException(nameof(query), query, "not a question about events"),
     };
+
+    private WebhookGroup? HookOf(string topic, ConsumerGroup group) => group.Options.Webhook is { } hook
+        ? new(topic, group.Name, hook, group.Options.RedeliverAfterMs) { ReusesOffsetsAfterUnixMs = ReusedOffsets.AfterUnixMs(Rows) }
+        : null;
 
     private QueryResult Duties()
     {

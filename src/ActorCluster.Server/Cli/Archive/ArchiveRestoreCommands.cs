@@ -99,6 +99,11 @@ internal static class ArchiveRestoreCommands
             {
                 var restore = new ArchiveRestore(catalog, tools, CopiesIn(parsed, catalog), stop);
                 using var replayed = await restore.SpaceAsync(history, point);
+                if (bump > 0)
+                {
+                    replayed.RenewWebhookIds();
+                }
+
                 var source = new RestoreSource(replayed.State.Revision.Value, null, 0, "", BackupWriter.BlocksOf(replayed.State));
                 var space = await SpaceRecoveryCommands.SendAsync(
                     source, Core.Spaces.Space.Default, body => new SpacesClient(client).RestoreAsync(target, body, options, stop));

@@ -1,10 +1,13 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Archive;
 using ActorCluster.Client;
 using ActorCluster.Hocon;
 using ActorCluster.MultiNode.Tests.Spaces;
 using ActorCluster.Spaces;
+using ActorCluster.Tests.Client;
 using ActorCluster.Upkeep;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Archive;
@@ -123,6 +126,38 @@ public sealed class ArchiveCommandTests : IAsyncLifetime
         await RunAsync(0, "restore-space", "copy", "--from-space", "shop", "--history", $"{old}", "-e", live.Endpoints);
 
         Assert.Equal("last", await LastAsync(live, "copy"));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Long]
+    public async Task Only_events_after_a_restore_get_new_webhook_ids(bool isOfCluster)
+    {
+        ConcurrentQueue<string> ids = [];
+        await using var receiver = await ScriptedNode.StartAsync(HttpProtocols.Http1, call =>
+        {
+            ids.Enqueue($"{call.Request.Headers["webhook-id"]}");
+            return Task.CompletedTask;
+        });
+        var cluster = await StartWithShopAsync();
+        await OrderAsync(cluster, "before");
+        await WhenArchivedAsync(cluster);
+        if (isOfCluster)
+        {
+            cluster = await StartAsync(prepare: node => RunAsync(0, "restore", "--data", node.Folder, "--resume"));
+        }
+        else
+        {
+            await RunAsync(0, "restore-space", "shop", "--replace", "--resume", "-e", cluster.Endpoints);
+        }
+
+        await OrderAsync(cluster, "after");
+        var topics = cluster.Client.InSpace("shop").Topics;
+        await topics.ConfigureGroupAsync("orders", "g", new() { Webhook = new(new($"http://{receiver.Address}/"), "secret") });
+
+        await Eventually.HoldsAsync("both events arrive", () => ids.Distinct().Count() == 2);
+        Assert.Matches(@"^shop/orders/g/1 shop/orders/g@\d+/2$", string.Join(' ', ids.Distinct().Order(StringComparer.Ordinal)));
     }
 
     [Fact]

@@ -189,7 +189,11 @@ public sealed record TopicDuties(IReadOnlyList<(string Topic, long AtUnixMs)> Ma
 
 /// <summary>A group whose events are pushed, and how long one request may take.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record WebhookGroup(string Topic, string Group, Webhook Webhook, long TimeoutMs);
+public sealed record WebhookGroup(string Topic, string Group, Webhook Webhook, long TimeoutMs)
+{
+    /// <inheritdoc cref="Groups.ReusedOffsets.AfterUnixMs"/>
+    internal long? ReusesOffsetsAfterUnixMs { get; init; }
+}
 
 /// <summary>Asks for the web hook of one group.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

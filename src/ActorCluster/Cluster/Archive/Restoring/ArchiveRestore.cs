@@ -41,8 +41,13 @@ internal sealed class ArchiveRestore(
 
     private static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(ReplayedState replayed, long bumpRevision)
     {
-        var blocks = BackupWriter.BlocksOf(replayed.State);
-        return bumpRevision == 0 ? blocks : RevisionBump.Apply(blocks, new(replayed.State.Revision.Value + bumpRevision));
+        if (bumpRevision == 0)
+        {
+            return BackupWriter.BlocksOf(replayed.State);
+        }
+
+        replayed.RenewWebhookIds();
+        return RevisionBump.Apply(BackupWriter.BlocksOf(replayed.State), new(replayed.State.Revision.Value + bumpRevision));
     }
 
     private async Task<ReplayedState> RestoreAsync(HistoryReader reader, RestorePoint point)

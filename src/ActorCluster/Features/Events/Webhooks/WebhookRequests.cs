@@ -31,7 +31,8 @@ internal static class WebhookRequests
             }
         }
 
-        var id = $"{idPrefix}{group.Topic}/{group.Group}/{each.Event.Offset}";
+        var published = each.Event.AtUnixMs > group.ReusesOffsetsAfterUnixMs ? $"@{each.Event.AtUnixMs}" : "";
+        var id = $"{idPrefix}{group.Topic}/{group.Group}{published}/{each.Event.Offset}";
         var timestamp = now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture);
         var request = new HttpRequestMessage(HttpMethod.Post, group.Webhook.Url);
         request.Content = new ReadOnlyMemoryContent(body.WrittenMemory);
