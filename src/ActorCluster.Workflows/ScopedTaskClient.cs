@@ -15,9 +15,9 @@ internal sealed class ScopedTaskClient(string name, IServiceProvider services) :
     private readonly GrpcDurableTaskClient _inner = ActivatorUtilities.CreateInstance<GrpcDurableTaskClient>(services, name);
 
     /// <summary>For the calls that the Durable Task protocol lacks.</summary>
-    public ClusterCalls Calls => services.GetRequiredService<ClusterChannel>().Calls!;
+    internal ClusterCalls Calls => services.GetRequiredService<ClusterChannel>().Calls!;
 
-    public DurableTaskClientOptions Options => services.GetRequiredService<IOptionsMonitor<GrpcDurableTaskClientOptions>>().Get(Name);
+    internal DurableTaskClientOptions Options => services.GetRequiredService<IOptionsMonitor<GrpcDurableTaskClientOptions>>().Get(Name);
 
     public override DurableEntityClient Entities => field ??= new ScopedEntityClient(_inner.Entities);
 
