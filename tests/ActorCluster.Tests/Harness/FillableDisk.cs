@@ -16,8 +16,5 @@ internal sealed class FillableDisk : LocalDisk
         replica.Log.Disk.Measure();
     }
 
-    /// <summary>The machine's other files do not count as used, so that they cause no warning.</summary>
-    public override DiskSpace? SpaceOf(string folder) => _shown.TryGetValue(folder, out var space) ? space
-        : base.SpaceOf(folder) is { } real ? real with { UsedBytes = 0 }
-        : null;
+    public override DiskSpace? SpaceOf(string folder) => _shown.TryGetValue(folder, out var space) ? space : base.SpaceOf(folder);
 }

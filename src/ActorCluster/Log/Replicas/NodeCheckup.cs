@@ -26,6 +26,9 @@ internal sealed class NodeCheckup(NodeSettings settings, Func<DiskSpace?> measur
     /// <summary>The node warns if the disk has less free space than this.</summary>
     public long LowDiskMiB { get; init; } = 256;
 
+    /// <summary>Whether other programs fill the disk, as on a build machine, so that only its free space matters.</summary>
+    public bool IsDiskShared { get; init; }
+
     /// <summary>
     /// Watches the heap; null if the node is embedded in an application, because the heap then belongs to the application.
     /// </summary>
@@ -100,7 +103,7 @@ internal sealed class NodeCheckup(NodeSettings settings, Func<DiskSpace?> measur
             warnings.Add($"less than {LowDiskMiB} MiB are free on the disk of the data directory");
         }
 
-        if (disk is { } space && FillLevel.IsHigh(space.UsedBytes, space.UsedBytes + space.FreeBytes))
+        if (!IsDiskShared && disk is { } space && FillLevel.IsHigh(space.UsedBytes, space.UsedBytes + space.FreeBytes))
         {
             warnings.Add($"the disk of the data directory is more than {FillLevel.WarningPercent} % full: enlarge it, or delete data");
         }

@@ -80,10 +80,11 @@ public sealed class DataDirectorySpec : IDisposable
     [InlineData(80, 20, false)]
     [InlineData(81, 19, true)]
     [InlineData(10, 10, false)]
-    public void A_disk_is_warned_of_above_four_fifths_of_its_usable_size(long usedGiB, long freeGiB, bool isWarned)
+    [InlineData(81, 19, false, true)]
+    public void A_disk_is_warned_of_above_four_fifths_of_its_usable_size(long usedGiB, long freeGiB, bool isWarned, bool isShared = false)
     {
         var disk = new DiskSpace(100L << 30, freeGiB << 30) { UsedBytes = usedGiB << 30 };
-        var checkup = new NodeCheckup(Settings(), () => disk, TimeProvider.System, NoLogger.Instance);
+        var checkup = new NodeCheckup(Settings(), () => disk, TimeProvider.System, NoLogger.Instance) { IsDiskShared = isShared };
 
         checkup.Run();
 
