@@ -10,7 +10,7 @@ namespace ActorCluster.Snapshots;
 /// /user/raft/snapshots: writes and reads the snapshots of this member, on a dispatcher whose threads may block. A snapshot that cannot be written is given up and its part deleted; the
 /// next one is tried in its own time.
 /// </summary>
-internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeBytes) : UntypedActor
+internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeBytes, Func<LogIndex>? logBase) : UntypedActor
 {
     /// <summary>A transfer leaves this much of the disk to the journal and the other spaces.</summary>
     private const long SpareBytes = 4 << 20;
@@ -27,8 +27,8 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
     private HeldFiles? _heldInRepair;
     private string? _shortage;
 
-    public static Props Props(ISnapshotFolder folder, Func<long>? freeBytes = null) =>
-        Akka.Actor.Props.Create(() => new SnapshotActor(folder, freeBytes)).WithDispatcher(BlockingThreads.Dispatcher);
+    public static Props Props(ISnapshotFolder folder, Func<long>? freeBytes = null, Func<LogIndex>? logBase = null) =>
+        Akka.Actor.Props.Create(() => new SnapshotActor(folder, freeBytes, logBase)).WithDispatcher(BlockingThreads.Dispatcher);
 
     protected override void PreStart() => Try("parts of snapshots could not be deleted", _files.ForgetParts);
 
@@ -166,12 +166,7 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
         var isBegun = Try($"{begin.Id} cannot be written", () =>
         {
             using var checkpoint = begin.Failure is { } failure ? throw failure : begin.Checkpoint;
-            if (begin.At.Members.Count != 1 && begin.EventFiles.Select(file => file.Name).Except(folder.Names()).FirstOrDefault() is { } gone)
-            {
-                // It would replace the log, and could never be loaded. Only a lone member starts without an event file.
-                throw new IOException($"the event file {gone} is gone: put it back, or repair this member");
-            }
-
+            RequireEventFiles(begin);
             EventFile[] files = [.. begin.EventFiles, .. checkpoint is null ? [] : folder.Keep(checkpoint)];
             _events.UseOnly(files);
             _writing = (begin.Id, begin.At, files.Sum(file => file.Length), _files.Write(begin.Id));
@@ -185,6 +180,35 @@ internal sealed class SnapshotActor(ISnapshotFolder folder, Func<long>? freeByte
             GiveUp();
             Sender.Tell(new SnapshotMessage.Ended(false));
         }
+    }
+
+    /// <summary>A snapshot replaces the log. It may lack an event file only if neither a peer nor the log can supply the events.</summary>
+    private void RequireEventFiles(SnapshotMessage.Begin begin)
+    {
+        if (begin.EventFiles.Select(file => file.Name).Except(folder.Names()).FirstOrDefault() is not { } gone)
+        {
+            return;
+        }
+
+        if (begin.At.Members.Count != 1)
+        {
+            throw new IOException($"the event file {gone} is gone: put it back, or repair this member");
+        }
+
+        if (logBase?.Invoke() is { } first && CanReplayAfter(first))
+        {
+            throw new IOException($"the event file {gone} is gone, but the journal has its events: save a backup, then restart this node");
+        }
+    }
+
+    /// <summary>Whether a restart would find a complete state that the log continues.</summary>
+    private bool CanReplayAfter(LogIndex compacted) =>
+        compacted == LogIndex.Zero || _files.List().Where(id => id.Last.Index >= compacted).Any(HasAllFiles);
+
+    private bool HasAllFiles(SnapshotId id)
+    {
+        using var snapshot = _files.Open(id);
+        return EventManifest.Read(snapshot, folder) is { } files && !files.Select(file => file.Name).Except(folder.Names()).Any();
     }
 
     private void Write(SnapshotMessage.Block block)

@@ -120,5 +120,31 @@ public sealed class LoneLossTests
         Assert.Equal(18 - lastLost, await client.Topics.ReadAsync("t").CountAsync());
     }
 
+    [Fact]
+    public async Task No_snapshot_replaces_a_journal_that_has_the_last_copy_of_a_deleted_file()
+    {
+        await using var cluster = await StartAsync(1);
+        var node = cluster.Nodes[0];
+        var earlier = Files(node, "events");
+        await using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
+        await PublishFileAsync(client);
+        Assert.True(await node.Node.Replica.Maintenance.SnapshotAsync());
+        File.Delete(Files(node, "events").Except(earlier).First());
+
+        Assert.False(await node.Node.Replica.Maintenance.SnapshotAsync(dropsTail: true));
+
+        await node.StopAsync();
+        await node.StartAsync();
+        Assert.Equal(24, await client.Topics.ReadAsync("t").CountAsync());
+    }
+
+    private static async Task PublishFileAsync(IActorCluster client)
+    {
+        for (var number = 0; number < 6; number++)
+        {
+            await client.Topics.PublishAsync("t", new NewEvent("e", "", Value(number)));
+        }
+    }
+
     private static Task<string> ReceiveAsync(ServedNode node) => node.PostAsync("/v1/topics/t/groups/g/receive", """{"member": "m"}""");
 }

@@ -35,7 +35,7 @@ internal sealed partial class MemberActor : UntypedActor, IWithTimers, IWithStas
         _changes = new PendingMembershipChanges(
             _self, new RequestIds(_clock.Now.ToUnixTimeMilliseconds()), parts.Settings.Requests.Timeout);
         _transfers = new PendingTransfers(_self, 2 * parts.Settings.Raft.Tick * parts.Settings.Raft.ElectionTimeoutTicksMax);
-        _snapshots = Context.ActorOf(SnapshotActor.Props(parts.Snapshots, parts.FreeBytes), "snapshots");
+        _snapshots = Context.ActorOf(SnapshotActor.Props(parts.Snapshots, parts.FreeBytes, () => parts.View.Member.Base), "snapshots");
         _stateMachine = Context.ActorOf(parts.StateMachine(_snapshots).WithDispatcher(BlockingThreads.Dispatcher), "machine");
         var roles = new RoleParts(
             parts.Settings,
