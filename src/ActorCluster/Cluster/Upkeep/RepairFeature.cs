@@ -37,9 +37,16 @@ internal sealed class RepairFeature : Feature
         return shown.Count < losses.Count ? [.. shown, UnnamedLosses] : shown;
     }
 
-    /// <summary>Recognizes these warnings among those that the node's other replicas report.</summary>
-    public static bool IsOfLoss(string warning) =>
-        warning.EndsWith(LostEvents.Advice, StringComparison.Ordinal) || warning.EndsWith(UnnamedLosses, StringComparison.Ordinal);
+    /// <summary>The spaces' warnings arrive with a delay, so this node's replicas are asked directly first.</summary>
+    public static IEnumerable<string> LossesInBackupOf(Replica replica)
+    {
+        var ofSpaces =
+            from other in replica.Node.Replicas
+            where replica.IsDefault && !other.IsDefault
+            from lost in other.View.Counts?.Losses.List() ?? []
+            select $"space {other.View.SpaceName}: {lost.Message}";
+        return ofSpaces.Concat(replica.Warnings(withCauses: true).Where(IsOfLoss));
+    }
 
     public static ChunkRepair ChunkRepairOf(Replica replica) =>
         new(replica.SpareState, replica.PeerCalls, replica.Maintenance, replica.Log.Actors, replica.Settings.Snapshot);
@@ -47,6 +54,10 @@ internal sealed class RepairFeature : Feature
     public static JournalScrub JournalScrubOf(Replica replica) => new(
         SegmentLogs.Of(replica.System), replica.Settings.Replica?.PersistenceId ?? SegmentLogs.DefaultId, replica.View,
         replica.Maintenance);
+
+    /// <summary>Recognizes these warnings among those that the node's other replicas report.</summary>
+    private static bool IsOfLoss(string warning) =>
+        warning.EndsWith(LostEvents.Advice, StringComparison.Ordinal) || warning.EndsWith(UnnamedLosses, StringComparison.Ordinal);
 
     private static FileRepair FileRepairOf(Replica replica) => new(
         replica.Log.Snapshots,

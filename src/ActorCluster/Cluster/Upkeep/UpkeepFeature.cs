@@ -52,7 +52,7 @@ internal sealed class UpkeepFeature : ServedFeature
             replica.EtcdHeaders);
         var backups = new BackupStream(
             replica, replica.SideData, replica.Gate, replica.Group, replica.WhenServing, settings.Journal,
-            () => replica.Warnings(withCauses: true).Where(RepairFeature.IsOfLoss));
+            () => RepairFeature.LossesInBackupOf(replica));
         var transfer = new RemoteTransfer(replica.PeerCalls, settings.Requests.Timeout);
         var leader = new LeaderMove(replica.Status, replica.Group, transfer, replica.EtcdHeaders);
         return new(replica, replica.EtcdHeaders, replica.Alarms, status, backups, leader);

@@ -138,6 +138,28 @@ public sealed class LoneLossTests
         Assert.Equal(24, await client.Topics.ReadAsync("t").CountAsync());
     }
 
+    [Fact]
+    public async Task A_loss_in_a_named_space_is_reported_by_the_backup_that_finds_it_and_can_be_accepted()
+    {
+        const string Lost = "space a: offsets 1 to 1 of topic 't'";
+        await using var node = await ServedNode.AloneAsync();
+        await using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
+        await client.Spaces.CreateAsync("a");
+        await PublishFileAsync(client.InSpace("a"));
+        var replica = node.Node.Replica.Node.Replicas.Single(each => !each.IsDefault);
+        Assert.True(await replica.Maintenance.SnapshotAsync(dropsTail: true));
+        FileDamage.FlippedBit.Inflict(Directory.GetFiles(replica.Log.Snapshots.Path, "*.events").Single(), position: 50_000);
+
+        Assert.Contains(Lost, (await node.RunAsync("snapshot", "save", Path.Combine(node.Folder, "saved.backup"))).Error);
+        await node.StopAsync();
+        await node.StartAsync();
+        await client.InSpace("a").Keys.PutAsync("k", "v");
+        await node.WarnsAsync(Lost);
+
+        Assert.Contains(Lost, (await node.RunAsync("loss", "accept")).Output);
+        Assert.Equal(5, await client.InSpace("a").Topics.ReadAsync("t").CountAsync());
+    }
+
     private static async Task PublishFileAsync(IActorCluster client)
     {
         for (var number = 0; number < 6; number++)
