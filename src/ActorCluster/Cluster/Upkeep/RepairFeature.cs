@@ -34,7 +34,17 @@ internal sealed class RepairFeature : Feature
     {
         var losses = replica.View.Counts?.Losses.List() ?? [];
         var shown = losses.Take(withCauses ? MaxLossWarnings : 0).Select(lost => lost.Message).ToList();
-        return shown.Count < losses.Count ? [.. shown, UnnamedLosses] : shown;
+        if (shown.Count < losses.Count)
+        {
+            shown.Add(UnnamedLosses);
+        }
+
+        if (replica.View.Counts?.Losses.RejectedReplays is > 0 and var rejected)
+        {
+            shown.Add($"writes may be missing: the replay without the lost events has rejected {rejected}, which the node's log lists");
+        }
+
+        return shown;
     }
 
     /// <summary>The spaces' warnings arrive with a delay, so this node's replicas are asked directly first.</summary>

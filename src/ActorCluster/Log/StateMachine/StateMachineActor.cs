@@ -309,6 +309,7 @@ internal sealed class StateMachineActor(
                 var result = _state.Apply(entry.Id, command, maxAnswerBytes, out var isWhole);
                 if (result.Rejection is { } rejection && _state.IsReplayingOverLoss)
                 {
+                    _state.EventArchive.Losses.RejectedReplays++;
                     LogScope.Of(Context).Log.Error(
                         "Entry {0} is rejected in a replay without the lost events, and may have been applied before: {1}",
                         entry.Id,

@@ -80,12 +80,14 @@ public sealed class LoneLossTests
             await received.AcknowledgeAsync();
         }
 
+        Assert.NotEqual(0, (await node.RunAsync("publish", "t", "1", "--expected-last-offset", "3")).ExitCode);
         await node.StopAsync();
         FileDamage.FlippedBit.Inflict(Files(node, "events")[0]);
         await node.StartAsync();
 
         await node.Node.WhenServing.WaitAsync(ServedNode.Patience);
         Assert.Contains("\"position\":18", await node.GetAsync("/v1/topics/t/groups/g"));
+        await node.WarnsAsync("the replay without the lost events has rejected 1");
     }
 
     [Theory]

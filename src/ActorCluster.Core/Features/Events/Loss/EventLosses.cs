@@ -26,6 +26,9 @@ internal sealed class EventLosses
     /// <summary>The entries through this index may have been applied before, while the lost chunks were still readable.</summary>
     public long ReplaysThrough { get; set; }
 
+    /// <summary>How many of those entries were rejected. The log does not record whether they were rejected the first time too.</summary>
+    public int RejectedReplays { get; set; }
+
     public bool IsEmpty => _unreadable.IsEmpty;
 
     /// <summary>Whether a file has failed. A chunk that came lost from a backup is lost in each copy of the state alike.</summary>

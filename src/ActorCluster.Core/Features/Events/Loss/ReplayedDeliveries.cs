@@ -65,7 +65,15 @@ internal static class ReplayedDeliveries
 
         void Hold(long offset, int? delivery)
         {
-            if (backlog.Find(offset) is { Holder: null, IsBlocking: false } open)
+            if (backlog.Find(offset) is not { IsBlocking: false } open)
+            {
+                return;
+            }
+
+            // The replay hands events out later than the first run did, and so perhaps to another member.
+            var isOutdated = delivery < open.Deliveries;
+            var isMisplaced = open.Holder != member && settle.Outcome == Settlement.Acknowledge && !isOutdated;
+            if (open.Holder is null || isMisplaced)
             {
                 open.Deliveries = delivery ?? open.Deliveries + 1;
                 backlog.Set(open, member, nowUnixMs + group.Options.RedeliverAfterMs);

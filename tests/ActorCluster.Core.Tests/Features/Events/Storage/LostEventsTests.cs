@@ -98,6 +98,35 @@ public sealed class LostEventsTests
         Assert.Equal(isReplay ? (8, 8) : (3, 3), (_bus.Read("out").Count, (int)_bus.Group.Position));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_replay_keeps_the_commits_of_members_that_share_events_without_keys(bool isDamaged)
+    {
+        for (var file = 0; file < 3; file++)
+        {
+            File([.. Enumerable.Repeat(EventBus.EventOf("", size: 2000), 3)]);
+        }
+
+        Losses.ReplaysThrough = long.MaxValue;
+        if (isDamaged)
+        {
+            Damage(1);
+        }
+
+        _bus.Receive("a", max: 6);
+        _bus.Receive("b", max: 3);
+        _bus.Acknowledge("a", 1, 2, 3, 4, 5, 6);
+        _bus.Receive("a");
+        for (var offset = 7; offset <= 9; offset++)
+        {
+            var delivery = new RequireDelivery("t", "g", "b", Generation: 2, offset, Delivery: 1);
+            _bus.Do(delivery, delivery.Acknowledgement, new Publish("out", [EventBus.EventOf("")]));
+        }
+
+        Assert.Equal((3, 9), (_bus.Read("out").Count, (int)_bus.Group.Position));
+    }
+
     [Fact]
     public void A_Kafka_fetch_fails_only_at_the_lost_offsets()
     {
