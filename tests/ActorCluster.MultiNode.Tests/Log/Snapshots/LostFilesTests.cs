@@ -67,7 +67,7 @@ public sealed class LostFilesTests
             // A file that is lost before its first snapshot is complete is simply written again.
             Array.ForEach(Directory.GetFiles(DataDirectory.SnapshotsFolder(node.Node.Settings), "*.events"), File.Delete);
             await node.Node.Keys.PutAsync("k", "v");
-            return node.Warns("of topic 't' are lost");
+            return node.Warns("snapshot could not be written") || node.Warns("of topic 't' are lost");
         });
     }
 

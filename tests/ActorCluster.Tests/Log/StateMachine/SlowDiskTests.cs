@@ -60,7 +60,7 @@ public sealed class SlowDiskTests(SagaHost host) : IClassFixture<SagaHost>, IDis
     }
 
     [Fact]
-    public async Task A_file_that_the_state_still_needs_is_reported_as_missing()
+    public async Task The_events_of_a_missing_file_that_the_state_still_needs_are_reported_as_lost()
     {
         var file = await FileEventsAsync();
         _folder.IsMissing = file.Equals;
@@ -68,7 +68,7 @@ public sealed class SlowDiskTests(SagaHost host) : IClassFixture<SagaHost>, IDis
 
         var failure = await Assert.ThrowsAsync<ReadUnavailableException>(() => ReadAsync(new EventsQuery(_topic, Offset.First, 1, 1)));
         Assert.True(failure.IsOfDisk);
-        Assert.Contains($"{file} is missing", failure.Message);
+        Assert.Contains($"offsets 1 to 1 of topic '{_topic}' are lost", failure.Message);
         _folder.IsMissing = _ => false;
     }
 
