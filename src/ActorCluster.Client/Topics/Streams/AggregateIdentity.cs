@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Globalization;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values.Serialization;
 
@@ -12,6 +13,7 @@ internal sealed class AggregateIdentity
     private readonly PropertyInfo? _id;
     private readonly PropertyInfo? _version;
     private readonly TypeConverter? _keyConverter;
+    private readonly MethodInfo? _copyRecord;
 
     public AggregateIdentity(Type aggregate)
     {
@@ -20,7 +22,13 @@ internal sealed class AggregateIdentity
         _id = settable.Find(each => each.Name == "Id" && TypeDescriptor.GetConverter(each.PropertyType).CanConvertFrom(typeof(string)));
         _version = settable.Find(each => each.Name == "Version" && (each.PropertyType == typeof(int) || each.PropertyType == typeof(long)));
         _keyConverter = _id is null ? null : TypeDescriptor.GetConverter(_id.PropertyType);
+
+        // The method behind a 'with' expression.
+        _copyRecord = IsInitOnly(_id) || IsInitOnly(_version) ? aggregate.GetMethod("<Clone>$", TypeFields.Declared) : null;
     }
+
+    /// <summary>An object that <see cref="Set"/> may change. Streams can share an immutable record, such as a static Empty.</summary>
+    public T Unshared<T>(T state) => _copyRecord is null ? state : (T)_copyRecord.Invoke(state, null)!;
 
     /// <exception cref="InvalidOperationException">The key does not fit the type of <c>Id</c>.</exception>
     public void Set(object state, string key, long version)
@@ -28,6 +36,9 @@ internal sealed class AggregateIdentity
         _id?.SetValue(state, IdOf(key));
         _version?.SetValue(state, Convert.ChangeType(version, _version.PropertyType, CultureInfo.InvariantCulture));
     }
+
+    private static bool IsInitOnly(PropertyInfo? property) =>
+        property?.SetMethod?.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit)) == true;
 
     private object? IdOf(string key)
     {

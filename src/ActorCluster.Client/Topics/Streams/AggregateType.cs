@@ -91,9 +91,10 @@ internal sealed class AggregateType<T>
         }
 
         next ??= state;
-        if (next is not null)
+        if (next is not null && _identity is not null)
         {
-            _identity?.Set(next, stored.Key, stored.Version);
+            next = ReferenceEquals(next, state) ? next : _identity.Unshared(next);
+            _identity.Set(next, stored.Key, stored.Version);
         }
 
         return next;

@@ -96,6 +96,24 @@ public sealed class AggregateStoreTests(StreamsHost fixture) : StreamsSuite(fixt
         Assert.Throws<InvalidOperationException>(() => Cluster.Streams.Of<Slate>());
     }
 
+    [Fact]
+    public async Task Streams_that_begin_with_one_shared_record_keep_their_own_IDs()
+    {
+        var store = Cluster.Streams.Of<Blank>();
+        var first = await store.UpdateAsync(Key, _ => [new TabOpened(1)]);
+        await store.UpdateAsync($"{Key}-2", _ => [new TabOpened(1)]);
+
+        Assert.Equal(Key, first.State!.Id);
+        Assert.Equal("", Blank.Empty.Id);
+    }
+
+    private sealed record Blank(string Id)
+    {
+        public static Blank Empty { get; } = new("");
+
+        public static Blank Create(TabOpened opened) => Empty;
+    }
+
     private sealed record TabOpened(int Credit) : ITabEvent;
 
     private sealed record Drank(int Price) : ITabEvent;
