@@ -50,7 +50,8 @@ internal sealed partial class ApplicationClasses
     public bool Applies(Type eventClass) => All.Any(type => HasApplyFor(type, eventClass));
 
     [GeneratedRegex(
-        @"^(System(\..*)?|netstandard|ActorCluster(\.(Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire|Server))?)$",
+        @"^(System(\..*)?|netstandard|ActorCluster"
+        + @"(\.(Client|Core|Kafka|Workflows|EntityFrameworkCore|AkkaPlugins|Aspire|AspNetCore|S3|AzureBlobs|Server))?)$",
         RegexOptions.IgnoreCase)]
     private static partial Regex Library();
 
