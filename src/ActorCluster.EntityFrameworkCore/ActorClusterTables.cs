@@ -17,7 +17,7 @@ public static class ActorClusterTables
     public static ModelBuilder AddActorClusterTables(this ModelBuilder model, string? schema = null)
     {
         ArgumentNullException.ThrowIfNull(model);
-        SpaceColumn.RefuseFrozenFilters(model.Model);
+        FrozenFilters.RefuseDirectReads(model.Model);
 
         // Writes must pass the row's setters, which protect a message from the application's interceptors.
         var outbox = model.Entity<OutboxRow>().ToTable("ActorClusterOutbox", schema).UsePropertyAccessMode(PropertyAccessMode.Property);

@@ -17,7 +17,15 @@ public static class SpaceScope
     private static readonly Frame OwnSpace = new(Space: null, Work: null);
 
     /// <summary>The space; null outside any scope, where each client uses its own.</summary>
-    public static string? Current => Active?.Space;
+    public static string? Current
+    {
+        get
+        {
+            var frame = Active;
+            frame?.OnRead?.Invoke();
+            return frame?.Space;
+        }
+    }
 
     internal static Frame? Active => Ambient.Value;
 
@@ -40,6 +48,15 @@ public static class SpaceScope
     internal static SpaceBinding? WorkIn(string? space) =>
         space is not null && Active?.Work is { } work && work.Space == space ? work : null;
 
+    /// <summary>Runs code without a space, and tells whether it has read <see cref="Current"/>.</summary>
+    internal static bool IsReadBy(Action code)
+    {
+        var isRead = false;
+        using var scope = Activate(OwnSpace with { OnRead = () => isRead = true });
+        code();
+        return isRead;
+    }
+
     internal static IDisposable Activate(Frame? frame)
     {
         var exit = new Exit(Active);
@@ -58,7 +75,10 @@ public static class SpaceScope
 
     /// <param name="Space">The space for clients that follow the scope; null for their own.</param>
     /// <param name="Work">Where the work began. It binds each client's requests to that space, also in nested scopes.</param>
-    internal sealed record Frame(string? Space, SpaceBinding? Work);
+    internal sealed record Frame(string? Space, SpaceBinding? Work)
+    {
+        public Action? OnRead { get; init; }
+    }
 
     private sealed class Exit(Frame? outer) : IDisposable
     {

@@ -22,7 +22,7 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
         }
 
         db.TypeOf<OutboxRow>();
-        SpaceColumn.RefuseFrozenFilters(db.Model);
+        FrozenFilters.RefuseAllReads(db.Model);
         inspect?.Invoke(db);
     }
 

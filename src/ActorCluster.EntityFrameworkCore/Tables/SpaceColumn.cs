@@ -1,4 +1,3 @@
-using System.Linq.Expressions;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using Microsoft.EntityFrameworkCore;
@@ -41,18 +40,6 @@ internal static class SpaceColumn
         }
     }
 
-    /// <exception cref="InvalidOperationException">A query filter would show the first tenant's rows to all others.</exception>
-    public static void RefuseFrozenFilters(IReadOnlyModel model)
-    {
-        foreach (var entity in model.GetEntityTypes())
-        {
-            foreach (var filter in entity.GetDeclaredQueryFilters())
-            {
-                new FrozenScopeFinder(entity.ClrType.Name).Visit(filter.Expression);
-            }
-        }
-    }
-
     private static string SpaceFor(DbContext? context) =>
         SpaceScope.Current ?? throw new MissingScopeException($"a PerSpace table of {context?.GetType().Name}");
 
@@ -61,20 +48,5 @@ internal static class SpaceColumn
         public override bool GeneratesTemporaryValues => false;
 
         public override string Next(EntityEntry entry) => SpaceFor(entry.Context);
-    }
-
-    private sealed class FrozenScopeFinder(string entity) : ExpressionVisitor
-    {
-        protected override Expression VisitMember(MemberExpression node)
-        {
-            if (node.Member.DeclaringType == typeof(SpaceScope))
-            {
-                throw new InvalidOperationException(
-                    $"the query filter of {entity} uses SpaceScope.Current. EF Core reads that only for the first query, so all tenants "
-                    + $"would see the first one's rows. Replace the filter with model.Entity<{entity}>().PerSpace(\"YourTenantColumn\")");
-            }
-
-            return base.VisitMember(node);
-        }
     }
 }

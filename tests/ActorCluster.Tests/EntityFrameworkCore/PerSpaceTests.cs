@@ -45,6 +45,30 @@ public sealed class PerSpaceTests(SharedNode node) : DatabaseTest(node)
         Assert.Contains("model.Entity<Guest>().PerSpace(", refusal.Message);
     }
 
+    [Fact]
+    public async Task A_filter_that_reads_the_scope_through_a_static_helper_fails_the_start()
+    {
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            StartAsync<HelperDb>(services => services.AddOutbox<HelperDb>("t-*")));
+        Assert.Contains("model.Entity<Guest>().PerSpace(", refusal.Message);
+    }
+
+    [Fact]
+    public async Task A_filter_may_read_the_scope_through_its_context()
+    {
+        var app = await StartAsync<ContextFilterDb>(services => services.AddOutbox<ContextFilterDb>("t-*"));
+        await using var db = app.NewContext<ContextFilterDb>();
+        foreach (var tenant in new[] { "t-a", "t-b" })
+        {
+            using var scope = SpaceScope.Enter(tenant);
+            db.Add(new Guest { Tenant = tenant });
+            await db.SaveChangesAsync();
+            Assert.Equal(tenant, (await db.Set<Guest>().SingleAsync()).Tenant);
+        }
+    }
+
+    private static string RequiredTenant() => SpaceScope.Current ?? throw new UnauthorizedAccessException();
+
     private sealed class Guest
     {
         public int Id { get; set; }
@@ -59,6 +83,22 @@ public sealed class PerSpaceTests(SharedNode node) : DatabaseTest(node)
             modelBuilder.Entity<Guest>().PerSpace(nameof(Guest.Tenant));
             modelBuilder.Entity<Order>().PerSpace();
         }
+    }
+
+    private sealed class HelperDb(DbContextOptions<HelperDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().Entity<Guest>().HasQueryFilter(guest => guest.Tenant == RequiredTenant());
+    }
+
+    private sealed class ContextFilterDb(DbContextOptions<ContextFilterDb> options) : DbContext(options)
+    {
+        public string? Chosen { get; set; }
+
+        public string Tenant => Chosen ?? RequiredTenant();
+
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables().Entity<Guest>()
+            .HasQueryFilter(guest => guest.Tenant == Tenant && guest.Tenant != string.Empty);
     }
 
     private sealed class FrozenDb(DbContextOptions<FrozenDb> options) : DbContext(options)
