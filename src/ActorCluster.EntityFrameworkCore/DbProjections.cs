@@ -45,6 +45,8 @@ public sealed class DbProjections<TContext>
     public async Task WaitAsync(string name, CancellationToken cancellationToken = default)
     {
         using var scope = Enter(name, out var table);
+        await Polling.UntilAsync(async () => !await table.NeedsClearingAsync(cancellationToken).ConfigureAwait(false), cancellationToken)
+            .ConfigureAwait(false);
         await WaitForEventsAsync(table, cancellationToken).ConfigureAwait(false);
         await table.WaitForRefreshAsync(cancellationToken).ConfigureAwait(false);
     }
@@ -86,15 +88,16 @@ public sealed class DbProjections<TContext>
 
     private async Task WaitForEventsAsync(ProjectionTable table, CancellationToken cancellationToken)
     {
-        var position = (await table.ReadAsync(cancellationToken).ConfigureAwait(false)).Position;
+        var start = await table.ReadAsync(cancellationToken).ConfigureAwait(false);
         var target = (await _topics.GetAsync(table.Topic, cancellationToken).ConfigureAwait(false))?.LastOffset ?? 0;
-        if (position == target)
+        if (start.Position >= target)
         {
+            // The position of an earlier tenant, or from before a restore, must not pass for progress.
+            await ProjectionSource.RequireAsync(_topics, table.Topic, start, cancellationToken).ConfigureAwait(false);
             return;
         }
 
-        // A position beyond the topic's end is checked at once: it must not pass for progress.
-        var checkedAt = position > target ? 0 : Stopwatch.GetTimestamp();
+        var checkedAt = Stopwatch.GetTimestamp();
         await Polling.UntilAsync(HasArrivedAsync, cancellationToken).ConfigureAwait(false);
 
         async Task<bool> HasArrivedAsync()

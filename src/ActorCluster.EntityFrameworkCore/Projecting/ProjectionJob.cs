@@ -18,6 +18,11 @@ internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch wat
             _hasDatabase = true;
         }
 
+        if (await runner.Table.NeedsClearingAsync(cancellation))
+        {
+            return true;
+        }
+
         var row = await runner.Table.ReadAsync(cancellation);
         await ProjectionSource.RequireAsync(topics, runner.Table.Topic, row, cancellation);
         return await ProjectionSource.FindAsync(topics, runner.Table.Topic, row.Position + 1, cancellation) is not null

@@ -23,7 +23,8 @@ internal static class ProjectionSource
         {
             throw new ActorClusterException(
                 ErrorCodes.Conflict,
-                $"topic '{topic}' does not continue from offset {row.Position}: if it was deleted or restored, rebuild the projection");
+                $"topic '{topic}' does not continue from offset {row.Position}: "
+                + "if it or its space was deleted or restored, rebuild the projection");
         }
     }
 

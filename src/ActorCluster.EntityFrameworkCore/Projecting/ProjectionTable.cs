@@ -38,6 +38,9 @@ internal abstract class ProjectionTable(ProjectionSite site)
     /// <summary>Builds the rows again from an offset. Queries see the old rows meanwhile.</summary>
     public abstract Task RebuildAsync(long from, CancellationToken cancellation);
 
+    /// <summary>Whether the rows and the position are an earlier tenant's, and the next <see cref="TakeOverAsync"/> drops them.</summary>
+    public virtual Task<bool> NeedsClearingAsync(CancellationToken cancellation) => Task.FromResult(false);
+
     /// <summary>Whether rows are out of date for another cause than a new event.</summary>
     public virtual Task<bool> NeedsRefreshAsync(CancellationToken cancellation) => Task.FromResult(false);
 
@@ -63,7 +66,7 @@ internal abstract class ProjectionTable(ProjectionSite site)
             owned.Where(row => row.Position == last), cancellation);
     }
 
-    /// <summary>Commits a change that leaves the position as it is.</summary>
+    /// <summary>Commits a change that applies no event.</summary>
     protected Task<bool> ChangeAsOwnerAsync(Guid owner, Func<DbContext, Task> change, CancellationToken cancellation) =>
         Database.UseAsync(db =>
         {
@@ -72,6 +75,10 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
             Task<int> LockAsync() => owned.ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, owner), cancellation);
         });
+
+    /// <summary>Moves the position before the first event. Call it in the owner's transaction.</summary>
+    protected Task RewindAsync(DbContext db, CancellationToken cancellation) => Own(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(
+        set => set.SetProperty(row => row.Position, 0L).SetProperty(row => row.PublishedAtUnixMs, (long?)null), cancellation);
 
     /// <summary>Fences the running instance and moves the position back, in one transaction with a change.</summary>
     /// <param name="position">The new position.</param>

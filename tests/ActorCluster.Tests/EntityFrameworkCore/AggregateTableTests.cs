@@ -45,6 +45,15 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task A_table_follows_a_topic_that_no_aggregate_has_written()
+    {
+        var app = await StartTripsAsync();
+        using var scope = SpaceScope.Enter(Space);
+        await Cluster.Topics.PublishAsync("a", new Planned("ann", Noon));
+        Assert.Equal(["a"], await KeysAsync(app));
+    }
+
+    [Fact]
     public async Task An_erased_stream_loses_its_row_and_other_tenants_keep_theirs()
     {
         var app = await StartTripsAsync();
@@ -61,6 +70,32 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
         Assert.Empty(await KeysAsync(app));
         using var second = SpaceScope.Enter($"{Space}-2");
         Assert.Equal(["ä"], await KeysAsync(app));
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task A_new_tenant_of_a_name_does_not_get_the_deleted_tenants_rows(int newStreams)
+    {
+        var app = await StartTripsAsync();
+        await Cluster.Spaces.CreateAsync($"{Space}-2");
+        foreach (var space in new[] { Space, $"{Space}-2" })
+        {
+            using var each = SpaceScope.Enter(space);
+            await AppendAsync("old", new Planned("ann", Noon));
+            Assert.Equal(["old"], await KeysAsync(app));
+        }
+
+        await Cluster.Spaces.DeleteAsync(Space);
+        await Cluster.Spaces.CreateAsync(Space);
+
+        using var reused = SpaceScope.Enter(Space);
+        var keys = Enumerable.Repeat("new", newStreams).ToList();
+        await Task.WhenAll(keys.Select(key => AppendAsync(key, new Planned("bob", Noon))));
+        Assert.Equal(keys, await KeysAsync(app));
+        using var other = SpaceScope.Enter($"{Space}-2");
+        Assert.Equal(["old"], await KeysAsync(app));
     }
 
     [Fact]
@@ -138,6 +173,16 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
         var purse = await db.Set<Purse>().SingleAsync(each => each.Id == id && each.Total > 9m && each.Day == DayOfWeek.Monday);
         Assert.Equivalent(stored.State, purse, strict: true);
         Assert.Empty(Log.Lines);
+    }
+
+    [Fact]
+    public async Task A_constructor_that_would_change_the_stored_values_stops_the_table()
+    {
+        await Cluster.Spaces.CreateAsync(Space);
+        await StartAsync<FareDb>(services => services.AddAggregateTables<FareDb>(Space));
+        using var scope = SpaceScope.Enter(Space);
+        await AppendAsync("a", new Planned("ann", Noon));
+        await Log.WaitForAsync("the constructor of Fare changes its arguments");
     }
 
     private async Task<string> RefusalOfAsync<TContext>(string? spaces)
@@ -250,8 +295,13 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
 
         public List<Stop>? Stops { get; set; }
 
+        public List<Stop> Route { get; } = [new("Home", 0)];
+
+        public Stop? Next { get; private set; } = new("Home", 0);
+
         public void Apply(Filled filled)
         {
+            Next = null;
             Total += filled.Amount;
             Day = DayOfWeek.Monday;
             Last = new(filled.Amount, "EUR");
@@ -273,6 +323,18 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
             modelBuilder.AggregateTable<Trip>().PerSpace();
             modelBuilder.AggregateTable<Diary>().PerSpace();
         }
+    }
+
+    internal sealed class Fare(int price)
+    {
+        public int Price { get; } = 100 * price;
+
+        public static Fare Create(Planned planned) => new(1);
+    }
+
+    private sealed class FareDb(DbContextOptions<FareDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables().AggregateTable<Fare>();
     }
 
     private sealed class PurseDb(DbContextOptions<PurseDb> options) : DbContext(options)

@@ -64,6 +64,27 @@ public sealed class TypedProjectionTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task A_wait_does_not_take_a_deleted_tenants_position_for_progress()
+    {
+        var app = await StartJournalAsync(skipsOthers: false);
+        using (SpaceScope.Enter(Space))
+        {
+            await Cluster.Topics.PublishAsync("old", new PaidIn(1));
+            await app.Projections.WaitAsync<Journal>();
+        }
+
+        await Cluster.Spaces.DeleteAsync(Space);
+        await Cluster.Spaces.CreateAsync(Space);
+        using var scope = SpaceScope.Enter(Space);
+        await Cluster.Topics.PublishAsync("new", new PaidIn(2));
+
+        var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => app.Projections.WaitAsync<Journal>());
+        Assert.Contains("rebuild the projection", refusal.Message);
+        await app.Projections.RebuildAsync<Journal>();
+        Assert.Equal(["new +2"], await LinesAsync(app));
+    }
+
+    [Fact]
     public async Task A_typed_projection_of_undeclared_events_fails_the_start()
     {
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() =>

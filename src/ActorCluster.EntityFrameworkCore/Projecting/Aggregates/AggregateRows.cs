@@ -3,6 +3,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Messages;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
@@ -49,6 +50,8 @@ internal sealed class AggregateRows<T>(DbContext db)
         .Where(row => EF.Property<long>(row, AggregateModel.Offset) > afterOffset)
         .ExecuteUpdateAsync(set => set.SetProperty(row => EF.Property<long>(row, AggregateModel.Offset), Stale), cancellation);
 
+    public Task DeleteAllAsync(CancellationToken cancellation) => All.ExecuteDeleteAsync(cancellation);
+
     /// <summary>Never reads the old rows, which an earlier version of the class may have written. Call it in a transaction.</summary>
     public async Task ReplaceAsync(IReadOnlyList<LoadedStream<T?>> streams, long offset, CancellationToken cancellation)
     {
@@ -60,6 +63,7 @@ internal sealed class AggregateRows<T>(DbContext db)
         {
             RefuseSubclasses(stream.Key, stream.State!);
             var entry = db.Entry(stream.State!);
+            RefuseChangingConstructor(entry.Metadata, stream.State!);
             if (entry.State != EntityState.Detached)
             {
                 // Immutable aggregates can share an object, such as a static Empty.
@@ -76,6 +80,25 @@ internal sealed class AggregateRows<T>(DbContext db)
         }
 
         await db.SaveChangesAsync(cancellation);
+    }
+
+    /// <summary>A query passes the stored members to the constructor, which would change them a second time.</summary>
+    private static void RefuseChangingConstructor(IEntityType entity, T state)
+    {
+        if (entity.ConstructorBinding is not ConstructorBinding { ParameterBindings.Count: > 0 } binding
+            || binding.ParameterBindings.Any(parameter => parameter.ConsumedProperties is not [{ FieldInfo: not null }]))
+        {
+            return;
+        }
+
+        var fields = binding.ParameterBindings.Select(parameter => parameter.ConsumedProperties[0].FieldInfo!).ToArray();
+        var copy = binding.Constructor.Invoke(Array.ConvertAll(fields, field => field.GetValue(state)));
+        if (fields.Any(field => field.GetValue(state) is IComparable stored && !stored.Equals(field.GetValue(copy))))
+        {
+            throw new InvalidOperationException(
+                $"the constructor of {entity.ClrType.Name} changes its arguments, so queries would return wrong values: "
+                + "add a private constructor without parameters");
+        }
     }
 
     /// <summary>EF Core would store only the members of the base class.</summary>

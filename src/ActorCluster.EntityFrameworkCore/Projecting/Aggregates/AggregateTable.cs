@@ -16,6 +16,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     private const int MaxParallelLoads = 16;
 
     private readonly ErasureList _erasures = new(site.Cluster, site.Topic);
+    private readonly TenantMarker _tenant = new(site);
 
     /// <summary>Names a second row among the projections, whose position is the last erasure that the table has followed.</summary>
     private readonly string _markerName = $"{site.Name}#erasures";
@@ -25,9 +26,18 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     {
         await base.TakeOverAsync(owner, cancellation);
         await Database.GetOrAddAsync(Marker, new ProjectionRow { Name = _markerName }, cancellation);
+        await _tenant.AddIfMissingAsync(cancellation);
+        if (await _tenant.FindSuccessorAsync(cancellation) is { } successor)
+        {
+            await ChangeAsOwnerAsync(owner, db => ClearForAsync(db, successor, cancellation), cancellation);
+        }
+
         var position = (await ReadAsync(cancellation)).Position;
         await UseRowsAsync(rows => rows.MarkStaleAsync(position, cancellation));
     }
+
+    public override async Task<bool> NeedsClearingAsync(CancellationToken cancellation) =>
+        await _tenant.FindSuccessorAsync(cancellation).ConfigureAwait(false) is not null;
 
     public override async Task<bool> ApplyAsync(Guid owner, long position, IReadOnlyList<Event> events, CancellationToken cancellation)
     {
@@ -77,14 +87,18 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
                 from = page.Next;
             }
 
-            await ChangeAsOwnerAsync(
-                owner,
-                db => Marker(db.Rows<ProjectionRow>())
-                    .ExecuteUpdateAsync(set => set.SetProperty(row => row.Position, erasure), cancellation),
-                cancellation);
+            await ChangeAsOwnerAsync(owner, db => SetMarkerAsync(db, erasure, cancellation), cancellation);
         }
 
         return await ReloadAsync(owner, await UseRowsAsync(rows => rows.FindStaleAsync(RowsPerStep, cancellation)), cancellation);
+    }
+
+    private async Task ClearForAsync(DbContext db, long tenant, CancellationToken cancellation)
+    {
+        await new AggregateRows<T>(db).DeleteAllAsync(cancellation);
+        await RewindAsync(db, cancellation);
+        await SetMarkerAsync(db, erasure: 0, cancellation);
+        await _tenant.SetAsync(db, tenant, cancellation);
     }
 
     /// <returns>Whether any row was written.</returns>
@@ -99,8 +113,15 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
             return _ => Task.CompletedTask;
         }
 
-        // Each load that begins after this read includes the offset.
-        var offset = (await Cluster.Topics.GetAsync(Topic, cancellation))?.LastOffset ?? 0;
+        var topic = await Cluster.Topics.GetAsync(Topic, cancellation);
+        if (topic is { Options.IndexByKey: not true })
+        {
+            // A plain publish or an outbox has written the first event. A topic with retention refuses this change.
+            await Cluster.Topics.UpdateAsync(Topic, new() { IndexByKey = true }, cancellationToken: cancellation);
+        }
+
+        // Each load that begins after that read includes the offset.
+        var offset = topic?.LastOffset ?? 0;
         List<LoadedStream<T?>> streams = [];
         foreach (var some in keys.Chunk(MaxParallelLoads))
         {
@@ -133,6 +154,9 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
 
     private Task<long> ReadMarkerAsync(CancellationToken cancellation) =>
         Database.UseAsync(db => Marker(db.Rows<ProjectionRow>()).Select(row => row.Position).SingleOrDefaultAsync(cancellation));
+
+    private Task<int> SetMarkerAsync(DbContext db, long erasure, CancellationToken cancellation) =>
+        Marker(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(set => set.SetProperty(row => row.Position, erasure), cancellation);
 
     private IQueryable<ProjectionRow> Marker(IQueryable<ProjectionRow> rows) => rows.Where(row => row.Name == _markerName);
 

@@ -27,13 +27,14 @@ internal sealed class ErasureList(IActorCluster cluster, string topic)
         return $"{hash:x16}";
     }
 
+    public static string PathOf(string topic, string from, int max) => $"{TopicsClient.PathOf(topic)}/erasures?max={max}&from={from}";
+
     /// <param name="from">Empty for the first page.</param>
     /// <param name="max">The size of the page.</param>
     /// <param name="cancellation">Gives up.</param>
     public async Task<ErasuresReply> ReadAsync(string from, int max, CancellationToken cancellation)
     {
-        var path = $"{TopicsClient.PathOf(topic)}/erasures?max={max}&from={from}";
-        var page = await _calls.FindAsync(path, cancellation).ConfigureAwait(false);
+        var page = await _calls.FindAsync(PathOf(topic, from, max), cancellation).ConfigureAwait(false);
         return page?.Read<ErasuresReply>()
             ?? throw new ActorClusterException(ErrorCodes.NotFound, "an aggregate's table needs nodes of release 0.8 or later");
     }

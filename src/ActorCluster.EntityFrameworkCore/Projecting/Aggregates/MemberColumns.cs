@@ -1,3 +1,4 @@
+using System.Collections;
 using System.ComponentModel.DataAnnotations.Schema;
 using System.Reflection;
 using ActorCluster.Client.Values.Serialization;
@@ -34,10 +35,11 @@ internal static class MemberColumns
             entity.Ignore(property.Name);
         }
 
-        fields.ForEach(field => Add(entity, field));
+        var blank = TryConstruct(type);
+        fields.ForEach(field => Add(entity, field, initial: blank is null ? null : field.GetValue(blank)));
     }
 
-    private static void Add(EntityTypeBuilder entity, FieldInfo field)
+    private static void Add(EntityTypeBuilder entity, FieldInfo field, object? initial)
     {
         var property = PropertyOf(field);
         var type = field.FieldType;
@@ -45,7 +47,7 @@ internal static class MemberColumns
         var element = ElementOf(type);
 
         // EF Core passes no nested object to a constructor.
-        var mayNest = name == property?.Name && ConstructorsOf(entity.Metadata.ClrType)
+        var mayNest = name == property?.Name && !WouldSurviveRead(property, initial) && ConstructorsOf(entity.Metadata.ClrType)
             .Any(parameters => parameters.All(parameter => !Fills(parameter, field)));
         if (IsScalar(type) || (property is not null && HasConverter(entity, property)))
         {
@@ -68,6 +70,25 @@ internal static class MemberColumns
         {
             var comparer = ValueComparer.CreateDefault(type, favorStructuralComparisons: false);
             Complete(entity.Property(type, name).HasConversion(ColumnConverters.ToJson(type), comparer).Metadata);
+        }
+    }
+
+    /// <summary>EF Core adds a document's items to the constructor's list, and does not assign a null document.</summary>
+    private static bool WouldSurviveRead(PropertyInfo property, object? initial) => initial is not (null or ValueType)
+        && (initial is ICollection { Count: > 0 } || new NullabilityInfoContext().Create(property).ReadState == NullabilityState.Nullable);
+
+    /// <summary>An object with the members' initial values; null if its constructor refuses default arguments.</summary>
+    private static object? TryConstruct(Type type)
+    {
+        var parameters = ConstructorsOf(type).MinBy(each => each.Length)!;
+        var constructor = type.GetConstructor(TypeFields.Declared, Array.ConvertAll(parameters, each => each.ParameterType))!;
+        try
+        {
+            return type.IsAbstract ? null : constructor.Invoke(new object?[parameters.Length]);
+        }
+        catch (TargetInvocationException)
+        {
+            return null;
         }
     }
 

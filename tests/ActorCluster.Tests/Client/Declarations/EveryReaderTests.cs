@@ -61,6 +61,11 @@ public sealed class EveryReaderTests : IDisposable
         Assert.Equal(expected, seen.By<Handler>());
         Assert.Equal(expected, seen.By<SqlReader>());
         Assert.Equal(expected, seen.By<DbReader>());
+
+        await host.Services.GetRequiredService<DbProjections<ShapesDb>>().WaitAsync<Logbook>();
+        using var scope = host.Services.CreateScope();
+        var row = await scope.ServiceProvider.GetRequiredService<ShapesDb>().Set<Logbook>().SingleAsync();
+        Assert.Equal(expected.Select(Logbook.LineOf), row.Lines);
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
@@ -107,6 +112,7 @@ public sealed class EveryReaderTests : IDisposable
             .AddSingleton(seen)
             .AddDbContext<ShapesDb>(options => options.UseSqlite(source))
             .AddOutbox<ShapesDb>()
+            .AddAggregateTables<ShapesDb>()
             .AddDbProjection<ShapesDb, DbReader>("shapes", options => options.SkipOtherTypes = true)
             .AddConsumer<Handler>("g", options => options.SkipOtherTypes = true)
             .AddActorCluster(node => node.AddProjection<SqlReader>()));
@@ -179,6 +185,16 @@ public sealed class EveryReaderTests : IDisposable
         public void Apply(IShape data) => Events.Add(data);
     }
 
+    [Aggregate(SkipOtherTypes = true)]
+    private sealed class Logbook
+    {
+        public List<string> Lines { get; } = [];
+
+        public static string LineOf(IShape data) => $"{data.GetType()}: {data}";
+
+        public void Apply(IShape data) => Lines.Add(LineOf(data));
+    }
+
     private sealed class Handler(Seen seen) : ITopicHandler<IShape>
     {
         public Task HandleAsync(TopicEvent<IShape> received, CancellationToken cancellationToken)
@@ -209,6 +225,7 @@ public sealed class EveryReaderTests : IDisposable
 
     private sealed class ShapesDb(DbContextOptions<ShapesDb> options) : DbContext(options)
     {
-        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables();
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().AggregateTable<Logbook>();
     }
 }
