@@ -16,13 +16,13 @@ internal static class ChaosCommand
         actorcluster {
           snapshot.entries = 300
           raft.compaction { tail-entries = 100, max-chunk-bytes = 64KiB }
-
-          # Short absences are served from the journal, and long ones by a snapshot.
-          raft.hold.max-bytes = 1MiB
           keys.keep-revisions = 50000
           sagas.keep-ended = 3m
         }
         """;
+
+    /// <summary>Short absences are served from the journal, and long ones by a snapshot. Release 0.7.0 refuses this setting.</summary>
+    public const string ShortHold = "\nactorcluster.raft.hold.max-bytes = 1MiB\n";
 
     private const int Spares = 2;
 
@@ -44,7 +44,7 @@ internal static class ChaosCommand
         };
         command.SetAction((parsed, cancellation) => RunAsync(
             TimeSpan.FromMinutes(parsed.GetValue(minutes)), parsed.GetValue(seed), parsed.GetValue(clients), parsed.GetValue(only) ?? "",
-            parsed.GetValue(sql) ? FaultCluster.SqlJournal + Settings : Settings, cancellation));
+            (parsed.GetValue(sql) ? FaultCluster.SqlJournal : "") + Settings + ShortHold, cancellation));
         return command;
     }
 

@@ -34,6 +34,7 @@ internal static class UpgradeCommand
             var (keys, side) = (Workload.Start(cluster), SideLoad.Start(cluster, upgraded.Number));
             await keys.WhenWritingAsync(200);
             upgraded.Program = null;
+            await File.AppendAllTextAsync(upgraded.SettingsFile, ChaosCommand.ShortHold);
             await RestartAsync(upgraded, upgraded.StopAsync());
             var failed = keys.Errors.Count;
             keys.Errors.Take(3).ToList().ForEach(error => Console.WriteLine($"      {error}"));
