@@ -22,9 +22,7 @@ internal sealed class AggregateIdentity
         _id = settable.Find(each => each.Name == "Id" && TypeDescriptor.GetConverter(each.PropertyType).CanConvertFrom(typeof(string)));
         _version = settable.Find(each => each.Name == "Version" && (each.PropertyType == typeof(int) || each.PropertyType == typeof(long)));
         _keyConverter = _id is null ? null : TypeDescriptor.GetConverter(_id.PropertyType);
-
-        // The method behind a 'with' expression.
-        _copyRecord = IsInitOnly(_id) || IsInitOnly(_version) ? aggregate.GetMethod("<Clone>$", TypeFields.Declared) : null;
+        _copyRecord = IsInitOnly(_id) || IsInitOnly(_version) ? CloneOf(aggregate) : null;
     }
 
     /// <summary>An object that <see cref="Set"/> may change. Streams can share an immutable record, such as a static Empty.</summary>
@@ -36,6 +34,10 @@ internal sealed class AggregateIdentity
         _id?.SetValue(state, IdOf(key));
         _version?.SetValue(state, Convert.ChangeType(version, _version.PropertyType, CultureInfo.InvariantCulture));
     }
+
+    /// <summary>The public method behind a record's <c>with</c> expression; null for another class.</summary>
+    private static MethodInfo? CloneOf(Type type) =>
+        Array.Find(type.GetMethods(), method => method.Name == "<Clone>$" && method.DeclaringType == type);
 
     private static bool IsInitOnly(PropertyInfo? property) =>
         property?.SetMethod?.ReturnParameter.GetRequiredCustomModifiers().Contains(typeof(IsExternalInit)) == true;
