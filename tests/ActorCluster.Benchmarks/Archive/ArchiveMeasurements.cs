@@ -13,6 +13,7 @@ internal sealed class ArchiveMeasurements(string location, string keyFile)
 {
     private const int Clients = 64;
     private const int BatchEvents = 250;
+    private const int BatchesBetweenWaits = 1000;
     private const string HeapVariable = "DOTNET_GCHeapHardLimit";
     private const string HeapOf384MiB = "0x18000000";
 
@@ -138,9 +139,15 @@ internal sealed class ArchiveMeasurements(string location, string keyFile)
         await using var client = await ConnectAsync(cluster);
         await ArchiveEnd.WaitForAsync(client, Archive);
         var events = megabytes * 1000;
-        await Parallel.ForAsync(0, events / BatchEvents, async (_, cancellation) =>
-            await client.Topics.PublishAsync("t", [.. Enumerable.Repeat(1000, BatchEvents).Select(EventOf)], cancellation));
-        await ArchiveEnd.WaitForAsync(client, Archive);
+
+        // The nodes can take events faster than a store on the same cores.
+        foreach (var batches in Enumerable.Range(0, events / BatchEvents).Chunk(BatchesBetweenWaits))
+        {
+            await Parallel.ForEachAsync(batches, async (_, cancellation) =>
+                await client.Topics.PublishAsync("t", [.. Enumerable.Repeat(1000, BatchEvents).Select(EventOf)], cancellation));
+            await ArchiveEnd.WaitForAsync(client, Archive);
+        }
+
         return events;
     }
 }

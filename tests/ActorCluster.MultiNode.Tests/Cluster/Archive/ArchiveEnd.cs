@@ -13,7 +13,7 @@ internal static class ArchiveEnd
         var committed = (await cluster.Members.GetStatusAsync()).Max(member => member.Commit);
         await Eventually.GetAsync($"the archive has entry {committed}", everyMs: 500, ask: async () =>
         {
-            var listed = await CommandLine.RunAsync(["archive", "list", .. archive, "--limit", "1", "-o", "json"]);
+            var listed = await CommandLine.RunAsync(["archive", "list", .. archive, "--limit", "0", "-o", "json"]);
             return listed.ExitCode == 0 && LastIndexIn(listed.Output) >= committed ? listed : null;
         });
     }
