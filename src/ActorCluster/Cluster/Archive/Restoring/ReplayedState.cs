@@ -84,7 +84,7 @@ internal sealed class ReplayedState : IDisposable
         }
 
         State.Commit();
-        _ = State.Context.TakeNotices(); // Nobody listens, and they would fill the heap.
+        State.Context.TakeNotices(); // Nobody listens, and they would fill the heap.
         IsBetweenEntries = true;
         HasPassedDamage = source.DamagedThrough > _baseIndex;
         if (Index == source.Last && !HasPassedDamage && source.Positions is { } live && live != StateDigest.OfPositions(State.Context))
