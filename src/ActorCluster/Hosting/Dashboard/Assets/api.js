@@ -27,7 +27,7 @@ export function queryString(values = {}) {
 }
 
 /** Keeps numbers as they were written where JavaScript would round them, as it would 64-bit IDs. */
-const parse = text => JSON.parse(text, (_, value, context) =>
+export const parse = text => JSON.parse(text, (_, value, context) =>
   typeof value === 'number' && context && String(value) !== context.source ? JSON.rawJSON(context.source) : value);
 
 async function send(method, route, query, { body, level = 'local', withinMs = 30_000 }) {

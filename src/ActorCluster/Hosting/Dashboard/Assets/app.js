@@ -1,33 +1,14 @@
 // Shows the view that the address names, and keeps it fresh.
-//
-// A view is { tab, head(values), load(values, earlier), body(data, values), isStill }; `values` are those of the address.
-// `head` is shown also while `load` fails. A view without `load` shows the overview's data. A still view is loaded only on request.
 
 import { form } from './actions.js';
 import { hasToken, logIn, logOut, space } from './api.js';
-import { breakers } from './breakers.js';
 import { askCluster, cluster, watchCluster } from './cluster.js';
 import { h, patch } from './dom.js';
-import { entities, entity } from './entities.js';
 import { time } from './format.js';
-import { key, keys } from './keys.js';
-import { models } from './models.js';
 import { overview } from './overview.js';
 import { address, badge, empty, field, heading } from './parts.js';
-import { query } from './query.js';
-import { saga } from './saga.js';
-import { sagas } from './sagas.js';
-import { schedule, schedules } from './schedules.js';
-import { spaces } from './spaces.js';
-import { stream, topic, topics } from './topics.js';
-import { workflow } from './workflow.js';
-import { workers, workflows } from './workflows.js';
+import { tabs, views } from './views.js';
 
-const views = new Map(Object.entries({
-  '': overview, keys, key, topics, topic, stream, sagas, saga, workflows, workflow, workers, schedules, schedule, breakers, models, query,
-  spaces, entities, entity,
-}));
-const tabs = ['', 'keys', 'topics', 'sagas', 'workflows', 'schedules', 'breakers', 'models', 'query'];
 const unknown = { tab: 'Not found', head: () => heading('Not found'), body: () => empty('This page has no such view.') };
 const main = document.querySelector('main');
 
@@ -117,7 +98,7 @@ function drawFrame() {
   const mark = cluster.error ? '(!) ' : count > 0 ? `(${count}) ` : '';
   document.title = `${mark}${shown.values.id ?? shown.values.name ?? shown.view.tab} · ActorCluster`;
   main.classList.toggle('stale', Boolean(cluster.error) && !needsLogin());
-  patch(document.querySelector('nav'), [...tabs, ...space || seen?.hasSpaces ? ['spaces'] : []].map(name =>
+  patch(document.querySelector('nav'), tabs.filter(name => name !== 'spaces' || space || seen?.hasSpaces).map(name =>
     h('a', { 'href': address(name), 'aria-current': views.get(name).tab === shown.view.tab && 'page' },
       views.get(name).tab, name === '' && count > 0 && badge(count, 'bad'))));
   patch(document.getElementById('session'), seen && [

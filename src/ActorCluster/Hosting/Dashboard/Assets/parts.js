@@ -72,3 +72,7 @@ export function search(view, kept, verb, ...fields) {
   }
   return h('form', { role: 'search', onsubmit }, fields, h('button', {}, verb));
 }
+
+/** Links that set the value `name` of a view's address to each of `words`. The word `undefined` removes it. */
+export const choices = (view, values, name, words, labelOf = word => word ?? 'all') => words.map(word =>
+  h('a', { 'href': address(view, { ...values, [name]: word }), 'aria-current': word === values[name] }, labelOf(word)));

@@ -1,0 +1,42 @@
+// Users' values, decoded for reading. The result is always text, never markup.
+
+import { parse } from './api.js';
+import { h } from './dom.js';
+import { shorten } from './format.js';
+import { block, code } from './parts.js';
+
+const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+const printable = byte => byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`;
+
+/** UTF-8 as it is. In other bytes, each that is not printable ASCII becomes \xNN. */
+export function fromBase64(base64) {
+  const bytes = Uint8Array.from(atob(base64), character => character.charCodeAt(0));
+  try {
+    return utf8.decode(bytes);
+  } catch {
+    return Array.from(bytes, printable).join('');
+  }
+}
+
+export const toBase64 = text => btoa(Array.from(new TextEncoder().encode(text), byte => String.fromCharCode(byte)).join(''));
+
+/** JSON without needless escapes such as \u00e9. Other text stays as it is. */
+export function readable(text, indent = 0) {
+  try {
+    return JSON.stringify(parse(text), null, indent);
+  } catch {
+    return text;
+  }
+}
+
+export const valueBlock = text => block(readable(text, 2));
+
+/** A value on one line. A long one opens to its indented form. */
+export function value(text) {
+  const line = readable(text);
+  return shorten(line) === line ? code(line) : h('details', {}, h('summary', {}, code(shorten(line))), valueBlock(text));
+}
+
+/** The data of an event in the form of the HTTP API, as text. */
+export const dataOf = ({ data, encoding }) => encoding === 'base64' ? fromBase64(data) : JSON.stringify(data ?? null);

@@ -1,0 +1,33 @@
+// The views by the names in their addresses.
+//
+// A view is { tab, head(values), load(values, earlier), body(data, values), isStill }; `values` are those of the address.
+// `head` is shown also while `load` fails. A view without `load` shows the overview's data. A still view is loaded only on request.
+
+import { breakers } from './breakers.js';
+import { entities, entity } from './entities.js';
+import { key, keys } from './keys.js';
+import { models } from './models.js';
+import { overview } from './overview.js';
+import { query } from './query.js';
+import { saga } from './saga.js';
+import { sagas } from './sagas.js';
+import { schedule, schedules } from './schedules.js';
+import { spaces } from './spaces.js';
+import { stream, topic, topics } from './topics.js';
+import { workflow } from './workflow.js';
+import { workers, workflows } from './workflows.js';
+
+export const views = new Map(Object.entries({
+  '': overview,
+  keys, key,
+  topics, topic, stream,
+  workflows, workflow, workers, entities, entity,
+  sagas, saga,
+  schedules, schedule,
+  breakers,
+  models, query,
+  spaces,
+}));
+
+/** The views that have a tab, in order. */
+export const tabs = ['', 'keys', 'topics', 'workflows', 'sagas', 'schedules', 'breakers', 'models', 'query', 'spaces'];
