@@ -43,7 +43,6 @@ internal sealed class KafkaUpkeep(IReplica replica, GroupCalls calls, NodeView v
             First = NextRun.After(Second),
         });
         runner.On<TransactionTimerSet>(_ => timeouts.Wake());
-        runner.On<StateReplaced>(_ => timeouts.Wake());
 
         var measuring = runner.Add(new("the measuring of Kafka groups' lag", TaskRole.ServingReplica, MeasureAsync));
         runner.On<KafkaOffsetsChanged>(MeasureSoon);

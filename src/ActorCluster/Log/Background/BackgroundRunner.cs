@@ -1,3 +1,4 @@
+using ActorCluster.Contracts;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
@@ -39,6 +40,7 @@ internal sealed class BackgroundRunner
         On<TaskRole>(Reach);
         On<LeadershipChanged>(Follow);
         On<PauseChanged>(_ => FollowPause());
+        On<StateReplaced>(_ => LeadAgain());
     }
 
     /// <summary>
@@ -165,16 +167,28 @@ internal sealed class BackgroundRunner
 
     private void FollowPause() => ChangeTerm(TaskRole.Leader, ref _workedTerm, HoldsWork ? null : _ledTerm);
 
+    /// <summary>A leader that a snapshot has repaired missed notifications, so its tasks begin again as they do in a new term.</summary>
+    private void LeadAgain()
+    {
+        Restart(TaskRole.LeaderEvenIfPaused, _ledTerm);
+        Restart(TaskRole.Leader, _workedTerm);
+    }
+
+    private void Restart(TaskRole role, Term? term)
+    {
+        Leave(role);
+        if (term is not null)
+        {
+            Enter(role);
+        }
+    }
+
     private void ChangeTerm(TaskRole role, ref Term? current, Term? next)
     {
         if (next != current)
         {
             current = next;
-            Leave(role);
-            if (next is not null)
-            {
-                Enter(role);
-            }
+            Restart(role, next);
         }
     }
 

@@ -53,6 +53,20 @@ public class SagaSpec : PatientTestKit
     }
 
     [Fact]
+    public async Task A_leader_runs_a_saga_that_came_with_the_snapshot_of_a_repair()
+    {
+        Lead(1);
+        await RunAsync(Order(Note("reserved"), Note("paid"), Note("shipped")));
+        var actor = await Sys.ActorSelection($"/user/{SagasActor.Name}").ResolveOne(Soon);
+        Sys.EventStream.Unsubscribe(actor, typeof(SagaTouched));
+        await sagas.StartAsync("o-2", "order", "{}");
+
+        Sys.EventStream.Publish(new Contracts.StateReplaced());
+
+        await AwaitAssertAsync(() => Assert.Contains("o-2/2/action", calls), Soon);
+    }
+
+    [Fact]
     public async Task A_step_that_fails_for_good_has_the_others_undone_last_first()
     {
         Lead(1);

@@ -32,6 +32,21 @@ public sealed class BackgroundRunnerTests
         Assert.Equal([TaskRole.Replica, TaskRole.ServingReplica, TaskRole.Leader, TaskRole.Leader], ran);
     });
 
+    [Theory]
+    [InlineData(true, 4)]
+    [InlineData(false, 0)]
+    public void A_leaders_tasks_begin_again_when_a_snapshot_replaces_its_state(bool leads, int expectedRuns) => Simulate(node =>
+    {
+        var runs = 0;
+        node.Runner.Add(BackgroundTask.Once("work", TaskRole.Leader, () => runs++));
+        node.Runner.Add(BackgroundTask.Once("upkeep", TaskRole.LeaderEvenIfPaused, () => runs++));
+        node.Lead(term: 1, isSelf: leads);
+
+        node.Publish(new Contracts.StateReplaced());
+
+        Assert.Equal(expectedRuns, runs);
+    });
+
     [Fact]
     public void A_leaders_task_runs_only_while_the_replica_knows_that_it_is_not_paused() => Simulate(node =>
     {

@@ -46,7 +46,15 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
                 _running?.Tell(changed);
             }
         });
-        Receive<Contracts.StateReplaced>(_ => signals.RaiseAll());
+        Receive<Contracts.StateReplaced>(_ =>
+        {
+            signals.RaiseAll();
+            if (_leader.Term != 0)
+            {
+                // A snapshot has repaired this leader, and may hold sagas that it has not heard of.
+                Lead(_leader.Term);
+            }
+        });
         Receive<SagaProbe>(probe => _running?.Forward(probe));
         Receive<ReadAnswer>(answer => Sender.Tell(answer));
         Receive<Status.Failure>(failure => Sender.Tell(failure));
