@@ -14,13 +14,7 @@ internal static class Manual
         return Path.GetFullPath(Path.Combine(folder.FullName, "src", "docs", page));
     }
 
-    /// <summary>Returns an empty string if there are no rows.</summary>
-    public static string Table(string[] headings, IEnumerable<string[]> rows) => string.Join('\n', rows.Select(Row)) is { Length: > 0 } body
-        ? $"{Row(headings)}\n|{string.Concat(headings.Select(_ => "---|"))}\n{body}"
-        : "";
+    public static string List(IEnumerable<string> items) => string.Join('\n', items.Select(item => $"- {item}"));
 
     public static string Code(params IEnumerable<string> names) => string.Join(", ", names.Select(name => $"`{name}`"));
-
-    private static string Row(string[] cells) =>
-        $"| {string.Join(" | ", cells.Select(cell => cell.ReplaceLineEndings(" ").Replace("|", "\\|")))} |";
 }

@@ -12,12 +12,15 @@ internal static class SettingsReference
         {
             yield return $"## {section.Path}";
             yield return section.Comment;
-            yield return Manual.Table(["Key", "Default", "Meaning"], section.Children.SelectMany(Rows));
+            yield return Manual.List(section.Children.SelectMany(Describe));
         }
     }
 
-    private static IEnumerable<string[]> Rows(Setting setting) => setting.Children.SelectMany(Rows)
-        .Prepend([Manual.Code(setting.Path), setting.Children.Count > 0 ? "" : Manual.Code(setting.Value), setting.Comment]);
+    private static IEnumerable<string> Describe(Setting setting)
+    {
+        var fallback = setting.Children.Count > 0 ? "" : $" (`{setting.Value}`)";
+        return setting.Children.SelectMany(Describe).Prepend($"**`{setting.Path}`**{fallback}: {setting.Comment}");
+    }
 
     private static List<Setting> ReadSection(Queue<string> lines, string prefix)
     {
