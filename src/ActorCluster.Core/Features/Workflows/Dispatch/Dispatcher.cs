@@ -18,7 +18,6 @@ internal class Dispatcher
     public static readonly HeapTable WorkerRows = new(WorkflowTables.Workers, HeapKind.Workers, RowBytes: 16 << 10, Factor: 32);
 
     private const int QueueBytes = 4 << 10;
-    private const int ReclassifiedPerEntry = 1000;
 
     private readonly RuleContext _context;
     private readonly IStore _store;
@@ -27,17 +26,12 @@ internal class Dispatcher
     private readonly Backlog _backlog;
     private readonly WorkQueues _queues;
     private readonly TimerQueue _timers;
+    private readonly WorkPlacement _placement;
     private readonly SortedDictionary<long, WorkerSlots> _workers = [];
     private readonly OrderedDictionary<WorkKey, WorkItem> _ready = [];
     private readonly SortedSet<long> _freed = [];
     private readonly SortedSet<long> _changed = [];
-
-    /// <summary>Within <see cref="Flush"/>: the workers that get nothing new, so that an item can run alone on them.</summary>
-    private readonly HashSet<WorkerSlots> _reserved = [];
     private long _dueUnixMs = long.MaxValue;
-
-    /// <summary>False only if no worker declares a version.</summary>
-    private bool _hasVersions;
 
     /// <summary>A key that has no row. Several rules look for a new action's key, and each miss searches all levels of the store.</summary>
     private WorkKey? _lastMissing;
@@ -49,6 +43,7 @@ internal class Dispatcher
         _queues = _backlog.Queues;
         _timers = new(_store, WorkflowTables.Timers);
         _owners = owners;
+        _placement = new(this, _backlog, _ready, owners);
         Late = late;
         foreach (var row in _store.Rows(WorkflowTables.Workers, [], []))
         {
@@ -61,7 +56,7 @@ internal class Dispatcher
             _workers[item.Worker].Add(item);
         }
 
-        _hasVersions = Workers.Any(each => each.DeclaresVersions);
+        _placement.WorkersChanged();
         Reweigh();
     }
 
@@ -203,7 +198,7 @@ internal class Dispatcher
         worker.Write(writer);
         WorkerRows.Put(_context, WorkflowTables.KeyOf(worker.Id), writer.Written.Span);
         _freed.Add(worker.Id);
-        _hasVersions = Workers.Any(each => each.DeclaresVersions);
+        _placement.WorkersChanged();
         if (!worker.TakesWork && _queues.Names.Any(queue => queue.VersionRule is VersionRule.Current or VersionRule.Preferred))
         {
             ReviewQueues(); // Older workers may have left items to this one.
@@ -219,26 +214,20 @@ internal class Dispatcher
     /// <summary>Offers the queued items to all workers again when the operation ends.</summary>
     public void ReviewQueues() => _freed.UnionWith(_workers.Keys);
 
+    /// <summary>Asks the leader for another entry at once.</summary>
+    public void ContinueSoon() => _dueUnixMs = Math.Min(_dueUnixMs, _context.NowUnixMs);
+
     /// <summary>Ends an operation. Queued items get the free slots first, and then the items that have become ready.</summary>
     public void Flush()
     {
-        PlaceLoners();
-        EnqueueControlled();
-        if (_backlog.IsControlled)
-        {
-            PlaceBacklog();
-        }
-
+        _placement.Begin();
         foreach (var id in _freed.ToArray())
         {
-            Fill(_workers[id]);
+            _placement.Fill(_workers[id]);
+            ForgetIfDone(_workers[id]);
         }
 
-        foreach (var item in _ready.Values)
-        {
-            Place(item);
-        }
-
+        _placement.Finish();
         foreach (var id in _changed)
         {
             _context.NotifyOnce(new WorkerChanged(id));
@@ -250,155 +239,19 @@ internal class Dispatcher
         }
 
         _freed.Clear();
-        _reserved.Clear();
-        _ready.Clear();
         _changed.Clear();
         _dueUnixMs = long.MaxValue;
         Reweigh();
     }
 
-    /// <summary>An item that must run alone gets an idle worker, or else reserves the one that is nearest to being idle.</summary>
-    private void PlaceLoners()
-    {
-        foreach (var item in _ready.Values.Where(each => each.RunsAlone).ToList())
-        {
-            Enqueue(Detach(item));
-        }
-
-        foreach (var loner in _queues.Loners())
-        {
-            // A worker that the last operation has reserved may be free now.
-            _freed.UnionWith(_workers.Keys);
-            if (Limits.HoldOf(loner) is not null)
-            {
-                continue;
-            }
-
-            var worker = Serving(QueueName.Of(loner)).Where(each => !_reserved.Contains(each)).MinBy(each => each.Count);
-            if (worker is { Count: 0 })
-            {
-                Lease(Detach(loner), worker);
-            }
-            else if (worker is not null)
-            {
-                _reserved.Add(worker);
-            }
-        }
-    }
-
-    /// <summary>If a ready item has a limit, or a key or priority and a rival, the backlog decides the order of all.</summary>
-    private void EnqueueControlled()
-    {
-        var hasRivals = _ready.Count > 1 || _queues.Count > 0;
-        var isControlled = false;
-        foreach (var item in _ready.Values)
-        {
-            isControlled |= (hasRivals && item.Flow != FlowClass.Default) || Limits.Find(item) is not null;
-        }
-
-        if (isControlled)
-        {
-            _ready.Values.ToList().ForEach(Enqueue);
-            _ready.Clear();
-        }
-    }
-
-    private void PlaceBacklog()
-    {
-        var reclassified = 0;
-        while (true)
-        {
-            if (reclassified < ReclassifiedPerEntry && _backlog.Unclassified is { } early)
-            {
-                reclassified++;
-                Enqueue(Detach(early) with { Flow = _owners.Reclassify(early), IsReclassified = true });
-            }
-            else if (_backlog.Next(HasRoomFor) is { } next)
-            {
-                Place(Detach(next));
-            }
-            else
-            {
-                break;
-            }
-        }
-
-        if (reclassified == ReclassifiedPerEntry)
-        {
-            _dueUnixMs = Math.Min(_dueUnixMs, _context.NowUnixMs);
-        }
-    }
-
-    private bool HasRoomFor(QueueName queue) => Workers.Any(worker => CanTake(worker, queue));
-
-    private bool CanTake(WorkerSlots worker, QueueName queue)
-    {
-        var versionsMatter = queue.VersionRule == VersionRule.Preferred || (queue.VersionRule == VersionRule.Current && _hasVersions);
-        return worker.CanTake(queue) && !_reserved.Contains(worker)
-            && !(versionsMatter && VersionPreference.LeavesToOther(worker, queue, Serving(queue)));
-    }
-
-    private void Fill(WorkerSlots worker)
-    {
-        while (!_backlog.IsControlled && _queues.NextFor(worker, CanTake) is { } item)
-        {
-            Lease(Detach(item), worker);
-        }
-
-        if (worker is { Worker.IsClosed: true, Count: 0 })
-        {
-            _workers.Remove(worker.Worker.Id);
-            WorkerRows.Delete(_context, WorkflowTables.KeyOf(worker.Worker.Id));
-        }
-    }
-
-    private void Write(WorkItem item)
-    {
-        var row = WorkItemCoding.Encode(item).Span;
-        if (item.Key == _lastMissing)
-        {
-            _store.Insert(WorkflowTables.Work, item.Key.Encode(), row);
-        }
-        else
-        {
-            _store.Put(WorkflowTables.Work, item.Key.Encode(), row);
-        }
-
-        _lastMissing = null;
-    }
-
-    private void Reweigh() => _context.Heap.Set(
-        HeapKind.WorkflowTasks, ((_queues.Count + Limits.Count) * (long)QueueBytes) + Workers.Sum(each => each.Count * (long)LeaseBytes));
-
-    private void Place(WorkItem item)
-    {
-        var queue = QueueName.Of(item);
-        List<WorkerSlots> able = [.. Workers.Where(worker => CanTake(worker, queue))];
-        if (able.Count == 0)
-        {
-            Enqueue(item);
-            return;
-        }
-
-        // Another worker may have the code or the version that one has lacked, so such an item tries the workers in turn.
-        var untried = item.IsBlocked ? able.Find(worker => !item.DroppedFrom.Contains(worker.Worker.Id)) : null;
-        var refusals = item.Abandons + item.Drops;
-        Lease(item, untried ?? (refusals > 0
-            ? able[(int)(refusals % able.Count)]
-            : able.Aggregate((best, next) => next.IsLessBusyThan(best, item.Kind) ? next : best)));
-    }
-
-    private void Enqueue(WorkItem item)
+    public void Enqueue(WorkItem item)
     {
         var queued = item with { State = WorkState.Queued, Number = _totals.NextNumber(), SinceUnixMs = SinceOf(item) };
         Write(queued);
         _backlog.Add(queued);
     }
 
-    /// <summary>The time that an item gets when it is queued or parked.</summary>
-    protected virtual long SinceOf(WorkItem item) => _context.NowUnixMs;
-
-    private void Lease(WorkItem item, WorkerSlots worker, ReplayCheck check = ReplayCheck.None)
+    public void Lease(WorkItem item, WorkerSlots worker, ReplayCheck check = ReplayCheck.None)
     {
         WorkflowInvariants.CheckLease(item, worker);
         var leased = item with
@@ -425,7 +278,8 @@ internal class Dispatcher
         }
     }
 
-    private WorkItem Detach(WorkItem item)
+    /// <summary>Takes an item out of its state. The caller must give it another one.</summary>
+    public WorkItem Detach(WorkItem item)
     {
         switch (item.State)
         {
@@ -455,6 +309,36 @@ internal class Dispatcher
 
         return item with { State = WorkState.Ready, Number = 0, Worker = 0, PartBytes = 0, Reason = "", TurnAmongKeys = 0 };
     }
+
+    /// <summary>The time that an item gets when it is queued or parked.</summary>
+    protected virtual long SinceOf(WorkItem item) => _context.NowUnixMs;
+
+    private void ForgetIfDone(WorkerSlots worker)
+    {
+        if (worker is { Worker.IsClosed: true, Count: 0 })
+        {
+            _workers.Remove(worker.Worker.Id);
+            WorkerRows.Delete(_context, WorkflowTables.KeyOf(worker.Worker.Id));
+        }
+    }
+
+    private void Write(WorkItem item)
+    {
+        var row = WorkItemCoding.Encode(item).Span;
+        if (item.Key == _lastMissing)
+        {
+            _store.Insert(WorkflowTables.Work, item.Key.Encode(), row);
+        }
+        else
+        {
+            _store.Put(WorkflowTables.Work, item.Key.Encode(), row);
+        }
+
+        _lastMissing = null;
+    }
+
+    private void Reweigh() => _context.Heap.Set(
+        HeapKind.WorkflowTasks, ((_queues.Count + Limits.Count) * (long)QueueBytes) + Workers.Sum(each => each.Count * (long)LeaseBytes));
 
     /// <summary>Takes the item from the slots as it was leased, because the caller may have counted a loss since.</summary>
     private void EndLease(WorkItem item)

@@ -1,0 +1,149 @@
+using ActorCluster.Core.Workflows.Flow;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Dispatch;
+
+/// <summary>At the end of an operation, decides which worker gets which item. The <see cref="Dispatcher"/> records each move.</summary>
+internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDictionary<WorkKey, WorkItem> ready, IWorkOwners owners)
+{
+    private const int ReclassifiedPerEntry = 1000;
+
+    /// <summary>The workers that get nothing new in this operation, so that an item can run alone on them.</summary>
+    private readonly HashSet<WorkerSlots> _reserved = [];
+
+    /// <summary>False only if no worker declares a version.</summary>
+    private bool _hasVersions;
+
+    public void WorkersChanged() => _hasVersions = work.Workers.Any(each => each.DeclaresVersions);
+
+    /// <summary>Places the items that run alone, and those that flow control orders.</summary>
+    public void Begin()
+    {
+        PlaceLoners();
+        EnqueueControlled();
+        if (backlog.IsControlled)
+        {
+            PlaceBacklog();
+        }
+    }
+
+    /// <summary>Gives queued items to a worker's free slots.</summary>
+    public void Fill(WorkerSlots worker)
+    {
+        while (!backlog.IsControlled && backlog.Queues.NextFor(worker, CanTake) is { } item)
+        {
+            work.Lease(work.Detach(item), worker);
+        }
+    }
+
+    /// <summary>Leases or queues the items that the operation has made ready.</summary>
+    public void Finish()
+    {
+        foreach (var item in ready.Values)
+        {
+            Place(item);
+        }
+
+        ready.Clear();
+        _reserved.Clear();
+    }
+
+    /// <summary>An item that must run alone gets an idle worker, or else reserves the one that is nearest to being idle.</summary>
+    private void PlaceLoners()
+    {
+        foreach (var item in ready.Values.Where(each => each.RunsAlone).ToList())
+        {
+            work.Enqueue(work.Detach(item));
+        }
+
+        foreach (var loner in backlog.Queues.Loners())
+        {
+            // A worker that the last operation has reserved may be free now.
+            work.ReviewQueues();
+            if (work.Limits.HoldOf(loner) is not null)
+            {
+                continue;
+            }
+
+            var worker = work.Serving(QueueName.Of(loner)).Where(each => !_reserved.Contains(each)).MinBy(each => each.Count);
+            if (worker is { Count: 0 })
+            {
+                work.Lease(work.Detach(loner), worker);
+            }
+            else if (worker is not null)
+            {
+                _reserved.Add(worker);
+            }
+        }
+    }
+
+    /// <summary>If a ready item has a limit, or a key or priority and a rival, the backlog decides the order of all.</summary>
+    private void EnqueueControlled()
+    {
+        var hasRivals = ready.Count > 1 || backlog.Queues.Count > 0;
+        var isControlled = false;
+        foreach (var item in ready.Values)
+        {
+            isControlled |= (hasRivals && item.Flow != FlowClass.Default) || work.Limits.Find(item) is not null;
+        }
+
+        if (isControlled)
+        {
+            ready.Values.ToList().ForEach(work.Enqueue);
+            ready.Clear();
+        }
+    }
+
+    private void PlaceBacklog()
+    {
+        var reclassified = 0;
+        while (true)
+        {
+            if (reclassified < ReclassifiedPerEntry && backlog.Unclassified is { } early)
+            {
+                reclassified++;
+                work.Enqueue(work.Detach(early) with { Flow = owners.Reclassify(early), IsReclassified = true });
+            }
+            else if (backlog.Next(HasRoomFor) is { } next)
+            {
+                Place(work.Detach(next));
+            }
+            else
+            {
+                break;
+            }
+        }
+
+        if (reclassified == ReclassifiedPerEntry)
+        {
+            work.ContinueSoon();
+        }
+    }
+
+    private bool HasRoomFor(QueueName queue) => work.Workers.Any(worker => CanTake(worker, queue));
+
+    private bool CanTake(WorkerSlots worker, QueueName queue)
+    {
+        var versionsMatter = queue.VersionRule == VersionRule.Preferred || (queue.VersionRule == VersionRule.Current && _hasVersions);
+        return worker.CanTake(queue) && !_reserved.Contains(worker)
+            && !(versionsMatter && VersionPreference.LeavesToOther(worker, queue, work.Serving(queue)));
+    }
+
+    private void Place(WorkItem item)
+    {
+        var queue = QueueName.Of(item);
+        List<WorkerSlots> able = [.. work.Workers.Where(worker => CanTake(worker, queue))];
+        if (able.Count == 0)
+        {
+            work.Enqueue(item);
+            return;
+        }
+
+        // Another worker may have the code or the version that one has lacked, so such an item tries the workers in turn.
+        var untried = item.IsBlocked ? able.Find(worker => !item.DroppedFrom.Contains(worker.Worker.Id)) : null;
+        var refusals = item.Abandons + item.Drops;
+        work.Lease(item, untried ?? (refusals > 0
+            ? able[(int)(refusals % able.Count)]
+            : able.Aggregate((best, next) => next.IsLessBusyThan(best, item.Kind) ? next : best)));
+    }
+}
