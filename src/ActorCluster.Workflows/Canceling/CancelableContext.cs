@@ -49,13 +49,13 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
         using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, OpenWait.Interruption);
         await sdk.CreateTimer(fireAt, linked.Token);
         return true;
-    });
+    }, name: "timer");
 
     public override Task<T> WaitForExternalEvent<T>(string eventName, CancellationToken cancellationToken = default)
     {
         if (!OrchestratorState.CancelEvent.Equals(eventName, StringComparison.OrdinalIgnoreCase))
         {
-            return run.Begin(WaitKind.Event, () => sdk.WaitForExternalEvent<T>(eventName, cancellationToken));
+            return run.Begin(WaitKind.Event, () => sdk.WaitForExternalEvent<T>(eventName, cancellationToken), eventName);
         }
 
         run.IsHandledByCode = true;
@@ -64,7 +64,7 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
 
     public override void SendEvent(string instanceId, string eventName, object payload)
     {
-        run.CheckSend();
+        run.CheckSend(eventName);
         sdk.SendEvent(instanceId, eventName, payload);
     }
 
@@ -80,21 +80,21 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
 
         public override Task<T> CallEntityAsync<T>(
             EntityInstanceId id, string operationName, object? input = null, CallEntityOptions? options = null) =>
-            run.Begin(KindOfCall, () => sdk.CallEntityAsync<T>(id, operationName, input, options));
+            run.Begin(KindOfCall, () => sdk.CallEntityAsync<T>(id, operationName, input, options), operationName);
 
         public override Task CallEntityAsync(
             EntityInstanceId id, string operationName, object? input = null, CallEntityOptions? options = null) =>
-            run.Begin(KindOfCall, () => WithDefault<bool>(sdk.CallEntityAsync(id, operationName, input, options)));
+            run.Begin(KindOfCall, () => WithDefault<bool>(sdk.CallEntityAsync(id, operationName, input, options)), operationName);
 
         public override Task SignalEntityAsync(
             EntityInstanceId id, string operationName, object? input = null, SignalEntityOptions? options = null)
         {
-            run.CheckSend();
+            run.CheckSend(operationName);
             return sdk.SignalEntityAsync(id, operationName, input, options);
         }
 
         public override Task<IAsyncDisposable> LockEntitiesAsync(IEnumerable<EntityInstanceId> entityIds) =>
-            run.Begin(WaitKind.Call, () => sdk.LockEntitiesAsync(entityIds));
+            run.Begin(WaitKind.Call, () => sdk.LockEntitiesAsync(entityIds), name: "lock");
 
         public override bool InCriticalSection([NotNullWhen(true)] out IReadOnlyList<EntityInstanceId>? entityIds) =>
             sdk.InCriticalSection(out entityIds);

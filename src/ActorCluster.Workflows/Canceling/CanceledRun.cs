@@ -34,6 +34,7 @@ internal sealed class CanceledRun
     private readonly TaskOrchestrationContext _sdk;
     private readonly SwallowedThrows _swallowed;
     private readonly DryRun? _dry;
+    private readonly RefusedSteps _refused;
     private int _waits;
     private int _refusals;
 
@@ -47,6 +48,7 @@ internal sealed class CanceledRun
         _sdk = sdk;
         _swallowed = swallowed;
         _dry = dry;
+        _refused = new(sdk);
     }
 
     /// <summary>Null outside the code of a canceled instance.</summary>
@@ -74,12 +76,19 @@ internal sealed class CanceledRun
         var run = new CanceledRun(sdk, swallowed, dry);
         Ambient.Value = run;
         _ = run.InterruptAsync();
-        var result = await code.RunAsync(new CancelableContext(sdk, run), input);
-        return run.HasNotice && !run.IsHandledByCode ? throw new WorkflowCanceledException() : result;
+        try
+        {
+            var result = await code.RunAsync(new CancelableContext(sdk, run), input);
+            return run.HasNotice && !run.IsHandledByCode ? throw new WorkflowCanceledException() : result;
+        }
+        catch (WorkflowCanceledException) when (run._refused.Exist)
+        {
+            throw new WorkflowCanceledException(run._refused.Message);
+        }
     }
 
     /// <summary>Begins a call of the SDK, unless the cancellation forbids it.</summary>
-    public Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name = "")
+    public Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name)
     {
         var isAdmitted = Admit(name);
         if (isAdmitted && _dry is { HasReachedCancel: true })
@@ -115,9 +124,9 @@ internal sealed class CanceledRun
     }
 
     /// <exception cref="WorkflowCanceledException">The code may send no event or signal now.</exception>
-    public void CheckSend()
+    public void CheckSend(string name)
     {
-        if (!Admit(name: ""))
+        if (!Admit(name))
         {
             throw new WorkflowCanceledException { LastThrow = LastThrow };
         }
@@ -128,7 +137,7 @@ internal sealed class CanceledRun
         if (Current is { HasNotice: true })
         {
             IsUnwinding.Value = true;
-            if (thrown.Exception is WorkflowCanceledException canceled)
+            if (thrown.Exception.GetBaseException() is WorkflowCanceledException canceled)
             {
                 canceled.LastThrow = canceled.LastThrow with { Throws = canceled.LastThrow.Throws + 1 };
                 LastCancel.Value = new(canceled, canceled.LastThrow);
@@ -141,17 +150,26 @@ internal sealed class CanceledRun
     {
         if (MayTakeAnyStep)
         {
-            _dry?.Note(name, after: null, IsInScope);
             return true;
         }
 
-        // The turns before the cancel event had no dry run, and must replay as they ran.
-        if (!IsUnwinding.Value || (Canceled.IsCompleted && _swallowed.Contains(LastThrow, IsInScope)))
+        if (!IsUnwinding.Value)
         {
             return false;
         }
 
-        _dry?.Note(name, LastCancel.Value, IsInScope);
+        // The turns before the cancel event had no dry run, and must replay as they ran.
+        if (Canceled.IsCompleted && _swallowed.Contains(LastThrow, IsInScope))
+        {
+            _refused.Add(name);
+            return false;
+        }
+
+        if (LastCancel.Value is { } after)
+        {
+            _dry?.NoteStep(after, IsInScope);
+        }
+
         return true;
     }
 

@@ -1,9 +1,10 @@
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 
 namespace ActorCluster.Workflows.Canceling;
 
 /// <summary>
-/// A replay without effects, in which each step after the cancellation succeeds at once with a default result. When a step begins, nothing
+/// A replay without effects, in which each step after the cancellation succeeds at once with an empty result. When a step begins, nothing
 /// shows whether it is cleanup. Only the rethrow after it does:
 /// <code>
 /// try { Mail } finally { Release }   →   throw, Release, throw
@@ -16,47 +17,40 @@ internal sealed class DryRun
 
     private static readonly object EmptyCommit = JsonElement.Parse("""{"revision": 0, "isRepeat": false, "batches": [], "sagaIds": []}""");
 
-    private readonly HashSet<string> _namesBeforeCancel = [];
-    private readonly List<(Unwinding After, bool IsInScope, string Name)> _steps = [];
+    private readonly List<(Unwinding After, bool IsInScope)> _steps = [];
     private int _results;
 
     public bool HasReachedCancel { get; set; }
 
-    private bool IsEndless => _results > MaxSteps;
-
-    /// <param name="name">The name of an activity or a child; empty for other steps.</param>
-    /// <param name="after">Null if the step is allowed wherever it stands.</param>
+    /// <param name="after">The throw that the step follows.</param>
     /// <param name="isInScope">Whether it is among the steps of a compensation scope.</param>
-    public void Note(string name, Unwinding? after, bool isInScope)
+    public void NoteStep(Unwinding after, bool isInScope)
     {
-        if (!HasReachedCancel)
+        if (HasReachedCancel)
         {
-            _namesBeforeCancel.Add(name);
-        }
-        else if (after is not null)
-        {
-            _steps.Add((after, isInScope, name));
+            _steps.Add((after, isInScope));
         }
     }
 
     public Task<T> NextResult<T>()
     {
         _results++;
-        var result = typeof(T) == typeof(JsonElement) ? (T)EmptyCommit : default!;
-        return IsEndless ? new TaskCompletionSource<T>().Task : Task.FromResult(result);
+        return _results > MaxSteps ? new TaskCompletionSource<T>().Task : Task.FromResult((T)EmptyValueOf(typeof(T))!);
     }
 
-    /// <summary>
-    /// Outside a scope, this finds only a loop that would repeat its work for ever. Other steps may be the only cleanup there:
-    /// <c>try { Mail } catch { } finally { Release }</c> has no rethrow either.
-    /// </summary>
+    /// <summary>The throws that a step has followed, but no rethrow.</summary>
     public List<(ThrowPoint Point, bool IsInScope)> Swallowed() =>
-    [
-        .. _steps.Where(step => !step.After.IsRethrown)
-            .GroupBy(step => (step.After.Point, step.IsInScope), step => step.Name)
-            .Where(names => names.Key.IsInScope || (IsEndless && names.All(IsEarlierWork)))
-            .Select(names => names.Key),
-    ];
+        [.. _steps.Where(step => !step.After.IsRethrown).Select(step => (step.After.Point, step.IsInScope)).Distinct()];
 
-    private bool IsEarlierWork(string name) => name == "" || _namesBeforeCancel.Contains(name);
+    /// <summary>Cleanup may read a step's result, and a null would end it before its rethrow.</summary>
+    private static object? EmptyValueOf(Type type) => type switch
+    {
+        _ when type == typeof(JsonElement) => EmptyCommit,
+        _ when type == typeof(string) => "",
+        { IsArray: true } => Array.CreateInstanceFromArrayType(type, 0),
+        { GenericTypeArguments: [var item] } when type.IsAssignableFrom(item.MakeArrayType()) => Array.CreateInstance(item, 0),
+        { IsAbstract: true } => null,
+        _ when type.GetConstructor(Type.EmptyTypes) is not null => Activator.CreateInstance(type),
+        _ => RuntimeHelpers.GetUninitializedObject(type),
+    };
 }

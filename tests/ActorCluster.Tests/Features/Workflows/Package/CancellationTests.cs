@@ -55,8 +55,10 @@ public sealed class CancellationTests : Deployments
         Assert.Equal((OrchestrationRuntimeStatus.Terminated, "item 0, close"), ((await EndAsync()).RuntimeStatus, Steps));
     }
 
-    [Fact]
-    public async Task Every_kind_of_wait_runs_its_cleanup_and_no_further_step()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_kind_of_wait_runs_its_cleanup_and_no_further_step(bool swallows)
     {
         var day = TimeSpan.FromDays(1);
         var retry = TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromHours(1)));
@@ -109,6 +111,7 @@ public sealed class CancellationTests : Deployments
                 // The retries' pauses and the first part of the long timer end meanwhile.
                 await context.CreateTimer(4 * day, default);
                 await context.CallActivityAsync("step", $"{context.InstanceId}: report");
+                throw;
             }
         }
 
@@ -120,7 +123,7 @@ public sealed class CancellationTests : Deployments
                 {
                     await waits[context.InstanceId.Split('/')[0]](context);
                 }
-                catch (Exception tolerated) when (tolerated is TaskFailedException or OperationCanceledException)
+                catch (Exception tolerated) when (tolerated is TaskFailedException or OperationCanceledException || swallows)
                 {
                     context.SetCustomStatus("the optional step has failed");
                 }
@@ -283,18 +286,31 @@ public sealed class CancellationTests : Deployments
         Assert.Equal((OrchestrationRuntimeStatus.Terminated, "poll"), ((await EndAsync()).RuntimeStatus, Steps));
     }
 
-    [Fact]
-    public async Task A_catch_without_a_rethrow_and_its_finally_clean_up_outside_a_scope()
+    [Theory]
+    [InlineData("rethrows", "refund 7, release")]
+    [InlineData("wraps", "refund 7, release")]
+    [InlineData("declares", "refund 7, release")]
+    [InlineData("swallows", "release")]
+    public async Task A_catch_cleans_up_or_the_failure_names_its_refused_step(string manner, string expected)
     {
-        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        await DeployAsync(tasks => tasks.AddActivityFunc("lookup", _ => new Payment(7)).AddOrchestratorFunc("flow", async context =>
         {
             try
             {
                 await context.CallActivityAsync("unserved");
             }
-            catch (Exception failure) when (failure is not OutOfMemoryException)
+            catch (WorkflowCanceledException canceled)
             {
-                await context.CallActivityAsync("step", "refund");
+                await (manner == "declares" ? context.WaitForCancelAsync() : Task.CompletedTask);
+                var payment = await context.CallActivityAsync<Payment>("lookup");
+                await context.CallActivityAsync("step", $"refund {payment.Id}");
+                switch (manner)
+                {
+                    case "rethrows":
+                        throw;
+                    case "wraps":
+                        throw new InvalidOperationException("the order has failed", canceled);
+                }
             }
             finally
             {
@@ -305,8 +321,12 @@ public sealed class CancellationTests : Deployments
 
         await CancelAsync();
 
-        Assert.Equal((OrchestrationRuntimeStatus.Terminated, "refund, release"), ((await EndAsync()).RuntimeStatus, Steps));
+        var details = (await EndAsync()).FailureDetails?.StackTrace ?? "";
+        Assert.Equal(expected, Steps);
+        Assert.Equal(manner == "swallows", details.Contains("did not run after the cancel: lookup", StringComparison.Ordinal));
     }
+
+    private sealed record Payment(int Id);
 
     private sealed class Account : TaskEntity<int>
     {
