@@ -49,6 +49,23 @@ public sealed class LogRepairTests
         Assert.Equal("4@2 6@2", $"{log.Base} {log.Last}");
     }
 
+    [Fact]
+    public void A_repair_ends_although_the_peer_compacts_its_last_entry_between_any_two_questions()
+    {
+        var repair = new LogRepair(Names[0], Promises.Of(StateOf("222")));
+        for (var length = 10; length < 100 && repair.Rebuild() is null; length += 10)
+        {
+            var peer = StateOf(new string('2', length));
+            peer.Apply(new Compacted(peer.Log.IdAt(new(length)), peer.Log.Configuration, peer.HardState));
+            repair.Add([.. repair.Missing.Select(id => (Names[1], LogOffer.Of(peer.Log, id)))]);
+        }
+
+        var events = repair.Rebuild();
+
+        Assert.NotNull(events);
+        Assert.Equal("10@2", $"{PersistedState.Of(events).Log.Last}");
+    }
+
     private static string? TermsOf(PersistedState? state) =>
         state is null ? null : string.Concat(state.Log.Slice(new(2), state.Log.Last.Index).Select(entry => entry.Term));
 

@@ -83,7 +83,10 @@ internal sealed class LogRepair(NodeId self, Promises promises)
             _peerBases[offer.Base] = offer.At;
         }
 
-        _otherEnd = offers.Where(each => HasAllCommitted(each.From, each.Offer)).Max(each => each.Offer.Last) ?? _otherEnd;
+        // Busy peers may compact their last entry before the next question. A snapshot that is late enough needs no entry.
+        List<LogOffer> whole = [.. offers.Where(each => HasAllCommitted(each.From, each.Offer)).Select(each => each.Offer)];
+        var isCompacted = whole.TrueForAll(offer => offer.Base.CompareTo(promises.Last) >= 0);
+        _otherEnd = whole.Max(offer => isCompacted ? offer.Base : offer.Last) ?? _otherEnd;
         return false;
     }
 
