@@ -48,8 +48,14 @@ internal static class KafkaDeclaration
             new SpreadParts(replica.Name, home, node.Plan, node.SpaceAccess, served => served.Get(Partitions)),
             new AwaitedOffsets(home.Log, node.System.Log, client.Abort, client.Closed));
 
-        Connection NewConnection(Session session, IDuplexPipe transport) =>
-            new(transport, session, handlers, new ProduceApi(session, home, limits, node.System.Log), node.Uploads, limits);
+        Connection NewConnection(Session session, IDuplexPipe transport) => new(
+            transport,
+            session,
+            handlers,
+            new ProduceApi(session, home, limits, node.System.Log),
+            node.Uploads,
+            limits,
+            new KafkaAudit(session, replica.Audit, replica.Gate.Audit.Logins));
     }
 
     public static Handlers HandlersOf(Replica replica)

@@ -72,4 +72,7 @@ internal static class LogKind
     public const int CancelDelayed = 1860;
     public const int RaiseInCommit = 1861; // earlier releases would raise the event again when the commit is repeated
     public const int WorkflowControl = 1880; // a change of a limit, a restart in the current version, or a start with a signal
+    public const int AuditChanges = 1910;
+    public const int StoreAudit = 1911;
+    public const int ExpireAudit = 1912;
 }

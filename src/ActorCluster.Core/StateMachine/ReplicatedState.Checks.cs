@@ -100,7 +100,7 @@ public sealed partial class ReplicatedState
                 return Names.Check("store", actors.Store);
             case RuleOperation rule:
                 return rule.Check(Context);
-            case AgreeOnFormat or RequireKeys:
+            case AgreeOnFormat or RequireKeys or AuditChanges:
                 return null;
             default:
                 throw new ArgumentOutOfRangeException(nameof(operation), operation, "no part of the state knows it");

@@ -299,6 +299,9 @@ public sealed partial class ReplicatedState
                 case RuleOperation rule:
                     results[i] = rule.Apply(Context);
                     break;
+                case AuditChanges audit:
+                    results[i] = audit.Apply(Context.Store, prepared, results);
+                    break;
                 case RepeatedStart(var id):
                     results[i] = new SagaStarted(id);
                     break;

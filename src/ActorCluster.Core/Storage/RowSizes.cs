@@ -8,8 +8,11 @@ internal static class RowSizes
     /// <summary>The tables up to this one hold the versions of keys.</summary>
     private const int LastOfKeys = 4;
 
-    /// <summary>The keys count their versions themselves, which spares each put a read. Every other table counts, also a new one.</summary>
-    public static bool Counts(Table table) => table.Number > LastOfKeys;
+    /// <summary>
+    /// The keys count their versions themselves, which spares each put a read. The audit trail has its own limits, and a tenant cannot
+    /// delete it. Every other table counts, also a new one.
+    /// </summary>
+    public static bool Counts(Table table) => table.Number is > LastOfKeys and (< Table.FirstOfAudit or > Table.LastOfAudit);
 
     /// <summary>A null value is a row that does not exist.</summary>
     public static long Of(Table table, ReadOnlySpan<byte> key, byte[]? value) =>

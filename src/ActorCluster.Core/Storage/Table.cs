@@ -12,4 +12,7 @@ namespace ActorCluster.Core.Storage;
 internal readonly record struct Table(byte Number)
 {
     public const byte FirstPortable = 128;
+
+    public const byte FirstOfAudit = 244;
+    public const byte LastOfAudit = 246;
 }

@@ -1,5 +1,7 @@
 using System.IO.Pipelines;
 using System.Threading.Channels;
+using ActorCluster.Audit;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
@@ -11,7 +13,7 @@ namespace ActorCluster.Kafka.Apis;
 /// share a commit; any other request waits for all before it.
 /// </summary>
 internal sealed class Connection(
-    IDuplexPipe transport, Session session, Handlers handlers, ProduceApi produce, Uploads uploads, KafkaLimits limits)
+    IDuplexPipe transport, Session session, Handlers handlers, ProduceApi produce, Uploads uploads, KafkaLimits limits, KafkaAudit audit)
 {
     /// <summary>A request may have batches for several partitions, and a batch that is too large deserves its error code.</summary>
     private const int BatchesInFrame = 8;
@@ -84,6 +86,7 @@ internal sealed class Connection(
         {
             session.ExpectsToken = false;
             await session.LogInAsync(frame.Bytes);
+            audit.NoteUser();
             return new FrameWriter();
         }
 
@@ -97,7 +100,7 @@ internal sealed class Connection(
             var batches = (ProduceRequest)Layout.Read(typeof(ProduceRequest), reader, header.Version);
             var producing = produce.HandleAsync(batches, header.Version);
             begun.SetResult();
-            return await producing is { } produced ? Respond(header, produced, header.Version) : null;
+            return await producing is { } produced ? audit.Note(typeof(ProduceRequest), Respond(header, produced, header.Version)) : null;
         }
 
         if (ApiTable.Find(header) is not { } api)
@@ -112,7 +115,16 @@ internal sealed class Connection(
         await before;
         await (api.NeedsLogin ? session.AdmitAsync() : Task.CompletedTask);
         session.Request = header;
-        return Respond(header, await api.HandleAsync(handlers, session, request), header.Version);
+        var call = AuditedCall.Current = audit.Begin(api);
+        try
+        {
+            return audit.Note(api.Request, Respond(header, await api.HandleAsync(handlers, session, request), header.Version));
+        }
+        finally
+        {
+            // This does nothing after a response.
+            call?.End(AuditOutcome.Failed, "the connection was closed");
+        }
     }
 
     /// <summary>After a failure nothing more is sent.</summary>
@@ -126,6 +138,7 @@ internal sealed class Connection(
             if (failed is null && !sending.IsCompletedSuccessfully)
             {
                 failed = sending;
+                audit.NoteClosing(sending.Exception?.InnerException);
                 session.Abort();
             }
 

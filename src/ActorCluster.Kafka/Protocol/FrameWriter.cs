@@ -14,6 +14,9 @@ internal sealed class FrameWriter
     /// <inheritdoc cref="FrameReader.IsFlexible"/>
     public bool IsFlexible { get; set; }
 
+    /// <summary>Null while no error code is written.</summary>
+    public ResponseError? Error { get; set; }
+
     public int Length => _fields.WrittenCount + _blocks.Sum(block => block.Bytes.Length);
 
     public void Number<T>(T value)

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Core.Kafka;
 
 namespace ActorCluster.Kafka.Protocol;
 
@@ -85,6 +86,11 @@ internal sealed class Layout
                 break;
             case TypeCode.Int16:
                 to.Number((short)value!);
+                if (value is KafkaError error and not KafkaError.None)
+                {
+                    to.Error = ResponseError.MoreImportant(to.Error, new(error));
+                }
+
                 break;
             case TypeCode.Int32:
                 to.Number((int)value!);
@@ -132,9 +138,16 @@ internal sealed class Layout
             to.Number(0);
         }
 
+        var errorBefore = to.Error;
         foreach (var field in _fields.Where(field => field.Versions.Include(version)))
         {
             WriteValue(field.Property.PropertyType, field.Property.GetValue(message), to, version);
+        }
+
+        if (to.Error is { Name: null } error && error != errorBefore)
+        {
+            var name = Array.Find(_fields, field => field.Property.Name is "Name" or "Topic" or "Group");
+            to.Error = error with { Name = name?.Property.GetValue(message) as string };
         }
 
         to.EndOfFields();

@@ -33,6 +33,9 @@ internal sealed class Session(
 
     public string Host => client.Host;
 
+    /// <summary>The verified user; null while there is none.</summary>
+    public string? User => _grants is null ? null : Credentials?.User;
+
     public Action Abort => client.Abort;
 
     public (string User, string Password)? Credentials { get; set; }

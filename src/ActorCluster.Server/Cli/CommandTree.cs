@@ -39,6 +39,7 @@ internal static class CommandTree
         ["user"] = UserCommand.Create,
         ["role"] = RoleCommand.Create,
         ["auth"] = AuthCommand.Create,
+        ["audit"] = AuditCommand.Create,
         ["publish"] = PublishCommand.Create,
         ["subscribe"] = SubscribeCommand.Create,
         ["topic"] = TopicCommand.Create,

@@ -56,7 +56,7 @@ internal sealed class ClientPipeline
         var request = context.Request;
         if (_crossSite.Refuses(request))
         {
-            return CrossSiteGuard.RefuseAsync(context);
+            return RefuseCrossSiteAsync(context);
         }
 
         if (JsonGateway.PathOf(request) is { } path)
@@ -92,7 +92,7 @@ internal sealed class ClientPipeline
             if (hasPrefix || route.Path != "/")
             {
                 Map(group, route, context =>
-                    _crossSite.Refuses(context.Request) ? CrossSiteGuard.RefuseAsync(context) : RouteAsync(context, route, target));
+                    _crossSite.Refuses(context.Request) ? RefuseCrossSiteAsync(context) : RouteAsync(context, route, target));
             }
         }
 
@@ -121,8 +121,18 @@ internal sealed class ClientPipeline
     {
         GrpcRoute method => _guard.PassGrpcAsync(context, method, target),
         GatewayRoute gateway => AnswerJsonAsync(context, gateway.Method, target),
+        _ when route.Audit != Audited.No => AnswerAuditedAsync(context, (HttpRoute)route, target),
         _ => HttpEndpoint.AnswerAsync(context, (HttpRoute)route, target),
     };
+
+    private static Task AnswerAuditedAsync(HttpContext context, HttpRoute route, RequestTarget target) =>
+        target.Served.Gate.Audit.RunAsync(context, route, () => HttpEndpoint.AnswerAsync(context, route, target));
+
+    private Task RefuseCrossSiteAsync(HttpContext context)
+    {
+        _default.Gate.Audit.NoteDenial(context, "a page of another origin has sent the request");
+        return CrossSiteGuard.RefuseAsync(context);
+    }
 
     private Task AnswerJsonAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
         JsonGateway.AnswerAsync(context, method, call => _guard.PassGrpcAsync(call, method, target));

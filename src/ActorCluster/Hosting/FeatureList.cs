@@ -1,5 +1,6 @@
 using ActorCluster.ActorStores;
 using ActorCluster.Archive;
+using ActorCluster.Audit;
 using ActorCluster.Auth;
 using ActorCluster.Backups;
 using ActorCluster.Breakers;
@@ -37,6 +38,7 @@ internal static class FeatureList
     [
         new ServingFeature(),
         new AuthFeature(),
+        new AuditFeature(),
         new BreakersFeature(),
         new KeysFeature(),
         new EventsFeature(),

@@ -14,14 +14,16 @@ internal sealed class ServingFeature : ServedFeature
         var logins = replica.IsDefault
             ? new Logins(new Passwords(auth.BcryptCost), new Tokens(auth.TokenTtl, replica.Time))
             : replica.Node.Default.Gate.Logins;
-        var gate = new AccessGate(replica.Users, replica.View, replica, replica.Node.Operations, logins);
+        var ofLogins = replica.IsDefault ? new(replica.Audit, replica.View.Auth, replica.Time) : replica.Node.Default.Gate.Audit.Logins;
+        var audit = new RequestAudit(replica.Audit, ofLogins, replica.AuditWriter.WriteAheadAsync);
+        var gate = new AccessGate(replica.Users, replica.View, replica, replica.Node.Operations, logins) { Audit = audit };
         var maxBytes = replica.Settings.Requests.MaxBytes;
         replica.Services.Add(
             new ServedReplica(gate, replica.View, replica.Scope, replica.Metrics, replica.Node.Uploads, maxBytes, make => make(replica)));
     }
 
     public override void Declare(RouteTable routes) => routes.Http(RouteScope.Cluster, _ => routes).Route(
-        "GET", OpenApiDocument.Path, table => context => OpenApiDocument.WriteAsync(context, table), AccessRule.Anyone,
+        "GET", OpenApiDocument.Path, table => context => OpenApiDocument.WriteAsync(context, table), AccessRule.Anyone, Audited.No,
         new("getOpenApi", "This document", typeof(JsonElement)));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];

@@ -17,7 +17,7 @@ public sealed class DirectionTests
     ];
 
     private static readonly string[][] CoreFeatures =
-        [["Events"], ["Keys", "Sagas", "ActorStores"], ["Workflows"], ["Auth", "Kafka", "Schedules", "Subscriptions"], ["Spaces"]];
+        [["Audit", "Events"], ["Keys", "Sagas", "ActorStores"], ["Workflows"], ["Auth", "Kafka", "Schedules", "Subscriptions"], ["Spaces"]];
 
     private static readonly string[][] Client =
     [
@@ -47,12 +47,12 @@ public sealed class DirectionTests
         ["Backups"],
         ["Replication"],
         ["StateMachine"],
-        ["Replicas+Admission+Background+Peers"],
+        ["Replicas+Admission+Audit+Background+Peers"],
     ];
 
     private static readonly string[][] Features =
     [
-        ["Auth", "Breakers", "Keys"],
+        ["Audit", "Auth", "Breakers", "Keys"],
         ["ActorStores", "Events", "Sagas"],
         ["ReadModels", "Workflows"],
         ["Schedules", "Subscriptions", "Commits"],

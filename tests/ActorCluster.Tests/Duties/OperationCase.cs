@@ -1,3 +1,4 @@
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Loss;
@@ -209,6 +210,9 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, SpaceKinds.ToWire(new SetPause("none", IsPaused: true))),
         new(Nothing, WireOperations.Of(LogKind.CopyPause, new CopyPause(IsPaused: false).Encode())),
         new(Nothing, SpaceKinds.ToWire(new DeleteSpace("none"))),
+        new(Nothing, WireOperations.Of(new AuditChanges(MaxRecords: 9, []))),
+        new(Nothing, WireOperations.Of(new StoreAudit(MaxRecords: 9, []))),
+        new(Nothing, WireOperations.Of(new ExpireAudit(0))),
         new(Nothing, ActorCluster.Archive.ArchiveKinds.ToWire(new("history"))),
         new(Nothing, TimeKinds.ToWire(new ResetTime(DateTimeOffset.UtcNow.AddDays(1).ToUnixTimeMilliseconds()))),
         new(Nothing, WireOperations.Of(LogKind.Format6Workflow, WorkflowCoding.Encode(new DisconnectWorker(1, 0)).Span)),

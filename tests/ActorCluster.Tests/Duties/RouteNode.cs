@@ -41,10 +41,10 @@ internal sealed class RouteNode : IAsyncDisposable
 
     public int KafkaPort { get; } = LocalCluster.FreePorts(1)[0];
 
-    public static async Task<RouteNode> StartAsync()
+    public static async Task<RouteNode> StartAsync(string moreSettings = "")
     {
         var node = new RouteNode();
-        await node.ListenAsync();
+        await node.ListenAsync(moreSettings);
         await node.RequireAsync("/etcdserverpb.Auth/UserAdd", "{name:'root',password:'pw'}");
         await node.RequireAsync("/etcdserverpb.Auth/UserGrantRole", "{user:'root',role:'root'}");
         await node.RequireAsync("/etcdserverpb.Auth/AuthEnable");
@@ -132,10 +132,11 @@ internal sealed class RouteNode : IAsyncDisposable
         _peer.Dispose();
     }
 
-    private async Task ListenAsync()
+    private async Task ListenAsync(string moreSettings)
     {
         var settings = $$"""
             auth.bcrypt-cost = 4
+            {{moreSettings}}
             members.n1.kafka = "127.0.0.1:{{KafkaPort}}"
             read-models.name { topic = "idle", table = "idle", key = "id", columns.id { path = "$.id", type = "TEXT" } }
             """;

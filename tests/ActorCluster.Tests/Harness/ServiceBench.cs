@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Access;
+using ActorCluster.Audit;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 using ActorCluster.Grpc;
@@ -26,7 +27,9 @@ internal sealed class ServiceBench : IClientCommands
         View = new NodeView(Name);
         Group = new ReplicaGroup(View, Settings);
         var logins = new Logins(new Passwords(Settings.Auth.BcryptCost), new Tokens(Settings.Auth.TokenTtl, TimeProvider.System));
-        Gate = new AccessGate(new NodeUsers(this, View, Task.CompletedTask), View, this, FeatureList.Operations, logins);
+        var trail = new AuditTrail(Name, "default", Settings.Audit, TimeProvider.System, system.Log);
+        var audit = new RequestAudit(trail, new(trail, View.Auth, TimeProvider.System), _ => Task.CompletedTask);
+        Gate = new AccessGate(new NodeUsers(this, View, Task.CompletedTask), View, this, FeatureList.Operations, logins) { Audit = audit };
         var served = new ServedReplica(
             Gate, View, LogScope.Of(system), new NodeMetrics(Name, null, () => []), new Uploads(Memory), Settings.Requests.MaxBytes,
             _ => throw new InvalidOperationException("a service has asked for the replica"));

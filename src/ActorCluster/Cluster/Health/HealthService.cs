@@ -12,8 +12,8 @@ internal sealed class HealthService(ReplicaGroup group, Task whenServing) : glob
 {
     public static void Declare(GrpcRoutes<HealthService> grpc)
     {
-        grpc.Method(nameof(Check), AccessRule.Anyone);
-        grpc.Method(nameof(Watch), AccessRule.Anyone);
+        grpc.Method(nameof(Check), AccessRule.Anyone, Audited.No);
+        grpc.Method(nameof(Watch), AccessRule.Anyone, Audited.No);
     }
 
     public override Task<HealthCheckResponse> Check(HealthCheckRequest request, ServerCallContext context) => request.Service.Length > 0

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Security.Cryptography;
+using ActorCluster.Audit;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
@@ -28,11 +29,14 @@ internal sealed class ClusterService(
 
     public static void Declare(GrpcRoutes<ClusterService> cluster)
     {
-        cluster.Direct("MemberList", service => service.ListAsync, AccessRule.Anyone, "cluster/member/list");
-        cluster.Direct("MemberAdd", service => service.AddAsync, AccessRule.Root, "cluster/member/add");
-        cluster.Direct("MemberRemove", service => service.RemoveAsync, AccessRule.Root, "cluster/member/remove");
-        cluster.Direct("MemberUpdate", service => service.UpdateAsync, AccessRule.Root, "cluster/member/update");
-        cluster.Direct("MemberPromote", service => service.PromoteAsync, AccessRule.Root, "cluster/member/promote");
+        cluster.Direct("MemberList", service => service.ListAsync, AccessRule.Anyone, Audited.No, "cluster/member/list");
+        cluster.Direct("MemberAdd", service => service.AddAsync, AccessRule.Root, Audited.BesideLog("member.add"), "cluster/member/add");
+        cluster.Direct("MemberRemove", service => service.RemoveAsync, AccessRule.Root,
+            Audited.BesideLog("member.remove"), "cluster/member/remove");
+        cluster.Direct("MemberUpdate", service => service.UpdateAsync, AccessRule.Root,
+            Audited.BesideLog("member.update"), "cluster/member/update");
+        cluster.Direct("MemberPromote", service => service.PromoteAsync, AccessRule.Root,
+            Audited.BesideLog("member.promote"), "cluster/member/promote");
     }
 
     private async ValueTask<IMessage?> ListAsync(ReadOnlySequence<byte> bytes, HttpContext call)
@@ -56,6 +60,7 @@ internal sealed class ClusterService(
         var request = MemberAddRequest.Parser.ParseFrom(bytes);
         var id = request.NamelessID != 0 ? request.NamelessID : BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) | 1;
         var name = new NodeId(request.Name.Length > 0 ? request.Name : $"{ClusterLookup.Unnamed}{id:x16}");
+        AuditedCall.NameTarget($"{name} at {Address(request.PeerURLs)}");
         var change = new AddLearner(new MemberInfo(name, id, Address(request.PeerURLs), request.Client, request.Http, IsToVote: !request.IsLearner));
         var members = await ChangeAsync(change, call.RequestAborted);
         var added = members.Find(name) ?? change.Member;
@@ -126,6 +131,7 @@ internal sealed class ClusterService(
             await log.CatchUpAsync(Consistency.Linearizable, cancellation);
         }
 
+        AuditedCall.NameTarget(group.Members.Find(id)?.Name.Name ?? $"{id:x}");
         return group.Members.Find(id)?.Name
             ?? throw new GrpcException(GrpcStatusCode.NotFound, "etcdserver: member not found") { Detail = $"no member has the id {id:x}" };
     }

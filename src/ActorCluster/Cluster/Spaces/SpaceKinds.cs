@@ -1,3 +1,4 @@
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Storage;
@@ -18,6 +19,12 @@ internal sealed class SpaceKinds : IOperationSet
         new HandCodedKind<SetPause>(LogKind.SetPause, SetPause.Decode, _ => StoresNothing),
         new HandCodedKind<CopyPause>(LogKind.CopyPause, CopyPause.Decode, _ => StoresNothing),
     ];
+
+    public AuditedChange? Describe(Core.Operation operation) => operation switch
+    {
+        SetSpaceQuota quota => new("space.set-quota", $"{quota.Name} to {quota.QuotaBytes} bytes"),
+        _ => null,
+    };
 
     public static Machine.Wire.Operation ToWire(SetPause pause) => WireOperations.Of(LogKind.SetPause, pause.Encode().Span);
 

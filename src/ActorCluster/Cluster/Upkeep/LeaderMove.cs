@@ -1,4 +1,5 @@
 using ActorCluster.Access;
+using ActorCluster.Audit;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core;
 using ActorCluster.Grpc;
@@ -25,6 +26,7 @@ internal sealed class LeaderMove(Func<NodeStatus> readStatus, ReplicaGroup group
             throw BadTarget("no voter has this id");
         }
 
+        AuditedCall.NameTarget(to.Name);
         var answer = await transfer.AskAsync(leader, to).WaitAsync(context.CancellationToken)
             ?? throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.TimedOutText) { Detail = $"{leader} does not answer" };
         return answer.Outcome switch

@@ -15,10 +15,10 @@ internal sealed class LossApi(IReplica log, NodeView view, INodeDisk disk, TimeP
     public static void Declare(HttpRoutes<LossApi> web)
     {
         web.Strict(
-            "GET", "/v1/losses", api => api.ListAsync, AccessRule.Root,
+            "GET", "/v1/losses", api => api.ListAsync, AccessRule.Root, Audited.No,
             new("listLosses", "Lists the events whose only copy is damaged", typeof(LossesReply)));
         web.Strict(
-            "POST", "/v1/losses/accept", api => api.AcceptAsync, AccessRule.Root,
+            "POST", "/v1/losses/accept", api => api.AcceptAsync, AccessRule.Root, Audited.As("loss.accept"),
             new("acceptLosses", "Gives up the lost events, so that their readers go on", typeof(LossesReply)));
     }
 

@@ -24,14 +24,15 @@ internal sealed class MaintenanceService(
         {
             Level = (_, alarm) => alarm is AlarmRequest { Action: AlarmAction.Get } ? Consistency.Local : Consistency.Linearizable,
         };
-        ofNode.Method(nameof(Alarm), alarms, "maintenance/alarm");
-        ofNode.Method(nameof(Status), Anyone, "maintenance/status");
-        ofNode.Method(nameof(Defragment), Root, "maintenance/defragment");
-        ofNode.Method(nameof(Snapshot), Local(Administrator), "maintenance/snapshot"); // Checked again once the node has caught up.
-        ofNode.Method(nameof(MoveLeader), Local(Root), "maintenance/transfer-leadership");
+        ofNode.Method(nameof(Alarm), alarms, Audited.ByOperations, "maintenance/alarm");
+        ofNode.Method(nameof(Status), Anyone, Audited.No, "maintenance/status");
+        ofNode.Method(nameof(Defragment), Root, Audited.No, "maintenance/defragment");
+        ofNode.Method(nameof(Snapshot), Local(Administrator),
+            Audited.BesideLog("backup.save"), "maintenance/snapshot"); // Checked again once the node has caught up.
+        ofNode.Method(nameof(MoveLeader), Local(Root), Audited.BesideLog("leader.move"), "maintenance/transfer-leadership");
         var ofSpace = ofNode with { Scope = RouteScope.Space };
-        ofSpace.Method(nameof(Hash), Root, "maintenance/hash");
-        ofSpace.Method(nameof(HashKV), Root, "maintenance/hashkv");
+        ofSpace.Method(nameof(Hash), Root, Audited.No, "maintenance/hash");
+        ofSpace.Method(nameof(HashKV), Root, Audited.No, "maintenance/hashkv");
     }
 
     public override async Task<AlarmResponse> Alarm(AlarmRequest request, ServerCallContext context)

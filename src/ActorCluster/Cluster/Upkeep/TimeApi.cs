@@ -12,7 +12,7 @@ internal sealed class TimeApi(IReplica log, TimeProvider time)
     private const long MaxCallerDifferenceMs = 60_000;
 
     public static void Declare(HttpRoutes<TimeApi> web) => web.Strict(
-        "POST", "/v1/time/reset", api => api.ResetAsync, AccessRule.Root,
+        "POST", "/v1/time/reset", api => api.ResetAsync, AccessRule.Root, Audited.As("time.reset"),
         new("resetTime", "Sets the log's time back to the members' clocks", typeof(TimeResetReply), typeof(TimeResetRequest)));
 
     private async Task ResetAsync(HttpContext context)

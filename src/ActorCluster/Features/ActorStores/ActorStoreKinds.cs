@@ -1,5 +1,6 @@
 using ActorCluster.Core;
 using ActorCluster.Core.ActorStores;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Machine;
@@ -18,6 +19,8 @@ internal sealed class ActorStoreKinds : IOperationSet
     [
         new ProtobufKind<Proto.Changes, ChangeActors>(LogKind.Actors, ActorTranslation.ToCore, CostOf),
     ];
+
+    public AuditedChange? Describe(Operation operation) => null;
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) =>
         result is ActorsChanged changed ? new() { Actors = ActorTranslation.ToWire(changed) } : null;

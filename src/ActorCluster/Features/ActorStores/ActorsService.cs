@@ -12,10 +12,10 @@ internal sealed class ActorsService(ActorCalls calls, ActorLeases leases) : Acto
 {
     public static void Declare(GrpcRoutes<ActorsService> actors)
     {
-        actors.Method(nameof(Change), OfStore<Changes>(KeyAccess.Write, call => call.Store));
-        actors.Method(nameof(Read), OfStore<PageRequest>(KeyAccess.Read, call => call.Store));
-        actors.Method(nameof(ReadSnapshot), OfStore<SnapshotRequest>(KeyAccess.Read, call => call.Store));
-        actors.Method(nameof(Lease), OfStore<LeaseRequest>(KeyAccess.Write, call => call.Store));
+        actors.Method(nameof(Change), OfStore<Changes>(KeyAccess.Write, call => call.Store), Audited.No);
+        actors.Method(nameof(Read), OfStore<PageRequest>(KeyAccess.Read, call => call.Store), Audited.No);
+        actors.Method(nameof(ReadSnapshot), OfStore<SnapshotRequest>(KeyAccess.Read, call => call.Store), Audited.No);
+        actors.Method(nameof(Lease), OfStore<LeaseRequest>(KeyAccess.Write, call => call.Store), Audited.No);
     }
 
     public override Task<Outcomes> Change(Changes request, ServerCallContext context) =>

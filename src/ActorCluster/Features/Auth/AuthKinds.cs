@@ -1,4 +1,6 @@
+using ActorCluster.Access;
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
@@ -16,6 +18,23 @@ internal sealed class AuthKinds : IOperationSet
     [
         new ProtobufKind<Proto.ChangeAuth, AuthOperation>(LogKind.Auth, AuthTranslation.ToCore, CostOf),
     ];
+
+    public AuditedChange? Describe(Operation operation) => operation switch
+    {
+        Enable => new("auth.enable"),
+        Disable => new("auth.disable"),
+        AddUser add => new("user.add", add.User),
+        DeleteUser delete => new("user.delete", delete.User),
+        ChangePassword change => new("user.change-password", change.User),
+        GrantRole grant => new("user.grant-role", $"{grant.Role} to {grant.User}"),
+        RevokeRole revoke => new("user.revoke-role", $"{revoke.Role} from {revoke.User}"),
+        AddRole add => new("role.add", add.Role),
+        DeleteRole delete => new("role.delete", delete.Role),
+        GrantPermission(var role, var (access, keys)) =>
+            new("role.grant-permission", $"{access.ToString().ToLowerInvariant()} for {Caller.Named(keys)} to {role}"),
+        RevokePermission revoke => new("role.revoke-permission", $"{Caller.Named(revoke.Keys)} from {revoke.Role}"),
+        _ => null,
+    };
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) =>
         result is AuthChanged changed ? new() { AuthRevision = changed.Revision } : null;

@@ -31,24 +31,24 @@ internal sealed class AuthService(
     {
         var ownUser = Call<AuthUserGetRequest>((caller, user) => caller.RequireRoot(unless: user.Name == caller.Login.User));
         var ownRole = Call<AuthRoleGetRequest>((caller, role) => caller.RequireRoot(unless: caller.HasRole(role.Role)));
-        auth.Method(nameof(AuthEnable), Root, "auth/enable");
-        auth.Method(nameof(AuthDisable), Root, "auth/disable");
-        auth.Method(nameof(AuthStatus), AnyUser, "auth/status");
-        auth.Method(nameof(Authenticate), Anyone, "auth/authenticate");
-        auth.Method(nameof(UserAdd), Root, "auth/user/add");
-        auth.Method(nameof(UserGet), ownUser, "auth/user/get");
-        auth.Method(nameof(UserList), Root, "auth/user/list");
-        auth.Method(nameof(UserDelete), Root, "auth/user/delete");
-        auth.Method(nameof(UserChangePassword), Root, "auth/user/changepw");
-        auth.Method(nameof(UserGrantRole), Root, "auth/user/grant");
-        auth.Method(nameof(UserRevokeRole), Root, "auth/user/revoke");
-        auth.Method(nameof(RoleAdd), Root, "auth/role/add");
-        auth.Method(nameof(RoleGet), ownRole, "auth/role/get");
-        auth.Method(nameof(RoleList), Root, "auth/role/list");
-        auth.Method(nameof(RoleDelete), Root, "auth/role/delete");
+        auth.Method(nameof(AuthEnable), Root, Audited.As("auth.enable"), "auth/enable");
+        auth.Method(nameof(AuthDisable), Root, Audited.As("auth.disable"), "auth/disable");
+        auth.Method(nameof(AuthStatus), AnyUser, Audited.No, "auth/status");
+        auth.Method(nameof(Authenticate), Anyone, Audited.No, "auth/authenticate");
+        auth.Method(nameof(UserAdd), Root, Audited.As("user.add"), "auth/user/add");
+        auth.Method(nameof(UserGet), ownUser, Audited.No, "auth/user/get");
+        auth.Method(nameof(UserList), Root, Audited.No, "auth/user/list");
+        auth.Method(nameof(UserDelete), Root, Audited.As("user.delete"), "auth/user/delete");
+        auth.Method(nameof(UserChangePassword), Root, Audited.As("user.change-password"), "auth/user/changepw");
+        auth.Method(nameof(UserGrantRole), Root, Audited.As("user.grant-role"), "auth/user/grant");
+        auth.Method(nameof(UserRevokeRole), Root, Audited.As("user.revoke-role"), "auth/user/revoke");
+        auth.Method(nameof(RoleAdd), Root, Audited.As("role.add"), "auth/role/add");
+        auth.Method(nameof(RoleGet), ownRole, Audited.No, "auth/role/get");
+        auth.Method(nameof(RoleList), Root, Audited.No, "auth/role/list");
+        auth.Method(nameof(RoleDelete), Root, Audited.As("role.delete"), "auth/role/delete");
         var permissions = auth with { Scope = RouteScope.RolePermissions };
-        permissions.Method(nameof(RoleGrantPermission), Root, "auth/role/grant");
-        permissions.Method(nameof(RoleRevokePermission), Root, "auth/role/revoke");
+        permissions.Method(nameof(RoleGrantPermission), Root, Audited.As("role.grant-permission"), "auth/role/grant");
+        permissions.Method(nameof(RoleRevokePermission), Root, Audited.As("role.revoke-permission"), "auth/role/revoke");
     }
 
     public override async Task<AuthEnableResponse> AuthEnable(AuthEnableRequest request, ServerCallContext context)
@@ -80,8 +80,7 @@ internal sealed class AuthService(
             throw new GrpcException(GrpcStatusCode.FailedPrecondition, "etcdserver: authentication is not enabled");
         }
 
-        var login = await gate.Logins.ByPasswordAsync(request.Name, request.Password, state, context.CancellationToken);
-        return new() { Header = header, Token = gate.Tokens.Issue(login) };
+        return new() { Header = header, Token = await gate.LogInAsync(context.GetHttpContext(), request.Name, request.Password) };
     }
 
     public override async Task<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, ServerCallContext context)

@@ -15,11 +15,11 @@ internal sealed class BreakersApi(CircuitBreakers breakers, IPeerCalls peers, Ac
 {
     public static void Declare(HttpRoutes<BreakersApi> web)
     {
-        web.Route("GET", "/v1/breakers", api => api.ListAsync, Local(AnyUser),
+        web.Route("GET", "/v1/breakers", api => api.ListAsync, Local(AnyUser), Audited.No,
             new("listBreakers", "Lists this node's circuit breakers", typeof(BreakersReply)));
-        web.Route("POST", "/v1/breakers/{name}/isolate", api => api.IsolateAsync, Local(Root),
+        web.Route("POST", "/v1/breakers/{name}/isolate", api => api.IsolateAsync, Local(Root), Audited.BesideLog("breaker.isolate"),
             new("isolateBreaker", "Holds a breaker open", typeof(BreakersReply)));
-        web.Route("POST", "/v1/breakers/{name}/reset", api => api.ResetAsync, Local(Root),
+        web.Route("POST", "/v1/breakers/{name}/reset", api => api.ResetAsync, Local(Root), Audited.BesideLog("breaker.reset"),
             new("resetBreaker", "Closes a breaker", typeof(BreakersReply)));
     }
 

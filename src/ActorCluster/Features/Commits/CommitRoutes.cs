@@ -17,13 +17,13 @@ internal static class CommitRoutes
     public static void Declare(HttpRoutes<CommitApi> commits, HttpRoutes<CommandsApi> commands)
     {
         commits.Strict(
-            "POST", "/v1/commit", api => api.CommitAsync, Request(CheckCommitAsync),
+            "POST", "/v1/commit", api => api.CommitAsync, Request(CheckCommitAsync), Audited.ByOperations,
             new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
             {
                 Headers = [EventRoutes.IdempotencyKey],
             });
         commands.Route(
-            "POST", "/v1/commands", api => api.ExecuteAsync, Request(CheckCommandAsync),
+            "POST", "/v1/commands", api => api.ExecuteAsync, Request(CheckCommandAsync), Audited.ByOperations,
             new("executeCommand", "Runs several operations: all or none", typeof(Machine.Wire.Answer), typeof(Machine.Wire.Command)));
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Formats;
@@ -24,6 +25,16 @@ internal sealed class KafkaKinds : IOperationSet
         new HandCodedKind<KafkaOperation>(LogKind.KafkaOffsets, OffsetCoding.Decode, CostOf),
         new HandCodedKind<KafkaOperation>(LogKind.KafkaTransaction, TransactionCoding.Decode, CostOf),
     ];
+
+    public AuditedChange? Describe(Core.Operation operation) => operation switch
+    {
+        ShapeTopic shape => new(shape.IsNew ? "topic.create" : "topic.configure", shape.Topic),
+        DeleteRecords trim => new("topic.delete-records", $"{trim.Topic}/{trim.Partition} before {trim.Offset}"),
+        DeleteKafkaGroup group => new("group.delete", group.Group),
+        DeleteOffsets group => new("group.delete-offsets", group.Group),
+        CommitOffsets { Sender.Generation: < 0 } group => new("group.set-offsets", group.Group),
+        _ => null,
+    };
 
     public static Machine.Wire.Operation ToWire(KafkaOperation operation) => operation is IHandCoded coded
         ? WireOperations.Of(coded)

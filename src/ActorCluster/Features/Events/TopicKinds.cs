@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Loss;
@@ -51,6 +52,19 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<RequireDelivery>(LogKind.RequireDelivery, ChangeCoding.DecodeDelivery, _ => StoresNothing),
         new HandCodedKind<DeclareInterest>(LogKind.DeclareInterest, ChangeCoding.DecodeInterest, CostOf),
     ];
+
+    public AuditedChange? Describe(Operation operation) => operation switch
+    {
+        ConfigureTopic topic => new("topic.configure", topic.Topic),
+        DeleteTopic topic => new("topic.delete", topic.Topic),
+        ConfigureGroup group => new("group.configure", $"{group.Topic}/{group.Group}"),
+        DeleteGroup group => new("group.delete", $"{group.Topic}/{group.Group}"),
+        SeekGroup group => new("group.seek", $"{group.Topic}/{group.Group}"),
+        RedriveGroup group => new("group.redrive", $"{group.Topic}/{group.Group}{(group.Discard ? " (discarded)" : "")}"),
+        AcceptLoss loss => new("loss.accept", $"{loss.Topic} from {loss.First} to {loss.Last}"),
+        EraseStream stream => new("stream.erase", stream.Topic), // The key often names a person, and must go with the stream.
+        _ => null,
+    };
 
     /// <summary>The operations that tie a command to one delivery, and acknowledge its event.</summary>
     public static Machine.Wire.Operation[] Acknowledging(RequireDelivery delivery) =>

@@ -1,4 +1,6 @@
+using ActorCluster.Access;
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
@@ -43,6 +45,14 @@ internal sealed class KeyKinds : IOperationSet
         new ProtobufKind<Proto.ChangeLeases, LeaseOperation>(LogKind.Leases, KvTranslation.ToCore, CostOf),
     ];
 
+    public AuditedChange? Describe(Operation operation) => operation switch
+    {
+        Compact compact => new("keys.compact", $"revision {compact.Revision}"),
+        SetAlarm alarm => new(alarm.IsRaised ? "alarm.raise" : "alarm.disarm", $"{(Kv.Wire.AlarmType)alarm.Alarm.Kind}"),
+        KvOperation keys when DeletesRange(keys) => new("keys.delete", NameRanges(keys)),
+        _ => null,
+    };
+
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
     {
         PutResult put => new() { Put = KvTranslation.ToWire(put) },
@@ -63,4 +73,13 @@ internal sealed class KeyKinds : IOperationSet
         RevokeLease or ExpireLeases => FreesSpace,
         _ => throw Undeclared(operation),
     };
+
+    /// <summary>The deletion of one key is ordinary work.</summary>
+    private static bool DeletesRange(KvOperation step) => step is Txn txn
+        ? txn.Success.Any(DeletesRange) || txn.Failure.Any(DeletesRange)
+        : step is DeleteRange { Keys.IsSingle: false };
+
+    private static string NameRanges(KvOperation step) => step is Txn txn
+        ? string.Join(", ", txn.Success.Concat(txn.Failure).Where(DeletesRange).Select(NameRanges))
+        : Caller.Named(((DeleteRange)step).Keys);
 }

@@ -1,5 +1,6 @@
 using ActorCluster.Access;
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Sagas;
 using static ActorCluster.Access.NamedPermissions;
@@ -31,6 +32,13 @@ internal sealed class SagaKinds : IOperationSet
             LogKind.SignalSaga, wire => new(wire.Id, wire.Name, wire.Data.Memory), _ => ContinuesWork),
         new ProtobufKind<Proto.DeleteSaga, DeleteSaga>(LogKind.DeleteSaga, wire => new(wire.Id, wire.EndedBeforeUnixMs), _ => FreesSpace),
     ];
+
+    public AuditedChange? Describe(Operation operation) => operation switch
+    {
+        AdvanceSaga advance => new("saga.advance", advance.Id),
+        DeleteSaga delete => new("saga.delete", delete.Id),
+        _ => null,
+    };
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result switch
     {

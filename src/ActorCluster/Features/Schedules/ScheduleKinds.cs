@@ -1,3 +1,4 @@
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Machine;
@@ -12,6 +13,8 @@ internal sealed class ScheduleKinds : IOperationSet
     [
         new HandCodedKind<ScheduleOperation>(LogKind.Schedule, ScheduleCoding.Decode, CostOf),
     ];
+
+    public AuditedChange? Describe(Core.Operation operation) => null;
 
     public static Machine.Wire.Operation ToWire(ScheduleOperation operation) =>
         WireOperations.Of(LogKind.Schedule, ScheduleCoding.Encode(operation).Span);

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Subscriptions;
@@ -13,6 +14,8 @@ internal sealed class SubscriptionKinds : IOperationSet
     [
         new HandCodedKind<SubscriptionOperation>(LogKind.Subscription, SubscriptionCoding.Decode, CostOf),
     ];
+
+    public AuditedChange? Describe(Core.Operation operation) => null;
 
     public static Machine.Wire.Operation ToWire(SubscriptionOperation operation) =>
         WireOperations.Of(LogKind.Subscription, SubscriptionCoding.Encode(operation).Span);

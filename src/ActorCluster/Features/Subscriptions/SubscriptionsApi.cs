@@ -18,11 +18,11 @@ internal sealed class SubscriptionsApi(IReplica replica, TimeProvider time)
 
     public static void Declare(HttpRoutes<SubscriptionsApi> web)
     {
-        web.Strict("PUT", One, api => api.PutAsync, AccessRule.Request(CheckPutAsync),
+        web.Strict("PUT", One, api => api.PutAsync, AccessRule.Request(CheckPutAsync), Audited.As("subscription.put"),
             new("subscribeWorkflow", "Starts or signals a workflow for each event", typeof(SubscriptionReply), typeof(SubscriptionBody)));
-        web.Strict("DELETE", One, api => api.DeleteAsync, EventRoutes.OfGroup,
+        web.Strict("DELETE", One, api => api.DeleteAsync, EventRoutes.OfGroup, Audited.As("subscription.delete"),
             new("unsubscribeWorkflow", "Deletes a subscription with its group", typeof(SubscriptionDeleted)));
-        web.Strict("GET", "/v1/workflow-subscriptions", api => api.ListAsync, AccessRule.Needs(KeyAccess.Read, "+workflows/*"),
+        web.Strict("GET", "/v1/workflow-subscriptions", api => api.ListAsync, AccessRule.Needs(KeyAccess.Read, "+workflows/*"), Audited.No,
             new("listWorkflowSubscriptions", "Lists the subscriptions of workflows", typeof(SubscriptionList)) { IsRead = true });
     }
 

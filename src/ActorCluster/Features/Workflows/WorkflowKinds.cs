@@ -1,3 +1,4 @@
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
@@ -18,6 +19,20 @@ internal sealed class WorkflowKinds : IOperationSet
         new HandCodedKind<WorkflowOperation>(LogKind.Workflow, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkflowControl, WorkflowCoding.Decode, CostOf),
     ];
+
+    public AuditedChange? Describe(Core.Operation operation) => operation switch
+    {
+        GuardedChange change => Describe(change.Guarded),
+        TerminateWorkflow change => new("workflow.terminate", change.Id),
+        CancelWorkflow change => new("workflow.cancel", change.Id),
+        SuspendWorkflow change => new("workflow.suspend", change.Id),
+        ResumeWorkflow change => new("workflow.resume", change.Id),
+        RewindWorkflow change => new("workflow.rewind", change.Id),
+        PurgeWorkflow change => new("workflow.purge", change.Id),
+        RetryParkedWork change => new(change.Skips ? "workflow.skip" : "workflow.retry", change.Id),
+        ResolveWork change => new($"workflow.{Words.Of(change.Action)}", change.Id),
+        _ => null,
+    };
 
     private static OperationCost CostOf(WorkflowOperation operation) => operation switch
     {

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Text;
+using ActorCluster.Audit;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Workflows;
@@ -78,6 +79,7 @@ internal sealed class WorkflowService(
     /// <exception cref="CommandFailedException">The restart was refused, or its outcome is unknown.</exception>
     public async Task<string> RestartAsync(string id, bool withNewId, string hub, CancellationToken cancellation)
     {
+        AuditedCall.NameTarget(id);
         var found = await AskAsync<WorkflowFound>(new WorkflowQuery(id, WithPayloads: true), Consistency.Linearizable, cancellation);
         var old = found.Workflow ?? throw new CommandFailedException(Failures.Of(WorkflowNames.NotFound(id)));
         var start = new StartWorkflow(withNewId ? $"{Guid.CreateVersion7():N}" : id, old.Name, old.Input)

@@ -59,6 +59,8 @@ public sealed record NodeSettings(
 
     internal KafkaSettings Kafka { get => field ?? KafkaSettings.Default; init; }
 
+    internal AuditSettings Audit { get => field ?? AuditSettings.Default; init; }
+
     internal BackupSettings? Backups { get; init; }
 
     internal ArchiveSettings? Archive { get; init; }

@@ -64,6 +64,7 @@ internal static partial class NodeSettingsReader
             Repair = reader.Section("repair", section => RepairSettings.Read(section, journal)),
             Workflows = reader.Section("workflows", WorkflowSettings.Read),
             Kafka = reader.Section("kafka", KafkaSettings.Read),
+            Audit = reader.Section("audit", AuditSettings.Read),
             Backups = reader.Section("backups", BackupSettings.Read),
             Archive = reader.Section("archive", ArchiveSettings.Read),
             Spaces = reader.Section("spaces", SpaceSettings.Read),

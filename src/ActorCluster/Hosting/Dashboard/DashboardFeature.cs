@@ -20,18 +20,20 @@ internal sealed class DashboardFeature : ServedFeature
     {
         var web = routes.Http(RouteScope.Cluster, ApiOf);
         var files = web with { Place = RoutePlace.AfterApplication };
-        files.Unlisted("GET", "/", _ => context => PageFiles.IndexAsync(context, "ui/"), Anyone);
-        files.Unlisted("GET", "/ui", _ => context => PageFiles.IndexAsync(context, ""), Anyone);
-        files.Unlisted("GET", "/ui/files/{file}", _ => PageFiles.FileAsync, Anyone);
-        web.Unlisted("POST", "/ui/api/login", api => api.LoginAsync, Anyone);
-        web.Unlisted("POST", "/ui/api/breakers/isolate", api => context => api.MoveBreakerAsync(context, BreakerMove.Isolate), Local(Root));
-        web.Unlisted("POST", "/ui/api/breakers/reset", api => context => api.MoveBreakerAsync(context, BreakerMove.Reset), Local(Root));
+        files.Unlisted("GET", "/", _ => context => PageFiles.IndexAsync(context, "ui/"), Anyone, Audited.No);
+        files.Unlisted("GET", "/ui", _ => context => PageFiles.IndexAsync(context, ""), Anyone, Audited.No);
+        files.Unlisted("GET", "/ui/files/{file}", _ => PageFiles.FileAsync, Anyone, Audited.No);
+        web.Unlisted("POST", "/ui/api/login", api => api.LoginAsync, Anyone, Audited.No);
+        web.Unlisted("POST", "/ui/api/breakers/isolate", api => context => api.MoveBreakerAsync(context, BreakerMove.Isolate), Local(Root),
+            Audited.BesideLog("breaker.isolate"));
+        web.Unlisted("POST", "/ui/api/breakers/reset", api => context => api.MoveBreakerAsync(context, BreakerMove.Reset), Local(Root),
+            Audited.BesideLog("breaker.reset"));
         routes.Http(RouteScope.NodeUnlessNamed, OverviewOf)
-            .Unlisted("GET", "/ui/api/overview", overview => overview.ReadAsync, Local(AnyUser) with { IsDiagnosis = true });
-        (web with { Scope = RouteScope.Space }).Unlisted("GET", "/ui/api/topics", api => api.TopicsAsync, EventRoutes.OfPrefix);
+            .Unlisted("GET", "/ui/api/overview", overview => overview.ReadAsync, Local(AnyUser) with { IsDiagnosis = true }, Audited.No);
+        (web with { Scope = RouteScope.Space }).Unlisted("GET", "/ui/api/topics", api => api.TopicsAsync, EventRoutes.OfPrefix, Audited.No);
         var readsKeys = Request((caller, context) => caller.Require(KeyAccess.Read, PageKeys.RangeOf(context)));
         routes.Http(RouteScope.Space, replica => new PageKeys(replica, replica.Leases))
-            .Unlisted("GET", "/ui/api/keys", keys => keys.ReadAsync, readsKeys);
+            .Unlisted("GET", "/ui/api/keys", keys => keys.ReadAsync, readsKeys, Audited.No);
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];

@@ -1,4 +1,5 @@
 using ActorCluster.Access;
+using ActorCluster.Audit;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Events;
 using ActorCluster.Http;
@@ -26,8 +27,7 @@ internal sealed class PageApi(IReplica replica, AuthView auth, AccessGate gate, 
 
         try
         {
-            var login = await gate.Logins.ByPasswordAsync(user, password, state, context.RequestAborted);
-            await HttpReplies.WriteAsync(context, new { token = gate.Tokens.Issue(login) });
+            await HttpReplies.WriteAsync(context, new { token = await gate.LogInAsync(context, user, password) });
         }
         catch (AccessRefusedException refusal)
         {
@@ -63,6 +63,7 @@ internal sealed class PageApi(IReplica replica, AuthView auth, AccessGate gate, 
     {
         var body = await JsonBodies.ReadObjectAsync(context, "node", "name");
         var (at, name) = (JsonBodies.Text(body, "node"), JsonBodies.Text(body, "name"));
+        AuditedCall.NameTarget($"{name} at {at}");
         var member = group.Members.Members.FirstOrDefault(each => each.Name.Name == at)
             ?? throw new BadRequestException($"there is no member '{at}'");
         await ((await peers.AskAsync(member.Name, BreakerQuestions.MoveExisting, new(move, name))).Value switch

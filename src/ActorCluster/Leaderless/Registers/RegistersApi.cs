@@ -18,9 +18,9 @@ internal sealed class RegistersApi(RegisterService registers)
     /// <summary>A change responds with the value, so it also needs permission to read.</summary>
     public static void Declare(HttpRoutes<RegistersApi> web)
     {
-        web.Route("GET", "/v1/registers/{key}", api => api.GetAsync, Local(Needs(KeyAccess.Read, "+registers/{key}")),
+        web.Route("GET", "/v1/registers/{key}", api => api.GetAsync, Local(Needs(KeyAccess.Read, "+registers/{key}")), Audited.No,
             new("getRegister", "Reads a register", typeof(RegisterReply)) { Failure = typeof(RegisterError) });
-        web.Route("PUT", "/v1/registers/{key}", api => api.SetAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
+        web.Route("PUT", "/v1/registers/{key}", api => api.SetAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")), Audited.No,
             new("setRegister", "Writes a register; the body is its value", typeof(RegisterReply), typeof(byte[]))
             {
                 Query = [Version],
@@ -28,6 +28,7 @@ internal sealed class RegistersApi(RegisterService registers)
                 Failure = typeof(RegisterError),
             });
         web.Route("DELETE", "/v1/registers/{key}", api => api.DeleteAsync, Local(Needs(KeyAccess.ReadWrite, "+registers/{key}")),
+            Audited.No,
             new("deleteRegister", "Deletes a register", typeof(RegisterReply)) { Query = [Version], Failure = typeof(RegisterError) });
     }
 

@@ -16,23 +16,27 @@ internal sealed class SharedApi(SharedData shared)
     /// <summary>A change responds with the value, so it also needs permission to read.</summary>
     public static void Declare(HttpRoutes<SharedApi> web)
     {
-        web.Route("GET", "/v1/shared", api => api.NamesAsync, Local(Needs(KeyAccess.Read, "+shared/*")),
+        web.Route("GET", "/v1/shared", api => api.NamesAsync, Local(Needs(KeyAccess.Read, "+shared/*")), Audited.No,
             new("listShared", "Lists the shared data", typeof(SharedNames)));
-        web.Route("GET", "/v1/shared/counters/{name}", api => api.CounterAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+        web.Route("GET", "/v1/shared/counters/{name}", api => api.CounterAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")), Audited.No,
             new("getCounter", "Reads a counter", typeof(CounterReply)) { Query = Level });
         web.Route("POST", "/v1/shared/counters/{name}", api => api.ChangeCounterAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+            Audited.No,
             new("changeCounter", "Changes a counter", typeof(CounterReply), typeof(CounterBody)) { Query = Level, Statuses = [200, 202] });
-        web.Route("GET", "/v1/shared/flags/{name}", api => api.FlagAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+        web.Route("GET", "/v1/shared/flags/{name}", api => api.FlagAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")), Audited.No,
             new("getFlag", "Reads a flag", typeof(FlagReply)) { Query = Level });
         web.Route("POST", "/v1/shared/flags/{name}", api => api.EnableFlagAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+            Audited.No,
             new("enableFlag", "Enables a flag", typeof(FlagReply)) { Query = Level, Statuses = [200, 202] });
-        web.Route("GET", "/v1/shared/sets/{name}", api => api.SetAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+        web.Route("GET", "/v1/shared/sets/{name}", api => api.SetAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")), Audited.No,
             new("getSet", "Reads a set", typeof(SetReply)) { Query = Level });
         web.Route("POST", "/v1/shared/sets/{name}", api => api.ChangeSetAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+            Audited.No,
             new("changeSet", "Changes a set", typeof(SetReply), typeof(SetBody)) { Query = Level, Statuses = [200, 202] });
-        web.Route("GET", "/v1/shared/maps/{name}", api => api.MapAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")),
+        web.Route("GET", "/v1/shared/maps/{name}", api => api.MapAsync, Local(Needs(KeyAccess.Read, "+shared/{name}")), Audited.No,
             new("getMap", "Reads a map", typeof(MapReply)) { Query = Level });
         web.Route("POST", "/v1/shared/maps/{name}", api => api.ChangeMapAsync, Local(Needs(KeyAccess.ReadWrite, "+shared/{name}")),
+            Audited.No,
             new("changeMap", "Changes a map", typeof(MapReply), typeof(MapBody)) { Query = Level, Statuses = [200, 202] });
     }
 

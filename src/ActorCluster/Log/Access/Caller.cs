@@ -94,7 +94,7 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Op
     private AccessRefusedException Lacks(KeyAccess access, string what) =>
         AccessRefusedException.Denied($"{login.User} needs {access.ToString().ToLowerInvariant()} permission for {what}");
 
-    private static string Named(KeyRange keys) => keys switch
+    public static string Named(KeyRange keys) => keys switch
     {
         { IsSingle: true } => Shown(keys.Key),
         { IsOpenEnded: true } => keys.Key.Span is [] or [0] ? "all keys" : $"the keys from {Shown(keys.Key)} on",

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using ActorCluster.Audit;
 using ActorCluster.Core;
 using ActorCluster.Core.Formats;
 using ActorCluster.Machine.Wire;
@@ -15,14 +16,22 @@ internal sealed class LogAdmission
     private readonly string? _space;
     private readonly OperationCatalog _operations;
     private readonly InFlightRequests _requests;
+    private readonly CommandAudit _audit;
 
     public LogAdmission(
-        NodeSettings settings, NodeView view, OperationCatalog operations, InFlightRequests requests, FormatGate gate, StorageLimits room)
+        NodeSettings settings,
+        NodeView view,
+        OperationCatalog operations,
+        InFlightRequests requests,
+        FormatGate gate,
+        StorageLimits room,
+        AuditTrail audit)
     {
         _maxBytes = settings.Requests.MaxBytes;
         _space = view.SpaceName;
         _operations = operations;
         _requests = requests;
+        _audit = new(audit, operations, gate, SubmitAsync);
         Formats = gate;
         var length = new TxnLimit(settings.Requests.MaxOperations, AppendAsync);
         Capacity = new NodeCapacity(settings, view, ReadAsync, length.ExecuteAsync)
@@ -71,13 +80,13 @@ internal sealed class LogAdmission
         }
 
         var isOpen = Formats.IsOpenFor(command) && Pauses is not { IsOpen: false };
-        return isOpen ? SubmitAsync(command, token) : AgreeFirstAsync(command, token);
+        return isOpen ? _audit.SubmitAsync(command, token) : AgreeFirstAsync(command, token);
     }
 
     private async Task<Answer> AgreeFirstAsync(ParsedCommand command, CancellationToken token)
     {
         var refusal = Pauses is { IsOpen: false } ? await Pauses.AdmitAsync(token) : null;
-        return refusal ?? await Formats.AdmitAsync(command, token) ?? await SubmitAsync(command, token);
+        return refusal ?? await Formats.AdmitAsync(command, token) ?? await _audit.SubmitAsync(command, token);
     }
 
     private Task<Answer> SubmitAsync(ParsedCommand command, CancellationToken token) =>

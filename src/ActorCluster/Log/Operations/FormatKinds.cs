@@ -1,4 +1,5 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Machine;
 using Proto = ActorCluster.Events.Wire;
@@ -9,6 +10,8 @@ namespace ActorCluster.Operations;
 internal sealed class FormatKinds : IOperationSet
 {
     public IEnumerable<DeclaredKind> Kinds => LogFormat.Recorded.Select(Agreement);
+
+    public AuditedChange? Describe(Operation operation) => null;
 
     public Machine.Wire.OperationResult? Encode(OperationResult result) => result is FormatAgreed ? new() : null;
 

@@ -1,4 +1,5 @@
 using ActorCluster.Access;
+using ActorCluster.Core.Audit;
 using ActorCluster.Machine.Wire;
 using Google.Protobuf;
 
@@ -9,17 +10,22 @@ internal sealed class OperationCatalog
 {
     private readonly IOperationSet[] _sets;
     private readonly Dictionary<int, DeclaredKind> _byNumber;
+    private readonly Dictionary<int, IOperationSet> _setsByNumber;
 
     /// <exception cref="ArgumentException">Two kinds have the same number.</exception>
     public OperationCatalog(IEnumerable<IOperationSet> ofFeatures)
     {
         _sets = [.. ofFeatures, new FormatKinds(), new TimeKinds()];
         _byNumber = _sets.SelectMany(set => set.Kinds).ToDictionary(kind => kind.Number);
+        _setsByNumber = _sets.SelectMany(set => set.Kinds, (set, kind) => (kind.Number, set)).ToDictionary();
     }
 
     public IEnumerable<DeclaredKind> Kinds => _byNumber.Values;
 
     public DeclaredKind? Find(int number) => _byNumber.TryGetValue(number, out var kind) ? kind : null;
+
+    /// <inheritdoc cref="IOperationSet.Describe"/>
+    public AuditedChange? Describe(DeclaredKind kind, Core.Operation operation) => _setsByNumber[kind.Number].Describe(operation);
 
     /// <inheritdoc cref="DeclaredKind.AuthorizeAsync"/>
     public ValueTask AuthorizeAsync(Caller caller, Operation operation)

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Keys;
 using ActorCluster.Core.Records;
@@ -15,6 +16,8 @@ internal sealed class TimeKinds : IOperationSet
         new HandCodedKind<AdvanceLeaseClock>(LogKind.AdvanceLeaseClock, DecodeAdvance, _ => StoresNothing),
         new HandCodedKind<ResetTime>(LogKind.ResetTime, DecodeReset, _ => StoresNothing),
     ];
+
+    public AuditedChange? Describe(Core.Operation operation) => null;
 
     public static WireOperation ToWire(AdvanceLeaseClock advance) => OperationOf(
         LogKind.AdvanceLeaseClock,

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Access;
 using ActorCluster.Admission;
+using ActorCluster.Audit;
 using ActorCluster.Background;
 using ActorCluster.Client.Values;
 using ActorCluster.Core;
@@ -49,7 +50,10 @@ internal sealed class Replica : IClientCommands
         Background = new BackgroundRunner(Scope, Platform.Disk, () => Pause.IsPaused);
         Peers = new(Settings, setup.Peers.Resolve) { Courier = setup.Peers.Courier };
         PeerCalls = new PeerCalls(Group, Peers, Scope);
+        var auditLog = Akka.Event.Logging.GetLogger(System, typeof(AuditTrail));
+        Audit = new AuditTrail(Name, Scope.Space ?? Core.Spaces.Space.Default, Settings.Audit, Time, auditLog);
         Log = new ReplicatedLog(this);
+        AuditWriter = new AuditWriter(Audit, Log, Formats, View, Settings.Requests.MaxBytes, UpkeepTime);
         Users = ofDefault?.Users ?? new NodeUsers(Log, View, WhenServing);
         Control = new MemberControl(Log.Actors, View, Log.Requests, Scope.WhenStopped, UpkeepTime);
         Maintenance = new LogMaintenance(Log.Actors, View, Log.Requests, Scope, UpkeepTime, Settings.Requests.Timeout);
@@ -68,6 +72,10 @@ internal sealed class Replica : IClientCommands
     public BackgroundRunner Background { get; }
 
     public PauseView Pause { get; }
+
+    public AuditTrail Audit { get; }
+
+    public AuditWriter AuditWriter { get; }
 
     public NodeMetrics Metrics { get; }
 

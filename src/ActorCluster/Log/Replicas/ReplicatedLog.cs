@@ -1,5 +1,6 @@
 using ActorCluster.Admission;
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Journal.Segments;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
@@ -149,7 +150,7 @@ internal sealed class ReplicatedLog : IReplica
             () => node.Checkup.Heap?.Problem,
             _setup.QuotaBytes is { } quota ? new(View.SpaceName!, quota, View, Requests.BytesInFlight) : null,
             new(replica.Settings.Keys.QuotaBytes, Snapshots.LoadsToHeap ? Settings.HeapLimit.Bytes : null));
-        return new(replica.Settings, View, node.Operations, Requests, formats, room)
+        return new(replica.Settings, View, node.Operations, Requests, formats, room, replica.Audit)
         {
             Fence = node.Fence,
             Pauses = replica.IsDefault ? null : new(replica.Pause, node.Default.Log, formats, Requests, node.Time),
@@ -169,6 +170,7 @@ internal sealed class ReplicatedLog : IReplica
             Snapshots = snapshots,
             ShowObstacle = text => _bootstrapObstacle = text,
             RestoreSideData = (records, founders) => besideLog.ForEach(feature => feature.Restore(replica, records, founders)),
+            Restored = replica.IsDefault ? RecordRestore : null,
         };
         var start = ProcessStart.Draw(platform.Random);
         EntryFiles? entries = SegmentLogs.Of(scope.System) is { } logs
@@ -185,6 +187,9 @@ internal sealed class ReplicatedLog : IReplica
             Limits = new(platform.MaxBacklogBytes, members => besideLog.TrueForAll(feature => feature.MayAddVoter(replica, members))),
             PutSnapshotsAside = newest => disk.PutSnapshotsAside(settings, newest),
         };
+
+        void RecordRestore(string checksum) =>
+            replica.Audit.Add(replica.Audit.Create(AuditCaller.Offline, new("backup.restore", checksum), AuditOutcome.Succeeded));
 
         Props Bootstrap(Guid dataId, IActorRef member) => ActorProps.Of(() => new BootstrapActor(bootstrap, dataId, member));
 

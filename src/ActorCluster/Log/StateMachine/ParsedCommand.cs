@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Records;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.Replication.Requests;
@@ -109,6 +110,14 @@ internal sealed class ParsedCommand : IAdmittedCommand
 
     /// <summary>Gives operations other kinds, which must have the same schemas.</summary>
     public ParsedCommand WithKinds(Func<ParsedOperation, int> kindOf) => Rewrite(each => (kindOf(each), each.Content));
+
+    public ParsedCommand Append(IHandCoded operation)
+    {
+        var content = new RecordWriter();
+        operation.Write(content);
+        var all = Operations.Select(each => (each.Kind.Number, each.Content)).Append((operation.Kind, content.Written));
+        return new(_catalog, CommandBytes.Join(_atUnixMs, all));
+    }
 
     private static ReadOnlyMemory<byte> KnownFieldsOf(ParsedOperation operation) => operation.Kind.Parser is { } parser
         ? parser.WithDiscardUnknownFields(true).ParseFrom(operation.Content.Span).ToByteArray()

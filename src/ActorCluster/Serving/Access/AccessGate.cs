@@ -49,6 +49,8 @@ internal sealed class AccessGate
 
     public Logins Logins { get; }
 
+    public required RequestAudit Audit { get; init; }
+
     /// <summary>
     /// Whether requests pass unchecked. A node that has just started cannot know that authentication is off. Nor can a node without a
     /// leader, once the user root exists.
@@ -88,7 +90,7 @@ internal sealed class AccessGate
         level = await RefreshAsync(level, isDiagnosis, context.RequestAborted);
         await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
         {
-            var login = await Logins.OfAsync(context, certificate, auth.State);
+            var login = await IdentifyAsync(context, certificate, auth.State);
             SpaceChoice.Confirm(context, auth, login.User, _space);
             var caller = CallerOf(login, auth, context);
             await (caller.Grants.IsRoot ? default : check(caller));
@@ -108,7 +110,7 @@ internal sealed class AccessGate
         await RefreshAsync(Consistency.Local, isDiagnosis: true, context.RequestAborted);
         await JudgeAsync(context, mayBeBehind: true, async auth =>
         {
-            var user = (await Logins.OfAsync(context, certificate, auth.State)).User;
+            var user = (await IdentifyAsync(context, certificate, auth.State)).User;
             if (!auth.Admits(user, space))
             {
                 var cause = SpaceRoles.DefaultSpaceOf(auth.State, user) == space ? absence() : null;
@@ -162,7 +164,37 @@ internal sealed class AccessGate
 
     /// <summary>Checks one message of a stream. Its caller's token may have expired since the stream was admitted.</summary>
     /// <exception cref="AccessRefusedException">The caller may not send it.</exception>
-    public ValueTask CheckAsync(HttpContext stream, AccessCheck check) => JudgeAsync(stream, mayBeBehind: true, auth =>
+    public async ValueTask CheckAsync(HttpContext stream, AccessCheck check)
+    {
+        try
+        {
+            await JudgeMessageAsync(stream, check);
+        }
+        catch (AccessRefusedException refusal) when (refusal != stream.Features.Get<AccessRefusedException>())
+        {
+            Audit.NoteRefusal(stream, refusal, claimed: null);
+            throw;
+        }
+    }
+
+    /// <summary>Exchanges a password for a token.</summary>
+    /// <exception cref="AccessRefusedException">The user or the password is wrong.</exception>
+    public async Task<string> LogInAsync(HttpContext context, string user, string password)
+    {
+        try
+        {
+            var login = await Logins.ByPasswordAsync(user, password, _view.Current.State, context.RequestAborted);
+            Audit.NoteLogin(context, login);
+            return Tokens.Issue(login);
+        }
+        catch (AccessRefusedException refusal)
+        {
+            Audit.NoteRefusal(context, refusal, user);
+            throw;
+        }
+    }
+
+    private ValueTask JudgeMessageAsync(HttpContext stream, AccessCheck check) => JudgeAsync(stream, mayBeBehind: true, auth =>
     {
         var login = stream.Features.Get<Caller>()?.Login
             ?? throw stream.Features.Get<AccessRefusedException>() ?? AccessRefusedException.NoUser();
@@ -202,6 +234,15 @@ internal sealed class AccessGate
     private Caller CallerOf(Login login, AppliedAuth auth, HttpContext context) => auth.ExclusionOf(login.User) is { } reason
         ? throw AccessRefusedException.Denied(reason)
         : new(login, auth, _replica, _operations, context.RequestAborted);
+
+    /// <summary>Notes the login in the request, so that the audit trail can name a caller who is then denied.</summary>
+    private async ValueTask<Login> IdentifyAsync(HttpContext context, X509Certificate2? certificate, AuthState state)
+    {
+        var login = await Logins.OfAsync(context, certificate, state);
+        context.Features.Set(login);
+        Audit.NoteUse(context, login);
+        return login;
+    }
 
     /// <summary>A refusal gets a second look if this node may not yet have applied what was just granted at another.</summary>
     private async ValueTask JudgeAsync(HttpContext context, bool mayBeBehind, Func<AppliedAuth, ValueTask> judge)

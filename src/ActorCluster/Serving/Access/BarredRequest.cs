@@ -12,6 +12,13 @@ internal sealed class BarredRequest(AccessRefusedException refusal)
 
     public static void Mark(HttpContext context, AccessRefusedException refusal) => context.Features.Set(new BarredRequest(refusal));
 
+    /// <summary>Bars the gRPC call that the JSON gateway makes for a barred request.</summary>
+    public static void PassOn(HttpContext request, HttpContext call)
+    {
+        call.Features.Set(request.Features.Get<BarredRequest>());
+        call.Features.Set(request.Features.Get<Login>());
+    }
+
     public static bool Is(HttpContext context) => context.Features.Get<BarredRequest>() is not null;
 
     /// <exception cref="AccessRefusedException">The request is barred.</exception>

@@ -36,6 +36,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
             }
             catch (AccessRefusedException refusal)
             {
+                Record(context, target, refusal);
                 await RefuseAsync(context, refusal);
                 return;
             }
@@ -43,7 +44,12 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
             Caller.RequestUser.Value = context.Features.Get<Caller>()?.Login.User;
         }
 
+        await replica.Gate.Audit.BeginAsync(route);
         await (rule.MayWait || isStream ? LongRequests.AnswerAsync(context, rule, auth.WhenReplaced, next) : next(context));
+        if (context.Response.StatusCode == StatusCodes.Status403Forbidden)
+        {
+            replica.Gate.Audit.NoteDenial(context, "permission denied");
+        }
     }
 
     public Task PassGrpcAsync(HttpContext context, GrpcRoute method, RequestTarget target)
@@ -54,7 +60,19 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
             return Task.CompletedTask;
         }
 
+        if (method.Audit != Audited.No)
+        {
+            return PassAuditedAsync(context, method, target);
+        }
+
         return target.Served.Gate.IsOpenTo(context) ? answerGrpc(context, method, target) : CheckAsync(context, method, target);
+    }
+
+    private static void Record(HttpContext context, RequestTarget target, AccessRefusedException refusal)
+    {
+        var gate = target.Served.Gate;
+        var claimed = gate.Logins.ClaimedBy(context, target.CertificateOf(context), target.Served.View.Auth.Current.State);
+        gate.Audit.NoteRefusal(context, refusal, claimed);
     }
 
     private static ValueTask AdmitAsync(HttpContext context, Route route, RequestTarget target, ReadDemand level, IMessage? message)
@@ -97,6 +115,19 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
         replica.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(after);
     }
 
+    private Task PassAuditedAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
+        target.Served.Gate.Audit.RunAsync(context, method, () =>
+            target.Served.Gate.IsOpenTo(context) ? AnswerAsync(context, method, target) : CheckAsync(context, method, target));
+
+    private Task AnswerAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
+        method.Audit.IsBesideLog ? RecordAndAnswerAsync(context, method, target) : answerGrpc(context, method, target);
+
+    private async Task RecordAndAnswerAsync(HttpContext context, GrpcRoute method, RequestTarget target)
+    {
+        await target.Served.Gate.Audit.BeginAsync(method);
+        await answerGrpc(context, method, target);
+    }
+
     private async Task CheckAsync(HttpContext context, GrpcRoute method, RequestTarget target)
     {
         var began = Stopwatch.GetTimestamp();
@@ -116,7 +147,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
                 break;
         }
 
-        await answerGrpc(context, method, target);
+        await AnswerAsync(context, method, target);
     }
 
     private static async ValueTask<GrpcException?> RefusalAsync(HttpContext context, GrpcRoute method, RequestTarget target)
@@ -134,6 +165,11 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
             var level = rule.Level?.Invoke(context, message!) ?? (rule.IsLocal ? Consistency.Local : Consistency.Linearizable);
             await AdmitAsync(context, method, target, level, message);
             return null;
+        }
+        catch (AccessRefusedException refusal)
+        {
+            Record(context, target, refusal);
+            return refusal;
         }
         catch (ReadUnavailableException e)
         {

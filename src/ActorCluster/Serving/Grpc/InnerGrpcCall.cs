@@ -1,4 +1,5 @@
 using System.IO.Pipelines;
+using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
@@ -24,6 +25,7 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
     {
         _aborted = aborted;
         _context = new DefaultHttpContext { RequestAborted = aborted };
+        BarredRequest.PassOn(outer, _context);
         _context.Features.Set(outer.Features.Get<ITlsConnectionFeature>());
         _context.Features.Set(outer.Features.Get<IHttpConnectionFeature>());
         _context.Features.Set<IHttpResponseTrailersFeature>(this);

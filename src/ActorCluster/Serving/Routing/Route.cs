@@ -45,15 +45,16 @@ internal enum RoutePlace
 }
 
 /// <summary>Something that clients can call: an HTTP route or a gRPC method.</summary>
-internal abstract record Route(string Path, RouteScope Scope, AccessRule Access)
+internal abstract record Route(string Path, RouteScope Scope, AccessRule Access, Audited Audit)
 {
     /// <summary>For example "GET /v1/topics" or "/etcdserverpb.KV/Put".</summary>
     public virtual string Name => Path;
 }
 
 /// <summary>An HTTP route. <see cref="Bind"/> makes its handler for one replica.</summary>
-internal sealed record HttpRoute(string Method, string Path, RouteScope Scope, AccessRule Access, Func<Replica, RequestDelegate> Bind)
-    : Route(Path, Scope, Access)
+internal sealed record HttpRoute(
+    string Method, string Path, RouteScope Scope, AccessRule Access, Audited Audit, Func<Replica, RequestDelegate> Bind)
+    : Route(Path, Scope, Access, Audit)
 {
     public override string Name => $"{Method} {Path}";
 
@@ -67,10 +68,10 @@ internal sealed record HttpRoute(string Method, string Path, RouteScope Scope, A
 }
 
 /// <summary>A gRPC method. Either <see cref="Direct"/> or <see cref="Service"/> serves it.</summary>
-internal sealed record GrpcRoute(string Path, RouteScope Scope, AccessRule Access) : Route(Path, Scope, Access)
+internal sealed record GrpcRoute(string Path, RouteScope Scope, AccessRule Access, Audited Audit) : Route(Path, Scope, Access, Audit)
 {
     /// <summary>Stands for every method that no feature declares.</summary>
-    public static GrpcRoute Unknown { get; } = new("", RouteScope.Space, AccessRule.Root);
+    public static GrpcRoute Unknown { get; } = new("", RouteScope.Space, AccessRule.Root, Audited.No);
 
     /// <summary>Makes the handler for one replica, if <see cref="GrpcEndpoint"/> serves the method.</summary>
     public Func<Replica, GrpcMethod>? Direct { get; init; }
@@ -107,4 +108,4 @@ internal sealed record GrpcRoute(string Path, RouteScope Scope, AccessRule Acces
 internal sealed record GrpcService(Func<Replica, object> Create, Action<IEndpointRouteBuilder> Map);
 
 /// <summary>A gRPC method that is called through etcd's JSON gateway.</summary>
-internal sealed record GatewayRoute(GrpcRoute Method) : Route(Method.Path, Method.Scope, Method.Access);
+internal sealed record GatewayRoute(GrpcRoute Method) : Route(Method.Path, Method.Scope, Method.Access, Method.Audit);

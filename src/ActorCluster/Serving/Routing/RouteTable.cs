@@ -15,7 +15,7 @@ internal abstract class ServedFeature : Feature
     public abstract void Declare(RouteTable routes);
 }
 
-/// <summary>All HTTP routes and gRPC methods that features declare, each with its scope and its permission.</summary>
+/// <summary>All HTTP routes and gRPC methods that features declare, each with its scope, its permission and its audit record.</summary>
 internal sealed class RouteTable
 {
     private readonly List<Route> _all = [];
@@ -62,25 +62,27 @@ internal sealed record HttpRoutes<T>(List<Route> All, Func<Replica, T> Create) w
     public RoutePlace Place { get; init; }
 
     /// <summary>Declares a route that refuses unknown query parameters, as all new routes should.</summary>
-    public void Strict(string method, string path, Func<T, RequestDelegate> answer, AccessRule access, RouteDescription about) =>
-        Route(method, path, answer, access, about with { IsStrict = true });
+    public void Strict(
+        string method, string path, Func<T, RequestDelegate> answer, AccessRule access, Audited audit, RouteDescription about) =>
+        Route(method, path, answer, access, audit, about with { IsStrict = true });
 
-    public void Route(string method, string path, Func<T, RequestDelegate> answer, AccessRule access, RouteDescription about) =>
-        All.Add(RouteOf(method, path, answer, access) with { About = about, IsMeasured = true });
+    public void Route(
+        string method, string path, Func<T, RequestDelegate> answer, AccessRule access, Audited audit, RouteDescription about) =>
+        All.Add(RouteOf(method, path, answer, access, audit) with { About = about, IsMeasured = true });
 
     /// <summary>Declares a GET for load balancers and monitors, which often ask with HEAD.</summary>
     public void Probe(string path, Func<T, RequestDelegate> answer, AccessRule access, RouteDescription about)
     {
-        All.Add(RouteOf(HttpMethods.Get, path, answer, access) with { About = about });
-        Unlisted(HttpMethods.Head, path, answer, access);
+        All.Add(RouteOf(HttpMethods.Get, path, answer, access, Audited.No) with { About = about });
+        Unlisted(HttpMethods.Head, path, answer, access, Audited.No);
     }
 
     /// <summary>Declares a route that is not in the OpenAPI document.</summary>
-    public void Unlisted(string method, string path, Func<T, RequestDelegate> answer, AccessRule access) =>
-        All.Add(RouteOf(method, path, answer, access));
+    public void Unlisted(string method, string path, Func<T, RequestDelegate> answer, AccessRule access, Audited audit) =>
+        All.Add(RouteOf(method, path, answer, access, audit));
 
-    private HttpRoute RouteOf(string method, string path, Func<T, RequestDelegate> answer, AccessRule access) =>
-        new(method, path, Scope, access, replica => answer(replica.Served.Get(Create))) { Place = Place };
+    private HttpRoute RouteOf(string method, string path, Func<T, RequestDelegate> answer, AccessRule access, Audited audit) =>
+        new(method, path, Scope, access, audit, replica => answer(replica.Served.Get(Create))) { Place = Place };
 }
 
 /// <summary>Declares gRPC methods: for each its permission, and its paths in etcd's JSON gateway.</summary>
@@ -93,13 +95,17 @@ internal sealed record GrpcRoutes<T>(List<Route> All, string Service, Func<Repli
     public Func<NodeSettings, int>? MaxBytes { get; init; }
 
     /// <summary>Declares a method that Grpc.AspNetCore binds to the class.</summary>
-    public void Method(string name, AccessRule access, params string[] gatewayPaths) =>
-        All.Add(RouteOf(name, access, gatewayPaths) with { Service = new(Create, endpoints => endpoints.MapGrpcService<T>()) });
+    public void Method(string name, AccessRule access, Audited audit, params string[] gatewayPaths) =>
+        All.Add(RouteOf(name, access, audit, gatewayPaths) with { Service = new(Create, endpoints => endpoints.MapGrpcService<T>()) });
 
     /// <summary>Declares a unary method that gets its request's bytes, which is faster.</summary>
-    public void Direct(string name, Func<T, GrpcMethod> answer, AccessRule access, params string[] gatewayPaths) => All.Add(
-        RouteOf(name, access, gatewayPaths) with { Direct = replica => answer(replica.Served.Get(Create)), MaxBytes = MaxBytes });
+    public void Direct(string name, Func<T, GrpcMethod> answer, AccessRule access, Audited audit, params string[] gatewayPaths) =>
+        All.Add(RouteOf(name, access, audit, gatewayPaths) with
+        {
+            Direct = replica => answer(replica.Served.Get(Create)),
+            MaxBytes = MaxBytes,
+        });
 
-    private GrpcRoute RouteOf(string name, AccessRule access, string[] gatewayPaths) =>
-        new($"/{Service}/{name}", Scope, access) { Describe = Describe, GatewayPaths = gatewayPaths };
+    private GrpcRoute RouteOf(string name, AccessRule access, Audited audit, string[] gatewayPaths) =>
+        new($"/{Service}/{name}", Scope, access, audit) { Describe = Describe, GatewayPaths = gatewayPaths };
 }

@@ -143,6 +143,8 @@ public sealed class RequestCostTests : PatientTestKit
         public IEnumerable<DeclaredKind> Kinds =>
             Admitted.Operations.Kinds.Where(kind => kind.Format == LogFormat.First).Select(kind => new CountedKind(kind, this));
 
+        public Core.Audit.AuditedChange? Describe(Operation operation) => null;
+
         public ActorCluster.Machine.Wire.OperationResult Encode(OperationResult result) => Admitted.Operations.Encode(result);
     }
 

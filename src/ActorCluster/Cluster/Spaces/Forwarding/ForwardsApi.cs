@@ -17,14 +17,15 @@ internal sealed class ForwardsApi(IReplica log, string ownSpace, PlanView plans,
 
     public static void Declare(HttpRoutes<ForwardsApi> web)
     {
-        web.Strict("GET", "/v1/forwards", api => api.ListAsync, Root,
+        web.Strict("GET", "/v1/forwards", api => api.ListAsync, Root, Audited.No,
             new("listForwards", "Lists the rules that forward events into this space", typeof(ForwardList)) { IsRead = true });
-        web.Strict("PUT", One, api => api.PutAsync, Root,
+        web.Strict("PUT", One, api => api.PutAsync, Root, Audited.As("forward.put"),
             new("addForward", "Copies each event of another space's topic once", typeof(ForwardReply), typeof(ForwardBody))
             {
                 IsBodyOptional = true,
             });
-        web.Strict("DELETE", One, api => api.DeleteAsync, Root, new("deleteForward", "Ends a forwarding", typeof(ForwardReply)));
+        web.Strict("DELETE", One, api => api.DeleteAsync, Root,
+            Audited.As("forward.delete"), new("deleteForward", "Ends a forwarding", typeof(ForwardReply)));
     }
 
     private static ForwardRule RuleOf(HttpContext context) =>

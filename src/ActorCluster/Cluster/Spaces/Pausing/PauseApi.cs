@@ -13,15 +13,19 @@ internal sealed class PauseApi(PlanView plans, PauseView pause)
 {
     public static void Declare(HttpRoutes<PauseApi> web)
     {
-        web.Strict("GET", "/v1/cluster/pause", api => api.ShowAsync, Root,
+        web.Strict("GET", "/v1/cluster/pause", api => api.ShowAsync, Root, Audited.No,
             new("getPauses", "Shows whether the cluster or any space is paused", typeof(PauseStatus)));
         web.Strict("PUT", "/v1/cluster/pause", api => context => api.SetAsync(context, space: null, isPaused: true), Root,
+            Audited.As("cluster.pause"),
             new("pauseCluster", "Stops the automatic work of all spaces", typeof(PauseStatus)));
         web.Strict("DELETE", "/v1/cluster/pause", api => context => api.SetAsync(context, space: null, isPaused: false), Root,
+            Audited.As("cluster.resume"),
             new("resumeCluster", "Resumes all spaces that were not paused by name", typeof(PauseStatus)));
         web.Strict("PUT", "/v1/spaces/{space}/pause", api => context => api.SetSpaceAsync(context, isPaused: true), Root,
+            Audited.As("space.pause"),
             new("pauseSpace", "Stops a space's automatic work", typeof(PauseStatus)));
         web.Strict("DELETE", "/v1/spaces/{space}/pause", api => context => api.SetSpaceAsync(context, isPaused: false), Root,
+            Audited.As("space.resume"),
             new("resumeSpace", "Resumes a space", typeof(PauseStatus)));
     }
 

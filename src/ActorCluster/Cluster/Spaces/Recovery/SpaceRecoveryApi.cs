@@ -22,7 +22,7 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
 
     public static void Declare(HttpRoutes<SpaceRecoveryApi> web)
     {
-        web.Strict("POST", "/v1/spaces/{space}/restore", api => api.RestoreAsync, Root,
+        web.Strict("POST", "/v1/spaces/{space}/restore", api => api.RestoreAsync, Root, Audited.As("space.restore"),
             new("restoreSpace", "Creates or replaces a space with one from a backup", typeof(SpaceReply), typeof(byte[]))
             {
                 Query =
@@ -32,7 +32,7 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
                     new("extractOf", typeof(string)) { Description = "The space's original name, if the body no longer has it" },
                 ],
             });
-        web.Strict("POST", "/v1/spaces/{space}/rebuild", api => api.RebuildAsync, Root,
+        web.Strict("POST", "/v1/spaces/{space}/rebuild", api => api.RebuildAsync, Root, Audited.As("space.rebuild"),
             new("rebuildSpace", "Rebuilds a space that has lost its majority from a surviving replica", typeof(SpaceRebuild))
             {
                 Query = [new("dryRun", typeof(bool)) { Description = "true: only say what may be lost" }, Bump, Gone],

@@ -24,23 +24,25 @@ internal sealed class SpacesApi(
 
     public static void Declare(HttpRoutes<SpacesApi> web)
     {
-        web.Strict("GET", "/v1/spaces", api => api.ListAsync, Local(Root),
+        web.Strict("GET", "/v1/spaces", api => api.ListAsync, Local(Root), Audited.No,
             new("listSpaces", "Lists the spaces, their replicas and the nodes", typeof(SpaceList)));
-        web.Strict("PUT", "/v1/spaces/{space}", api => api.CreateAsync, Root,
+        web.Strict("PUT", "/v1/spaces/{space}", api => api.CreateAsync, Root, Audited.As("space.create"),
             new("createSpace", "Creates a space, and waits until it serves", typeof(SpaceReply), typeof(NewSpaceBody))
             {
                 IsBodyOptional = true,
             });
-        web.Strict("PUT", "/v1/spaces/{space}/quota", api => api.SetQuotaAsync, Root,
+        web.Strict("PUT", "/v1/spaces/{space}/quota", api => api.SetQuotaAsync, Root, Audited.As("space.set-quota"),
             new("setSpaceQuota", "Changes a space's quota", typeof(SpaceReply), typeof(QuotaBody)));
-        web.Strict("DELETE", "/v1/spaces/{space}", api => api.DeleteAsync, Root,
+        web.Strict("DELETE", "/v1/spaces/{space}", api => api.DeleteAsync, Root, Audited.As("space.delete"),
             new("deleteSpace", "Deletes a space with all its data and permissions", typeof(SpaceDeleted))
             {
                 Query = [new("dryRun", typeof(bool)) { Description = "true: only name the roles that would lose access" }],
             });
         web.Strict("PUT", "/v1/members/{member}/drain", api => context => api.DrainAsync(context, isDraining: true), Root,
+            Audited.As("member.drain"),
             new("drainMember", "Begins to move a member's replicas to the others", typeof(DrainReply)));
         web.Strict("DELETE", "/v1/members/{member}/drain", api => context => api.DrainAsync(context, isDraining: false), Root,
+            Audited.As("member.cancel-drain"),
             new("cancelDrain", "Lets a member hold replicas again", typeof(DrainReply)));
     }
 

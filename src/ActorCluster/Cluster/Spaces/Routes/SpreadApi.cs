@@ -10,7 +10,7 @@ namespace ActorCluster.Spaces.Routes;
 internal sealed class SpreadApi(TopicSpreading spreading, bool isDefaultSpace)
 {
     public static void Declare(HttpRoutes<SpreadApi> web) =>
-        web.Strict("PUT", "/v1/topics/{topic}/spread", api => api.SpreadAsync, Root,
+        web.Strict("PUT", "/v1/topics/{topic}/spread", api => api.SpreadAsync, Root, Audited.As("topic.spread"),
             new("spreadTopic", "Creates a topic whose partitions are in several spaces", typeof(SpreadBody), typeof(SpreadBody)));
 
     private async Task SpreadAsync(HttpContext context)

@@ -18,7 +18,7 @@ internal sealed class UsableSpacesApi(
     TimeProvider time)
 {
     public static void Declare(HttpRoutes<UsableSpacesApi> web) => web.Strict(
-        "GET", UsableSpaces.Path, api => api.ListAsync, AccessRule.Local(AccessRule.AnyUser),
+        "GET", UsableSpaces.Path, api => api.ListAsync, AccessRule.Local(AccessRule.AnyUser), Audited.No,
         new("listUsableSpaces", "Lists the spaces in which the caller has a permission, without waking them", typeof(UsableSpaces))
         {
             Query =

@@ -71,28 +71,30 @@ internal static class EventRoutes
     {
         // This parser keeps unknown fields, so that they are refused.
         var writes = Call<P.PublishRequest>((caller, call) => caller.Require(KeyAccess.Write, Named($"+topics/{call.Topic}")));
-        topics.Direct("Publish", service => service.PublishAsync, writes with { Parser = P.PublishRequest.Parser });
+        topics.Direct("Publish", service => service.PublishAsync, writes with { Parser = P.PublishRequest.Parser }, Audited.No);
         topics.Method(
-            "Subscribe", Local(Call<P.SubscribeRequest>((caller, call) => caller.Require(KeyAccess.Read, Named($"+topics/{call.Topic}")))));
-        topics.Method("Receive", Call<P.ReceiveRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)));
-        topics.Method("Acknowledge", Call<P.AcknowledgeRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)));
+            "Subscribe", Local(Call<P.SubscribeRequest>((caller, call) => caller.Require(KeyAccess.Read, Named($"+topics/{call.Topic}")))),
+            Audited.No);
+        topics.Method("Receive", Call<P.ReceiveRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)), Audited.No);
+        topics.Method("Acknowledge", Call<P.AcknowledgeRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)),
+            Audited.No);
     }
 
     public static void Declare(HttpRoutes<EventsApi> web, HttpRoutes<EventReadsApi> reads)
     {
-        web.Route("GET", "/v1/topics", api => api.TopicsAsync, OfPrefix,
+        web.Route("GET", "/v1/topics", api => api.TopicsAsync, OfPrefix, Audited.No,
             new("listTopics", "Lists the topics", typeof(TopicsReply)) { Query = NamePage.Parameters, IsRead = true });
-        web.Strict("GET", Topic, api => api.TopicAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        web.Strict("GET", Topic, api => api.TopicAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("getTopic", "Shows a topic", typeof(TopicStatus)) { IsRead = true });
-        web.Strict("PUT", Topic, api => api.ConfigureAsync, Administrator,
+        web.Strict("PUT", Topic, api => api.ConfigureAsync, Administrator, Audited.As("topic.configure"),
             Configuring("configureTopic", "Creates a topic or replaces its options", typeof(TopicOptions)));
-        web.Strict("PATCH", Topic, api => api.ConfigureAsync, Administrator,
+        web.Strict("PATCH", Topic, api => api.ConfigureAsync, Administrator, Audited.As("topic.configure"),
             Configuring("updateTopic", "Creates a topic or changes some of its options", typeof(Client.TopicSettings)));
-        web.Strict("DELETE", Topic, api => api.DeleteAsync, Administrator,
+        web.Strict("DELETE", Topic, api => api.DeleteAsync, Administrator, Audited.As("topic.delete"),
             new("deleteTopic", "Deletes a topic with its events and groups", typeof(DeletedReply)));
-        web.Strict("GET", Topic + "/offset", api => api.OffsetAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        web.Strict("GET", Topic + "/offset", api => api.OffsetAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("findOffset", "Finds the offset of a start", typeof(OffsetReply)) { Query = [From], IsRead = true });
-        web.Route("POST", Topic + "/events", api => api.PublishAsync, Needs(KeyAccess.Write, "+topics/{topic}"),
+        web.Route("POST", Topic + "/events", api => api.PublishAsync, Needs(KeyAccess.Write, "+topics/{topic}"), Audited.No,
             new("publish", "Publishes events: all or none", typeof(PublishedReply), typeof(PublishBody))
             {
                 Query = [Envelope, new(EventBodies.Expected, typeof(long))],
@@ -106,6 +108,7 @@ internal static class EventRoutes
             });
         reads.Route("GET", Topic + "/events", api => api.ReadAsync,
             Needs(KeyAccess.Read, "+topics/{topic}") with { IsStream = EventSelection.IsStream },
+            Audited.No,
             new("readEvents", "Reads a page or a stream of events", typeof(RouteShapes.Either<PageReply, RouteShapes.CloudEventPage>))
             {
                 Query = Reading,
@@ -117,7 +120,7 @@ internal static class EventRoutes
                 AlsoAs = "text/event-stream",
                 IsRead = true,
             });
-        web.Strict("POST", "/v1/events", api => api.PublishAllAsync, Request(CheckBatchesAsync),
+        web.Strict("POST", "/v1/events", api => api.PublishAllAsync, Request(CheckBatchesAsync), Audited.No,
             new("publishAll", "Publishes to several topics: all events or none", typeof(BatchesReply), typeof(BatchesBody))
             {
                 Headers = [IdempotencyKey],
@@ -127,42 +130,43 @@ internal static class EventRoutes
 
     public static void Declare(HttpRoutes<GroupsApi> web)
     {
-        web.Strict("GET", Topic + "/groups", api => api.ListAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        web.Strict("GET", Topic + "/groups", api => api.ListAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("listGroups", "Lists a topic's consumer groups", typeof(GroupsReply)) { Query = NamePage.Parameters, IsRead = true });
-        web.Route("GET", Group, api => api.ShowAsync, Needs(KeyAccess.Read, "+topics/{topic}"),
+        web.Route("GET", Group, api => api.ShowAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("getGroup", "Shows a consumer group", typeof(GroupReply)) { IsRead = true });
-        web.Strict("PUT", Group, api => api.ConfigureAsync, OfGroupSettings,
+        web.Strict("PUT", Group, api => api.ConfigureAsync, OfGroupSettings, Audited.As("group.configure"),
             Configuring("configureGroup", "Creates a group or replaces its options", typeof(GroupOptions), From));
-        web.Strict("PATCH", Group, api => api.ConfigureAsync, OfGroupSettings,
+        web.Strict("PATCH", Group, api => api.ConfigureAsync, OfGroupSettings, Audited.As("group.configure"),
             Configuring("updateGroup", "Creates a group or changes some of its options", typeof(Client.GroupSettings), From));
-        web.Strict("DELETE", Group, api => api.DeleteAsync, Administrator,
+        web.Strict("DELETE", Group, api => api.DeleteAsync, Administrator, Audited.As("group.delete"),
             new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
-        web.Strict("POST", Group + "/receive", api => api.ReceiveAsync, OfGroup with { MayWait = true },
+        web.Strict("POST", Group + "/receive", api => api.ReceiveAsync, OfGroup with { MayWait = true }, Audited.No,
             new("receive", "Hands a member the next events of its keys", typeof(ReceivedReply), typeof(ReceiveBody)));
         foreach (var (verb, outcome, summary) in Settlements)
         {
-            web.Strict("POST", $"{Group}/{verb}", api => context => api.SettleAsync(context, outcome), OfGroup,
+            web.Strict("POST", $"{Group}/{verb}", api => context => api.SettleAsync(context, outcome), OfGroup, Audited.No,
                 new(JsonNamingPolicy.CamelCase.ConvertName($"{outcome}"), summary, typeof(SettledReply), typeof(SettleBody)));
         }
 
-        web.Strict("POST", Group + "/declare", api => api.DeclareAsync, OfGroup,
+        web.Strict("POST", Group + "/declare", api => api.DeclareAsync, OfGroup, Audited.No,
             new("declareInterest", "Declares which events a member wants", typeof(DeclaredReply), typeof(DeclareBody)));
-        web.Strict("POST", Group + "/leave", api => api.LeaveAsync, OfGroup,
+        web.Strict("POST", Group + "/leave", api => api.LeaveAsync, OfGroup, Audited.No,
             new("leaveGroup", "Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
-        web.Strict("POST", Group + "/seek", api => api.SeekAsync, OfGroup,
+        web.Strict("POST", Group + "/seek", api => api.SeekAsync, OfGroup, Audited.As("group.seek"),
             new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
-        web.Strict("POST", Group + "/pause", api => context => api.PauseAsync(context, isPaused: true), OfGroup,
+        web.Strict("POST", Group + "/pause", api => context => api.PauseAsync(context, isPaused: true), OfGroup, Audited.As("group.pause"),
             new("pauseGroup", "Stops a group's deliveries", typeof(PositionReply)));
         web.Strict("POST", Group + "/resume", api => context => api.PauseAsync(context, isPaused: false), OfGroup,
+            Audited.As("group.resume"),
             new("resumeGroup", "Resumes a group's deliveries", typeof(PositionReply)));
-        web.Strict("POST", Group + "/redrive", api => api.RedriveAsync, OfGroup,
+        web.Strict("POST", Group + "/redrive", api => api.RedriveAsync, OfGroup, Audited.As("group.redrive"),
             new("redrive", "Hands dead letters to their group again, or discards them", typeof(RedrivenReply), typeof(RedriveBody))
             {
                 IsBodyOptional = true,
             });
-        web.Route("POST", Group + "/fetch", api => api.FetchAsync, OfGroup with { MayWait = true },
+        web.Route("POST", Group + "/fetch", api => api.FetchAsync, OfGroup with { MayWait = true }, Audited.No,
             new("fetchExclusive", "Hands the next events to one member alone", typeof(FetchedReply), typeof(FetchBody)));
-        web.Route("POST", Group + "/ack", api => api.AcknowledgeAsync, OfGroup,
+        web.Route("POST", Group + "/ack", api => api.AcknowledgeAsync, OfGroup, Audited.No,
             new("acknowledgeExclusive", "Acknowledges all fetched events up to an offset", typeof(PositionReply), typeof(AckBody)));
     }
 

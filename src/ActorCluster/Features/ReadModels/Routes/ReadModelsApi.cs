@@ -18,31 +18,35 @@ internal sealed class ReadModelsApi(ReadModelControls controls, AccessGate gate)
 
     public static void Declare(HttpRoutes<ReadModelsApi> web, HttpRoutes<QueryApi> queries)
     {
-        queries.Route("GET", "/v1/query", api => api.GetAsync, Request(CheckQuery),
+        queries.Route("GET", "/v1/query", api => api.GetAsync, Request(CheckQuery), Audited.No,
             new("query", "Runs one SELECT", typeof(QueryApi.QueryReply))
             {
                 Query = [QueryParameter.Required("sql"), new("maxRows", typeof(int)), Format],
                 AlsoAs = "text/csv",
                 IsRead = true,
             });
-        queries.Route("POST", "/v1/query", api => api.PostAsync, Request(CheckQuery),
+        queries.Route("POST", "/v1/query", api => api.PostAsync, Request(CheckQuery), Audited.No,
             new("queryWithParameters", "Runs one SELECT with parameters", typeof(QueryApi.QueryReply), typeof(QueryBody))
             {
                 Query = [Format],
                 AlsoAs = "text/csv",
                 IsRead = true,
             });
-        web.Route("GET", "/v1/read-models", api => context => api.AnswerAsync(context, ModelMove.None), Local(AnyUser),
+        web.Route("GET", "/v1/read-models", api => context => api.AnswerAsync(context, ModelMove.None), Local(AnyUser), Audited.No,
             new("listReadModels", "Shows the read models of all members", typeof(Client.ReadModelReports)));
-        web.Route("GET", "/v1/read-models/{name}", api => context => api.AnswerAsync(context, ModelMove.None), Local(AnyUser),
+        web.Route("GET", "/v1/read-models/{name}", api => context => api.AnswerAsync(context, ModelMove.None), Local(AnyUser), Audited.No,
             new("getReadModel", "Shows a read model at all members", typeof(Client.ReadModelReports)));
         web.Route("POST", "/v1/read-models/{name}/pause", api => context => api.AnswerAsync(context, ModelMove.Pause), Root,
+            Audited.BesideLog("read-model.pause"),
             new("pauseReadModel", "Pauses a read model", typeof(Client.ReadModelReports)));
         web.Route("POST", "/v1/read-models/{name}/resume", api => context => api.AnswerAsync(context, ModelMove.Resume), Root,
+            Audited.BesideLog("read-model.resume"),
             new("resumeReadModel", "Resumes a read model", typeof(Client.ReadModelReports)));
         web.Route("POST", "/v1/read-models/{name}/skip", api => context => api.AnswerAsync(context, ModelMove.Skip), Root,
+            Audited.BesideLog("read-model.skip"),
             new("skipReadModelEvent", "Skips the event at which it has failed", typeof(Client.ReadModelReports)));
         web.Route("POST", "/v1/read-models/{name}/rebuild", api => context => api.AnswerAsync(context, RebuildOf(context), "force"), Root,
+            Audited.BesideLog("read-model.rebuild"),
             new("rebuildReadModel", "Builds new tables", typeof(Client.ReadModelReports)) { Query = [new("force", typeof(bool))] });
     }
 

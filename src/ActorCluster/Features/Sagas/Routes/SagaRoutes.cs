@@ -22,13 +22,14 @@ internal static class SagaRoutes
     public static void Declare(HttpRoutes<SagasApi> web)
     {
         web.Route("POST", "/v1/sagas", api => api.StartAsync, Request(CheckSagaStartAsync) with { MayWait = true, AnswersAtStop = true },
+            Audited.No,
             new("startSaga", "Starts a saga; with wait, returns all of it", typeof(Either<Saga, SagaStarted>), typeof(StartSagaBody))
             {
                 Query = [Wait],
                 Headers = [new("Idempotency-Key", typeof(string)) { Description = "Without an id, the same key is the same saga" }],
                 Statuses = [201],
             });
-        web.Route("GET", "/v1/sagas", api => api.ListAsync, Request(CheckSagaList),
+        web.Route("GET", "/v1/sagas", api => api.ListAsync, Request(CheckSagaList), Audited.No,
             new("listSagas", "Lists sagas, the newest first", typeof(SagaPage))
             {
                 Query =
@@ -41,28 +42,29 @@ internal static class SagaRoutes
                 IsRead = true,
             });
         web.Route("GET", "/v1/sagas/{id}", api => api.ShowAsync, OfSaga(KeyAccess.Read) with { MayWait = true, AnswersAtStop = true },
+            Audited.No,
             new("getSaga", "Shows a saga", typeof(Saga)) { Query = [Wait], IsRead = true });
-        web.Route("DELETE", "/v1/sagas/{id}", api => api.DeleteAsync, Root,
+        web.Route("DELETE", "/v1/sagas/{id}", api => api.DeleteAsync, Root, Audited.As("saga.delete"),
             new("deleteSaga", "Deletes a saga that has ended", typeof(SagaMoved)));
-        web.Route("POST", "/v1/sagas/{id}/retry", api => api.RetryAsync, OfSaga(KeyAccess.Write),
+        web.Route("POST", "/v1/sagas/{id}/retry", api => api.RetryAsync, OfSaga(KeyAccess.Write), Audited.As("saga.retry"),
             new("retrySaga", "Makes the next attempt now", typeof(SagaMoved)) { Query = ["undone"] });
-        web.Route("POST", "/v1/sagas/{id}/skip", api => api.SkipAsync, OfSaga(KeyAccess.Write),
+        web.Route("POST", "/v1/sagas/{id}/skip", api => api.SkipAsync, OfSaga(KeyAccess.Write), Audited.As("saga.skip"),
             new("skipSagaStep", "Skips a step; the body is its output", typeof(SagaMoved), typeof(JsonElement))
             {
                 Query = [QueryParameter.Required("step"), OfAction],
                 IsBodyOptional = true,
             });
-        web.Route("POST", "/v1/sagas/{id}/cancel", api => api.CancelAsync, OfSaga(KeyAccess.Write),
+        web.Route("POST", "/v1/sagas/{id}/cancel", api => api.CancelAsync, OfSaga(KeyAccess.Write), Audited.As("saga.cancel"),
             new("cancelSaga", "Undoes a saga", typeof(SagaMoved)) { Query = ["reason"] });
-        web.Route("POST", "/v1/sagas/{id}/signal", api => api.SignalAsync, OfSaga(KeyAccess.Write),
+        web.Route("POST", "/v1/sagas/{id}/signal", api => api.SignalAsync, OfSaga(KeyAccess.Write), Audited.No,
             new("signalSaga", "Sends a signal; the body is its data", typeof(SagaMoved), typeof(JsonElement))
             {
                 Query = [QueryParameter.Required("name")],
                 IsBodyOptional = true,
             });
-        web.Route("POST", "/v1/sagas/{id}/mend", api => api.MendAsync, Root,
+        web.Route("POST", "/v1/sagas/{id}/mend", api => api.MendAsync, Root, Audited.As("saga.mend"),
             new("mendSaga", "Replaces the input or the URL of a step", typeof(SagaMoved), typeof(MendSagaBody)));
-        web.Route("GET", "/v1/schemas/saga.json", _ => SagasApi.SchemaAsync, Anyone,
+        web.Route("GET", "/v1/schemas/saga.json", _ => SagasApi.SchemaAsync, Anyone, Audited.No,
             new("getSagaSchema", "The schema of definitions", typeof(JsonElement)) { MediaType = "application/schema+json" });
     }
 

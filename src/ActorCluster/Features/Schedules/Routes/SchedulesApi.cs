@@ -20,27 +20,29 @@ internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, 
 
     public static void Declare(HttpRoutes<SchedulesApi> web)
     {
-        web.Strict("GET", "/v1/schedules", api => api.ListAsync, Request(CheckList),
+        web.Strict("GET", "/v1/schedules", api => api.ListAsync, Request(CheckList), Audited.No,
             new("listSchedules", "Lists schedules by name", typeof(SchedulePage))
             {
                 Query = ["prefix", "after", new("limit", typeof(int))],
                 IsRead = true,
             });
-        web.Strict("PUT", One, api => api.PutAsync, Request(CheckPutAsync),
+        web.Strict("PUT", One, api => api.PutAsync, Request(CheckPutAsync), Audited.As("schedule.put"),
             new("putSchedule", "Creates or replaces a schedule", typeof(ScheduleReply), typeof(ScheduleBody)));
-        web.Strict("GET", One, api => api.ShowAsync, Needs(Read, Permission),
+        web.Strict("GET", One, api => api.ShowAsync, Needs(Read, Permission), Audited.No,
             new("getSchedule", "Shows a schedule with its next and its latest runs", typeof(ScheduleReply))
             {
                 Query = [new("next", typeof(int)) { Description = "How many occurrences to list" }],
                 IsRead = true,
             });
-        web.Strict("DELETE", One, api => api.DeleteAsync, Needs(Write, Permission),
+        web.Strict("DELETE", One, api => api.DeleteAsync, Needs(Write, Permission), Audited.As("schedule.delete"),
             new("deleteSchedule", "Deletes a schedule; its runs go on", typeof(ScheduleDeleted)));
         web.Strict("POST", $"{One}/pause", api => context => api.PauseAsync(context, isPaused: true), Needs(ReadWrite, Permission),
+            Audited.As("schedule.pause"),
             new("pauseSchedule", "Stops a schedule from firing", typeof(ScheduleReply)));
         web.Strict("POST", $"{One}/resume", api => context => api.PauseAsync(context, isPaused: false), Needs(ReadWrite, Permission),
+            Audited.As("schedule.resume"),
             new("resumeSchedule", "Lets a schedule fire again from now on", typeof(ScheduleReply)));
-        web.Strict("POST", $"{One}/trigger", api => api.TriggerAsync, Needs(ReadWrite, Permission),
+        web.Strict("POST", $"{One}/trigger", api => api.TriggerAsync, Needs(ReadWrite, Permission), Audited.As("schedule.trigger"),
             new("triggerSchedule", "Fires a schedule now", typeof(ScheduleTriggered)));
     }
 

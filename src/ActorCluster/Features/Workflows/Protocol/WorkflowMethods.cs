@@ -19,47 +19,47 @@ internal static class WorkflowMethods
 
     public static void Declare(GrpcRoutes<TaskHubService> hub)
     {
-        hub.Method("Hello", Local(AnyUser));
+        hub.Method("Hello", Local(AnyUser), Audited.No);
         hub.Method("StartInstance", Call<P.CreateInstanceRequest>(
-            (caller, start) => WorkflowPermissions.RequireStartAsync(caller, start.Name, start.InstanceId)));
-        hub.Method("GetInstance", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId));
-        hub.Method("WaitForInstanceStart", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId));
-        hub.Method("WaitForInstanceCompletion", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId));
-        hub.Method("StreamInstanceHistory", OfInstance<P.StreamInstanceHistoryRequest>(Read, call => call.InstanceId));
-        hub.Method("GetEntity", OfInstance<P.GetEntityRequest>(Read, call => call.InstanceId));
-        hub.Method("RaiseEvent", OfInstance<P.RaiseEventRequest>(Write, call => call.InstanceId));
-        hub.Method("TerminateInstance", OfInstance<P.TerminateRequest>(Write, call => call.InstanceId));
-        hub.Method("SuspendInstance", OfInstance<P.SuspendRequest>(Write, call => call.InstanceId));
-        hub.Method("ResumeInstance", OfInstance<P.ResumeRequest>(Write, call => call.InstanceId));
-        hub.Method("RewindInstance", OfInstance<P.RewindInstanceRequest>(Write, call => call.InstanceId));
-        hub.Method("RestartInstance", OfInstance<P.RestartInstanceRequest>(Write, call => call.InstanceId));
-        hub.Method("SignalEntity", OfInstance<P.SignalEntityRequest>(Write, call => call.InstanceId));
-        hub.Method("PurgeInstances", Call<P.PurgeInstancesRequest>(CheckPurgeAsync));
-        hub.Method("QueryInstances", OfAll(Read));
-        hub.Method("ListInstanceIds", OfAll(Read));
-        hub.Method("QueryEntities", OfAll(Read));
-        hub.Method("CleanEntityStorage", OfAll(Write));
-        hub.Method("GetWorkItems", Worker);
-        hub.Method("AbandonTaskOrchestratorWorkItem", Worker);
-        hub.Method("AbandonTaskActivityWorkItem", Worker);
-        hub.Method("AbandonTaskEntityWorkItem", Worker);
+            (caller, start) => WorkflowPermissions.RequireStartAsync(caller, start.Name, start.InstanceId)), Audited.No);
+        hub.Method("GetInstance", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId), Audited.No);
+        hub.Method("WaitForInstanceStart", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId), Audited.No);
+        hub.Method("WaitForInstanceCompletion", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId), Audited.No);
+        hub.Method("StreamInstanceHistory", OfInstance<P.StreamInstanceHistoryRequest>(Read, call => call.InstanceId), Audited.No);
+        hub.Method("GetEntity", OfInstance<P.GetEntityRequest>(Read, call => call.InstanceId), Audited.No);
+        hub.Method("RaiseEvent", OfInstance<P.RaiseEventRequest>(Write, call => call.InstanceId), Audited.No);
+        hub.Method("TerminateInstance", OfInstance<P.TerminateRequest>(Write, call => call.InstanceId), Audited.As("workflow.terminate"));
+        hub.Method("SuspendInstance", OfInstance<P.SuspendRequest>(Write, call => call.InstanceId), Audited.As("workflow.suspend"));
+        hub.Method("ResumeInstance", OfInstance<P.ResumeRequest>(Write, call => call.InstanceId), Audited.As("workflow.resume"));
+        hub.Method("RewindInstance", OfInstance<P.RewindInstanceRequest>(Write, call => call.InstanceId), Audited.As("workflow.rewind"));
+        hub.Method("RestartInstance", OfInstance<P.RestartInstanceRequest>(Write, call => call.InstanceId), Audited.As("workflow.restart"));
+        hub.Method("SignalEntity", OfInstance<P.SignalEntityRequest>(Write, call => call.InstanceId), Audited.No);
+        hub.Method("PurgeInstances", Call<P.PurgeInstancesRequest>(CheckPurgeAsync), Audited.As("workflow.purge"));
+        hub.Method("QueryInstances", OfAll(Read), Audited.No);
+        hub.Method("ListInstanceIds", OfAll(Read), Audited.No);
+        hub.Method("QueryEntities", OfAll(Read), Audited.No);
+        hub.Method("CleanEntityStorage", OfAll(Write), Audited.No);
+        hub.Method("GetWorkItems", Worker, Audited.No);
+        hub.Method("AbandonTaskOrchestratorWorkItem", Worker, Audited.No);
+        hub.Method("AbandonTaskActivityWorkItem", Worker, Audited.No);
+        hub.Method("AbandonTaskEntityWorkItem", Worker, Audited.No);
 
         // These three answer UNIMPLEMENTED.
-        hub.Method("CreateTaskHub", Root);
-        hub.Method("DeleteTaskHub", Root);
-        hub.Method("SkipGracefulOrchestrationTerminations", Root);
+        hub.Method("CreateTaskHub", Root, Audited.No);
+        hub.Method("DeleteTaskHub", Root, Audited.No);
+        hub.Method("SkipGracefulOrchestrationTerminations", Root, Audited.No);
     }
 
     /// <summary>These must not fail during an election: the node repeats them, and some workers do not.</summary>
     public static void Declare(GrpcRoutes<ResponseEndpoint> endpoints, GrpcRoutes<WorkersService> reports)
     {
         var responses = endpoints with { MaxBytes = settings => ResponseEndpoint.MaxBytes(settings.Workflows) };
-        responses.Direct("CompleteOrchestratorTask", endpoint => endpoint.CompleteTurn, Local(Worker));
-        responses.Direct("CompleteActivityTask", endpoint => endpoint.CompleteActivity, Local(Worker));
-        responses.Direct("CompleteEntityTask", endpoint => endpoint.CompleteEntity, Local(Worker));
-        reports.Direct(WorkerProtocol.ReportWork, service => service.ReportWork, Local(Worker));
+        responses.Direct("CompleteOrchestratorTask", endpoint => endpoint.CompleteTurn, Local(Worker), Audited.No);
+        responses.Direct("CompleteActivityTask", endpoint => endpoint.CompleteActivity, Local(Worker), Audited.No);
+        responses.Direct("CompleteEntityTask", endpoint => endpoint.CompleteEntity, Local(Worker), Audited.No);
+        reports.Direct(WorkerProtocol.ReportWork, service => service.ReportWork, Local(Worker), Audited.No);
         var batches = reports with { MaxBytes = responses.MaxBytes };
-        batches.Direct(WorkerProtocol.CompleteWork, service => service.CompleteWork, Local(Worker));
+        batches.Direct(WorkerProtocol.CompleteWork, service => service.CompleteWork, Local(Worker), Audited.No);
     }
 
     public static ServiceDescriptor Describe() => P.TaskHubSidecarService.Descriptor;

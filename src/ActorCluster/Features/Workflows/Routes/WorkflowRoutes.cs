@@ -39,12 +39,12 @@ internal static class WorkflowRoutes
         DeclareBulkChanges(web);
         DeclareLimits(web);
         DeclareOtherStarts(web);
-        web.Strict("POST", "/v1/workflows", api => api.StartAsync, AccessRule.Request(CheckStartAsync),
+        web.Strict("POST", "/v1/workflows", api => api.StartAsync, AccessRule.Request(CheckStartAsync), Audited.No,
             new("startWorkflow", "Starts an instance whose ID is not taken", typeof(WorkflowChangeReply), typeof(StartWorkflowBody))
             {
                 Statuses = [201],
             });
-        web.Strict("POST", $"{One}/signal", api => api.SignalAsync, Writes,
+        web.Strict("POST", $"{One}/signal", api => api.SignalAsync, Writes, Audited.No,
             new("signalWorkflow", "Raises an event; the body is its data", typeof(WorkflowChangeReply), typeof(JsonElement))
             {
                 Query = [QueryParameter.Required("name")],
@@ -54,17 +54,19 @@ internal static class WorkflowRoutes
         DeclareChange("resume", "Lets a suspended instance go on", (id, reason) => new ResumeWorkflow(id, reason));
         DeclareChange("rewind", "Repeats what made an instance fail", (id, reason) => new RewindWorkflow(id, reason));
         DeclareChange("cancel", "Ends an instance after its compensations", (id, reason) => new CancelWorkflow(id, reason));
-        web.Strict("POST", $"{One}/terminate", api => api.Changing(WorkflowChanges.TerminationOf), Writes,
+        web.Strict("POST", $"{One}/terminate", api => api.Changing(WorkflowChanges.TerminationOf), Writes, Audited.As("workflow.terminate"),
             new("terminateWorkflow", "Ends an instance without compensation", typeof(WorkflowChangeReply))
             {
                 Query = ["reason", Recursive],
             });
         web.Strict("DELETE", One,
             api => api.Changing((id, call) => new PurgeWorkflow(id) { IsRecursive = FlagOf(call, "recursive") }), Writes,
+            Audited.As("workflow.purge"),
             new("purgeWorkflow", "Deletes an instance that has ended", typeof(WorkflowChangeReply)) { Query = [Recursive] });
 
         void DeclareChange(string verb, string summary, Func<string, string?, WorkflowOperation> change) =>
             web.Strict("POST", $"{One}/{verb}", api => api.Changing((id, context) => change(id, TextOf(context, "reason"))), Writes,
+                Audited.As($"workflow.{verb}"),
                 new($"{verb}Workflow", summary, typeof(WorkflowChangeReply)) { Query = ["reason"] });
     }
 
@@ -73,19 +75,19 @@ internal static class WorkflowRoutes
 
     private static void DeclareOtherStarts(HttpRoutes<WorkflowsApi> web)
     {
-        web.Strict("POST", $"{One}/restart", api => api.RestartAsync, Writes,
+        web.Strict("POST", $"{One}/restart", api => api.RestartAsync, Writes, Audited.As("workflow.restart"),
             new("restartWorkflow", "Runs an ended instance again from its start", typeof(WorkflowChangeReply))
             {
                 Query = [new("newId", typeof(bool)) { Description = "true: keeps the old instance, which need not have ended" }],
             });
-        web.Strict("POST", $"{One}/start-or-signal", api => api.StartOrSignalAsync, AccessRule.Request(CheckStartOrSignalAsync),
+        web.Strict("POST", $"{One}/start-or-signal", api => api.StartOrSignalAsync, AccessRule.Request(CheckStartOrSignalAsync), Audited.No,
             new("startOrSignalWorkflow", "Raises an event, and first starts the instance unless it runs", typeof(StartOrSignalReply),
                 typeof(StartOrSignalBody)));
     }
 
     private static void DeclareLimits(HttpRoutes<WorkflowsApi> web)
     {
-        web.Strict("GET", "/v1/workflow-limits", api => api.Limits.ListAsync, ReadsAll,
+        web.Strict("GET", "/v1/workflow-limits", api => api.Limits.ListAsync, ReadsAll, Audited.No,
             new("listWorkflowLimits", "Lists the limits of activities and workflows", typeof(LimitsReply)) { IsRead = true });
         DeclareChange("POST", "", LimitChange.Set, "Overrides values of a limit; the kind is activity or workflow", typeof(LimitSettings));
         DeclareChange("POST", "/reset", LimitChange.Reset, "Returns a limit to the values that workers declare");
@@ -95,7 +97,7 @@ internal static class WorkflowRoutes
 
         void DeclareChange(string method, string suffix, LimitChange action, string summary, Type? body = null) =>
             web.Strict(method, "/v1/workflow-limits/{kind}/{name}" + suffix,
-                api => call => api.Limits.ChangeAsync(call, action), ChangesAll,
+                api => call => api.Limits.ChangeAsync(call, action), ChangesAll, Audited.As($"workflow-limit.{Words.Of(action)}"),
                 new($"{Words.Of(action)}WorkflowLimit", summary, typeof(LimitChangeReply), body));
     }
 
@@ -108,10 +110,13 @@ internal static class WorkflowRoutes
         ];
         var reply = typeof(WorkflowChangeReply);
         web.Strict("POST", $"{One}/retry", api => context => api.Changes.ResolveAsync(context, WorkAction.Retry), Writes,
+            Audited.As("workflow.retry"),
             new("retryWorkflow", "Starts a new attempt at an activity or at parked work", reply) { Query = choice });
         web.Strict("POST", $"{One}/fail", api => context => api.Changes.ResolveAsync(context, WorkAction.Fail), Writes,
+            Audited.As("workflow.fail"),
             new("failWorkflowActivity", "Fails an open activity, without a retry", reply) { Query = [.. choice, "reason"] });
         web.Strict("POST", $"{One}/skip", api => context => api.Changes.ResolveAsync(context, WorkAction.Skip), Writes,
+            Audited.As("workflow.skip"),
             new("skipWorkflow", "Completes an open activity with the body, or gives up parked work", reply, typeof(JsonElement))
             {
                 Query = choice,
@@ -134,7 +139,7 @@ internal static class WorkflowRoutes
 
         void DeclareBulk(BulkChange change, string verb, QueryParameter[] parameters) =>
             web.Strict("POST", $"/v1/workflow-changes/{Words.Of(change)}",
-                api => call => api.Changes.ChangeAllAsync(call, change), ChangesAll,
+                api => call => api.Changes.ChangeAllAsync(call, change), ChangesAll, Audited.As($"workflow.{Words.Of(change)}"),
                 new($"{Words.Of(change)}Workflows", $"{verb} a page of the instances that a filter matches", typeof(BulkReply))
                 {
                     Query = parameters,
@@ -143,37 +148,37 @@ internal static class WorkflowRoutes
 
     private static void DeclareReads(HttpRoutes<WorkflowsApi> web)
     {
-        web.Strict("GET", "/v1/workflows", api => api.ListAsync, ReadsAll,
+        web.Strict("GET", "/v1/workflows", api => api.ListAsync, ReadsAll, Audited.No,
             new("listWorkflows", "Lists instances, the newest first; with a prefix, by ID", typeof(WorkflowList))
             {
                 Query = Filters,
                 IsRead = true,
             });
-        web.Strict("GET", "/v1/workflow-counts", api => api.CountAsync, ReadsAll,
+        web.Strict("GET", "/v1/workflow-counts", api => api.CountAsync, ReadsAll, Audited.No,
             new("countWorkflows", "Counts a page of the instances that a filter matches", typeof(WorkflowCountReply))
             {
                 Query = [.. Filters.Except([Limit])],
                 IsRead = true,
             });
-        web.Strict("GET", One, api => api.ShowAsync, Reads,
+        web.Strict("GET", One, api => api.ShowAsync, Reads, Audited.No,
             new("getWorkflow", "Shows an instance", typeof(WorkflowReply)) { IsRead = true });
-        web.Strict("GET", $"{One}/history", api => api.HistoryAsync, Reads,
+        web.Strict("GET", $"{One}/history", api => api.HistoryAsync, Reads, Audited.No,
             new("getWorkflowHistory", "Reads a page of a history", typeof(HistoryPage)) { Query = ["after"], IsRead = true });
-        web.Strict("GET", $"{One}/export", api => api.ExportAsync, Reads,
+        web.Strict("GET", $"{One}/export", api => api.ExportAsync, Reads, Audited.No,
             new("exportWorkflow", "Reads a page of a history for a replay", typeof(ExportPage)) { Query = ["after"], IsRead = true });
-        web.Strict("GET", "/v1/entities", api => api.ListEntitiesAsync, ReadsAll,
+        web.Strict("GET", "/v1/entities", api => api.ListEntitiesAsync, ReadsAll, Audited.No,
             new("listEntities", "Lists the entities of workflows by ID", typeof(EntityList))
             {
                 Query = ["prefix", new("locked", typeof(bool)) { Description = "true: only locked ones" }, "after", Limit],
                 IsRead = true,
             });
-        web.Strict("GET", "/v1/entities/{id}", api => api.ShowEntityAsync, Reads,
+        web.Strict("GET", "/v1/entities/{id}", api => api.ShowEntityAsync, Reads, Audited.No,
             new("getEntity", "Shows an entity with its state and lock", typeof(EntityReply)) { IsRead = true });
-        web.Strict("GET", $"{One}/parked", api => api.ParkedAsync, Reads,
+        web.Strict("GET", $"{One}/parked", api => api.ParkedAsync, Reads, Audited.No,
             new("getParkedWork", "Lists the parked work of an instance", typeof(ParkedList)) { Query = [Limit], IsRead = true });
-        web.Strict("GET", "/v1/parked-work", api => api.ParkedAsync, ReadsAll,
+        web.Strict("GET", "/v1/parked-work", api => api.ParkedAsync, ReadsAll, Audited.No,
             new("listParkedWork", "Lists the work that keeps losing its workers", typeof(ParkedList)) { Query = [Limit], IsRead = true });
-        web.Strict("GET", "/v1/workers", api => api.WorkersAsync, ReadsAll,
+        web.Strict("GET", "/v1/workers", api => api.WorkersAsync, ReadsAll, Audited.No,
             new("listWorkers", "Lists the connected workers of all nodes", typeof(WorkersReply)) { IsRead = true });
     }
 

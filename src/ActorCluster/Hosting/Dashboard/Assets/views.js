@@ -3,6 +3,7 @@
 // A view is { tab, head(values), load(values, earlier), body(data, values), isStill }; `values` are those of the address.
 // `head` is shown also while `load` fails. A view without `load` shows the overview's data. A still view is loaded only on request.
 
+import { audit } from './audit.js';
 import { breakers } from './breakers.js';
 import { entities, entity } from './entities.js';
 import { key, keys } from './keys.js';
@@ -27,7 +28,8 @@ export const views = new Map(Object.entries({
   breakers,
   models, query,
   spaces,
+  audit,
 }));
 
 /** The views that have a tab, in order. */
-export const tabs = ['', 'keys', 'topics', 'workflows', 'sagas', 'schedules', 'breakers', 'models', 'query', 'spaces'];
+export const tabs = ['', 'keys', 'topics', 'workflows', 'sagas', 'schedules', 'breakers', 'models', 'query', 'spaces', 'audit'];

@@ -24,6 +24,9 @@ internal sealed record BootstrapParts(
 
     public Action<IEnumerable<SideRecord>, Configuration>? RestoreSideData { get; init; }
 
+    /// <summary>Gets the checksum of the backup with which this member begins.</summary>
+    public Action<string>? Restored { get; init; }
+
     /// <summary>Takes the snapshot of a restored backup.</summary>
     public ISnapshotFolder Snapshots { get; init; } = new DiskFolder(DataDirectory.SnapshotsFolder(Settings));
 }
@@ -271,6 +274,7 @@ internal sealed class BootstrapActor : UntypedActor, IWithTimers
         {
             if (restore.Install(founding, _parts.RestoreSideData, _parts.Snapshots, ShowProgress) is { } events)
             {
+                _parts.Restored?.Invoke(restore.Checksum);
                 Begin(new JournalBegun(events));
                 return;
             }

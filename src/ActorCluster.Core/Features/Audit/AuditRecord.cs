@@ -1,0 +1,98 @@
+using ActorCluster.Core.Records;
+using ActorCluster.Core.Storage;
+
+namespace ActorCluster.Core.Audit;
+
+internal enum AuditOutcome : byte
+{
+    Succeeded,
+
+    /// <summary>The caller has no valid login, or lacks a permission.</summary>
+    Denied,
+
+    Failed,
+
+    /// <summary>The action has begun, and may have taken effect. A later record with the same ID replaces this one.</summary>
+    Unknown,
+}
+
+/// <summary>Identifies a record and orders it by time. The number is unique at the node.</summary>
+internal readonly record struct AuditId(long AtUnixMs, long Number, string Node)
+{
+    public byte[] ToKey() => new StoreKey().Number(AtUnixMs).Number(Number).Text(Node).Span.ToArray();
+}
+
+/// <summary>Who has sent a request, and from where.</summary>
+internal sealed record AuditCaller(string User, string Address, string Protocol)
+{
+    public const string Anonymous = "(anonymous)";
+
+    /// <summary>Stands for a name that no user has. It may be a password in the wrong field.</summary>
+    public const string UnknownUser = "(unknown)";
+
+    /// <summary>The application that embeds the node.</summary>
+    public static AuditCaller Host { get; } = new("(host)", "", "in-process");
+
+    /// <summary>An operator with access to the node's folder.</summary>
+    public static AuditCaller Offline { get; } = new("(offline)", "", "");
+
+    public static AuditCaller Several { get; } = new("(several)", "", "");
+}
+
+/// <summary>An action such as "topic.delete", and the names that it applies to. A target holds no secret and no payload.</summary>
+internal sealed record AuditedChange(string Action, string Target = "")
+{
+    public const string Login = "login";
+
+    /// <summary>A denied request whose route declares no action.</summary>
+    public const string Access = "access";
+
+    /// <summary>The action's part before the dot.</summary>
+    public string Subject => Action.Split('.')[0];
+}
+
+internal sealed record AuditRecord(AuditId Id, AuditCaller Caller, AuditedChange Change, AuditOutcome Outcome, string Reason = "")
+{
+    /// <summary>How many requests the record stands for.</summary>
+    public long Count { get; init; } = 1;
+
+    /// <summary>Each series has its own limits, so a flood of one pushes out no record of another.</summary>
+    public string Series => Outcome switch
+    {
+        AuditOutcome.Denied when Change.Action == AuditedChange.Login => "denied logins",
+        AuditOutcome.Denied => "denied requests",
+        AuditOutcome.Failed => "failed requests",
+        _ => Change.Action,
+    };
+
+    public static AuditRecord Read(ref CompactReader reader)
+    {
+        var id = new AuditId(reader.Number(), reader.Number(), reader.Text());
+        var caller = new AuditCaller(reader.Text(), reader.Text(), reader.Text());
+        var change = new AuditedChange(reader.Text(), reader.Text());
+        var outcome = (AuditOutcome)reader.Octet();
+        if (!Enum.IsDefined(outcome))
+        {
+            throw new FormatException($"an audit record has no outcome {outcome}");
+        }
+
+        return new(id, caller, change, outcome, reader.Text()) { Count = reader.Number() };
+    }
+
+    public static AuditRecord Decode(byte[] row)
+    {
+        var reader = new CompactReader(row);
+        return Read(ref reader);
+    }
+
+    public ReadOnlySpan<byte> Encode()
+    {
+        var writer = new RecordWriter();
+        writer.Numbers(Id.AtUnixMs, Id.Number);
+        Array.ForEach([Id.Node, Caller.User, Caller.Address, Caller.Protocol, Change.Action, Change.Target], writer.Text);
+        writer.Octet((byte)Outcome);
+        writer.Text(Reason);
+        writer.Number(Count);
+        return writer.Written.Span;
+    }
+}

@@ -1,0 +1,42 @@
+// The audit trail of the space, the newest record first.
+
+import { get } from './api.js';
+import { h } from './dom.js';
+import { number, time, visible } from './format.js';
+import { address, badge, field, heading, link, pager, search, table } from './parts.js';
+
+const tones = { succeeded: 'good', denied: 'bad', failed: 'warn', unknown: 'busy' };
+
+export const audit = {
+  tab: 'Audit',
+  isStill: true,
+  head: values => [
+    heading('Audit trail', search('audit', { outcome: values.outcome }, 'Search',
+      field('User', 'user', values.user),
+      field('Action', 'action', values.action, { placeholder: 'topic.delete' }),
+      field('Text', 'text', values.text),
+      field('Since', 'since', values.since, { placeholder: '2h' }),
+      field('Until', 'until', values.until))),
+    h('p', { class: 'filters' }, [undefined, ...Object.keys(tones)].map(outcome => h('a', {
+      'href': address('audit', { ...values, outcome, after: null }),
+      'aria-current': outcome === values.outcome,
+    }, outcome ?? 'all'))),
+  ],
+  load: ({ user, action, outcome, text, since, until, after }) =>
+    get('v1/audit', { user, action, outcome, text, since, until, after, limit: 50 }),
+  body: (page, values) => [
+    table([
+      ['Time', each => time(each.at)],
+      ['User', each => link(visible(each.user), 'audit', { user: each.user }), 'text'],
+      ['Action', each => link(each.action, 'audit', { action: each.action })],
+      ['Target', each => visible(each.target), 'text main'],
+      ['Outcome', each => [badge(each.outcome, tones[each.outcome]), each.count > 1 && ` × ${number(each.count)}`]],
+      ['Reason', each => visible(each.reason), 'text'],
+      ['From', each => `${each.address} ${each.protocol}`],
+      ['Node', each => each.node],
+    ], page.records, null, page.next ? 'No record matches so far.' : 'No record matches.'),
+    pager(
+      values.after && link('Newest', 'audit', { ...values, after: null }),
+      page.next && link('Older', 'audit', { ...values, after: page.next })),
+  ],
+};

@@ -1,0 +1,135 @@
+using ActorCluster.Core.Audit;
+
+namespace ActorCluster.Audit;
+
+/// <summary>
+/// A request whose route is audited. It flows with the request's code, so <see cref="CommandAudit"/> finds it without any help from the
+/// handler. Each change gets one record, even if the handler proposes it twice. Thread-safe.
+/// </summary>
+/// <param name="trail">That of the request's replica.</param>
+/// <param name="findCaller">Is called only when a record is made.</param>
+/// <param name="declared">The route's action; null if only the request's operations decide.</param>
+internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller, AuditedChange? declared)
+{
+    private static readonly AsyncLocal<AuditedCall?> Ambient = new();
+
+    private readonly Lock _gate = new();
+    private OrderedDictionary<AuditedChange, AuditRecord>? _proposed;
+    private HashSet<AuditId>? _settled;
+    private HashSet<AuditId>? _unknown;
+    private AuditRecord? _begun;
+    private volatile bool _hasEnded;
+
+    public static AuditedCall? Current
+    {
+        get => Ambient.Value is { _hasEnded: false } call ? call : null;
+        set => Ambient.Value = value;
+    }
+
+    public AuditTrail Trail => trail;
+
+    public AuditedChange? Declared { get; private set; } = declared;
+
+    /// <summary>Whether the action has one record of its own, so that its commands get none.</summary>
+    public bool IsBesideLog => _begun is not null;
+
+    /// <summary>Lets a handler name a target that is neither in the request's path nor in an operation.</summary>
+    public static void NameTarget(string target)
+    {
+        if (Current is { Declared: { } change } call)
+        {
+            call.Declared = change with { Target = target };
+        }
+    }
+
+    /// <summary>Returns the record to store before an action that is no command.</summary>
+    public AuditRecord BeginBesideLog() => _begun = trail.Create(findCaller(), Declared!, AuditOutcome.Unknown);
+
+    /// <summary>Returns the record for an operation; null if it needs none.</summary>
+    /// <param name="described">What the operation says of itself.</param>
+    /// <param name="isFirst">Whether it begins its command, and so may stand for the route's action.</param>
+    public AuditRecord? Propose(AuditedChange? described, bool isFirst)
+    {
+        lock (_gate)
+        {
+            if ((isFirst ? AsDeclared(described) : described) is not { } change)
+            {
+                return null;
+            }
+
+            _proposed ??= [];
+            if (!_proposed.TryGetValue(change, out var record))
+            {
+                _proposed[change] = record = trail.Create(findCaller(), change, AuditOutcome.Succeeded);
+            }
+
+            return IsSettled(record) ? null : record;
+        }
+    }
+
+    /// <summary>Notes that a proposed change has taken effect.</summary>
+    public void Settle(AuditRecord record)
+    {
+        lock (_gate)
+        {
+            (_settled ??= []).Add(record.Id);
+        }
+    }
+
+    /// <summary>Notes that a change may take effect later. It has not failed, and a repeat still needs its record.</summary>
+    public void LeaveUnknown(AuditRecord record)
+    {
+        lock (_gate)
+        {
+            (_unknown ??= []).Add(record.Id);
+        }
+    }
+
+    /// <summary>Ends a request that has its record already.</summary>
+    public void Dismiss() => _hasEnded = true;
+
+    /// <summary>Records what the request's commands have not. A success without a change, such as a dry run, gets no record.</summary>
+    public void End(AuditOutcome outcome, string reason)
+    {
+        if (_begun is not null)
+        {
+            trail.Add(trail.Create(_begun.Caller, Declared!, outcome, reason) with { Id = _begun.Id });
+        }
+        else if (!_hasEnded && outcome != AuditOutcome.Succeeded)
+        {
+            foreach (var record in FindUnsettled())
+            {
+                trail.AddThrottled(record with { Outcome = AuditOutcome.Failed, Reason = reason });
+            }
+        }
+
+        _hasEnded = true;
+    }
+
+    /// <summary>The route knows the action better: a saga's "retry" and "skip" are the same operation.</summary>
+    private AuditedChange? AsDeclared(AuditedChange? described)
+    {
+        if (described is null)
+        {
+            return IsDeclaredSettled() ? null : Declared;
+        }
+
+        return described.Subject == Declared?.Subject ? described with { Action = Declared.Action } : described;
+    }
+
+    private List<AuditRecord> FindUnsettled()
+    {
+        lock (_gate)
+        {
+            List<AuditRecord> unsettled = [.. _proposed?.Values.Where(record => !IsSettled(record)) ?? []];
+            var failedEarly = unsettled.Count == 0 && Declared is not null && !IsDeclaredSettled();
+            unsettled.RemoveAll(record => _unknown?.Contains(record.Id) == true);
+            return failedEarly ? [trail.Create(findCaller(), Declared!, AuditOutcome.Failed)] : unsettled;
+        }
+    }
+
+    private bool IsSettled(AuditRecord record) => _settled?.Contains(record.Id) == true;
+
+    private bool IsDeclaredSettled() =>
+        _proposed?.Values.Any(record => record.Change.Action == Declared?.Action && IsSettled(record)) == true;
+}

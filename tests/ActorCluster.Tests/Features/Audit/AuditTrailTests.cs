@@ -1,0 +1,162 @@
+using System.Text.Json;
+using ActorCluster.Audit;
+using ActorCluster.Client;
+using ActorCluster.Core.Audit;
+using ActorCluster.Hosting;
+using ActorCluster.Kafka.Protocol;
+using ActorCluster.Tests.Duties;
+using Xunit;
+using static ActorCluster.Tests.Duties.RouteNode;
+
+namespace ActorCluster.Tests.Audit;
+
+public sealed class AuditTrailTests
+{
+    [Fact]
+    public async Task Failed_logins_name_only_existing_users_and_a_flood_of_them_removes_no_change()
+    {
+        await using var served = await StartAsync("audit { max-records = 5, max-per-minute = 8 }");
+        await SendAsync(served, null, "/etcdserverpb.Auth/Authenticate", "{name:'ann',password:'hunter2'}");
+        await SendAsync(served, null, "POST /ui/api/login", "{user:'hunter2',password:'ann'}");
+        await SendAsync(served, "hunter2", "DELETE /v1/topics/t");
+        await SendAsync(served, null, "/etcdserverpb.KV/Range", "{key:<k>}");
+        using var kafka = await ConnectAsync(served, "hunter2");
+
+        var denied = await SearchAsync(served, "action=login&outcome=denied");
+        string[] expected = ["(anonymous) grpc", "(unknown) http", "(unknown) http", "(unknown) kafka", "ann grpc"];
+        Assert.Equal(expected, denied.Select(each => $"{each.User} {each.Protocol}").Order(StringComparer.Ordinal));
+        Assert.DoesNotContain("hunter2", await served.RequireAsync("GET /v1/audit"));
+
+        for (var i = 0; i < 50; i++)
+        {
+            await SendAsync(served, "hunter2", "/etcdserverpb.Auth/UserAdd");
+        }
+
+        var stored = await Eventually.GetAsync("all records are stored", async () =>
+            served.ReplicaOf(null).Audit.Waiting() is [] ? await served.ReplicaOf(null).StoredAuditAsync() : null);
+        Assert.Equal(5, stored.Count(each => each.Outcome == AuditOutcome.Denied));
+        Assert.Equal(3, stored.Count(each => each.Change.Action == "user.add"));
+    }
+
+    [Fact]
+    public async Task A_space_has_its_own_trail_for_its_administrator_even_when_its_quota_is_full()
+    {
+        await using var served = await StartAsync();
+        await served.RequireAsync("POST /v1/topics/t/events?envelope=true", "{events:[{key:'bo',data:1}],expectedVersions:{bo:0}}", Named);
+        await served.FillQuotaAsync();
+        await served.RequireAsync("DELETE /v1/topics/t/stream?key=bo", space: Named);
+        Assert.Equal(403, (await SendAsync(served, "ann", "GET /v1/audit", space: Named)).Status);
+
+        var role = Core.Spaces.SpaceRoles.AdministratorOf(Named);
+        await served.RequireAsync("/etcdserverpb.Auth/RoleAdd", $"{{name:'{role}'}}");
+        await served.RequireAsync("/etcdserverpb.Auth/UserGrantRole", $"{{user:'ann',role:'{role}'}}");
+        var records = await SearchAsync(served, "", "ann", Named);
+        Assert.Equal(
+            ["shop ann access GET /v1/audit", "shop root stream.erase t"],
+            records.Select(each => $"{each.Space} {each.User} {each.Action} {each.Target}").Order());
+        Assert.Equal(403, (await SendAsync(served, "ann", "GET /v1/audit")).Status);
+
+        await served.RequireAsync("DELETE /v1/spaces/other?dryRun=true");
+        Assert.Empty(await SearchAsync(served, "action=space.delete"));
+    }
+
+    [Fact]
+    public async Task Commands_transactions_the_gateway_and_Kafka_hide_no_change_and_no_denial()
+    {
+        await using var served = await StartAsync();
+        var before = await served.ReplicaOf(null).AuditAsync();
+        await served.RequireAsync("/etcdserverpb.Auth/RoleGrantPermission", "{name:'eve',perm:{key:<k>}}");
+        await served.RequireAsync("POST /v1/commands", "{operations:[{put:{key:<k>}},{auth:{kind:'GRANT_ROLE',user:'ann',role:'root'}}]}");
+        await served.RequireAsync("POST /v3/kv/txn", "{success:[{request_delete_range:{key:<k>,range_end:<l>}}]}");
+        Assert.Equal(403, (await SendAsync(served, "eve", "POST /v3/kv/range", "{key:<k>}", Named)).Status);
+        using var root = await ConnectAsync(served, Root);
+        await root.SendAsync(KafkaCase.Preparation[0]);
+        var reset = new OffsetCommitRequest("g", -1, "", null, 0, [new("t", [new(0, 0)])]);
+        await root.SendAsync(new(Effect.Writes, 8, 5, typeof(OffsetCommitResponse), _ => reset));
+        await root.SendAsync(KafkaCase.Preparation[0]);
+        using var eve = await ConnectAsync(served, "eve");
+        await eve.SendAsync(KafkaCase.Produce);
+        await eve.SendAsync(KafkaCase.All.Single(sample => sample.Response == typeof(DeleteTopicsResponse)));
+
+        string[] expected =
+        [
+            "root Succeeded role.grant-permission read for 'k' to eve",
+            "root Succeeded user.grant-role root to ann",
+            "root Succeeded keys.delete the prefix 'k'",
+            "eve Denied access POST /etcdserverpb.KV/Range",
+            "root Succeeded topic.create t",
+            "root Succeeded group.set-offsets g",
+            "root Failed topic.create t",
+            "eve Denied access ProduceRequest t",
+            "eve Denied topic.delete t",
+        ];
+        var records = (await served.ReplicaOf(null).AuditAsync()).Except(before).Where(each => each.Change.Action != "login");
+        Assert.Equal(expected, records.Select(each => $"{each.Caller.User} {each.Outcome} {each.Change.Text()}"));
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_record_expires()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        await using var cluster = await LocalCluster.OpenAsync(folder, [new("n1")], "audit.retention = 1s");
+        var replica = cluster.Nodes[0].Replica;
+        var record = replica.Audit.Create(AuditCaller.Host, new("due"), AuditOutcome.Succeeded);
+        replica.Audit.Add(record);
+        replica.Audit.Add(record with { Id = record.Id with { AtUnixMs = record.Id.AtUnixMs + 3_600_000 }, Change = new("kept") });
+
+        await Eventually.HoldsAsync("one record is left", async () => await replica.StoredAuditAsync() is [{ Change.Action: "kept" }]);
+    }
+
+    [Fact]
+    [Long]
+    public async Task Records_of_the_host_wait_for_a_leader_and_then_reach_every_member()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        var leader = await cluster.LeaderAsync();
+        var survivor = cluster.Nodes.First(node => node != leader);
+        using var client = survivor.CreateClient();
+        await client.Auth.AddRoleAsync("clerk");
+        var others = cluster.Nodes.Where(node => node != survivor).ToList();
+        foreach (var node in others)
+        {
+            await cluster.KillAsync(node);
+        }
+
+        await Eventually.HoldsAsync("no leader is known", () => survivor.Replica.Group.Leader is null);
+        using var http = new HttpClient(survivor.CreateTransport());
+        (await http.PostAsync("http://localhost/v1/breakers/bank/isolate", null)).EnsureSuccessStatusCode();
+        Assert.Single(await survivor.Replica.StoredAuditAsync());
+        Assert.Equal(2, (await survivor.Replica.AuditAsync()).Count);
+
+        await cluster.StartNodesAsync(others.Select(node => node.Name));
+        foreach (var node in cluster.Nodes)
+        {
+            var records = await Eventually.GetAsync($"{node.Name} has both records", async () =>
+                await node.Replica.StoredAuditAsync() is [_, { Outcome: AuditOutcome.Succeeded }] both ? both : null);
+            Assert.Equal(["role.add clerk", "breaker.isolate bank"], records.Select(record => record.Change.Text()));
+            Assert.All(records, record => Assert.Equal(AuditCaller.Host, record.Caller));
+        }
+    }
+
+    private static Task<Reply> SendAsync(RouteNode served, string? user, string way, string body = "{}", string? space = null) =>
+        served.Calls.SendAsync(new(Effect.Given, "", way, "", body), user, space);
+
+    private static async Task<AuditEntry[]> SearchAsync(RouteNode served, string query, string user = Root, string? space = null)
+    {
+        var reply = await SendAsync(served, user, $"GET /v1/audit?{query}", space: space);
+        Assert.True(reply.Status == 0, reply.Text);
+        return JsonSerializer.Deserialize<AuditReply>(reply.Text, JsonSerializerOptions.Web)!.Records;
+    }
+
+    private static async Task<KafkaCalls> ConnectAsync(RouteNode served, string user)
+    {
+        var calls = new KafkaCalls(served.KafkaPort);
+        foreach (var step in KafkaCase.LoginOf(user))
+        {
+            await calls.SendAsync(step);
+        }
+
+        return calls;
+    }
+}
