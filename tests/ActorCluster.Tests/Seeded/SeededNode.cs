@@ -220,10 +220,11 @@ internal sealed class SeededNode
     /// <summary>A disk that is not its own last one takes the place of its disk; it does not run.</summary>
     public void Replace(SeededDisk disk, SeededFolder snapshots) => (Disk, Snapshots, HasWrongData) = (disk, snapshots, true);
 
-    /// <summary>The simulation has no gossip, and no machine to watch.</summary>
+    /// <summary>The simulation has no gossip, no machine to watch, and no charts.</summary>
     private bool IsSimulated(Feature feature) => feature switch
     {
         ActorCluster.Shared.SharedFeature or MonitoringFeature or ActorCluster.Upkeep.DiskCareFeature => false,
+        ActorCluster.Hosting.Dashboard.DashboardFeature => false,
         ActorCluster.Upkeep.RepairFeature => _settings.Repair.IsAutomatic,
         _ => true,
     };

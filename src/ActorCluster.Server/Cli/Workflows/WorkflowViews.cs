@@ -105,9 +105,16 @@ internal static class WorkflowViews
                 ["time", "event", "task", "name", "data"],
                 each =>
                 [
-                    $"{each.At:u}", each.Kind, $"{each.TaskId}", each.Name ?? each.Target ?? "",
+                    $"{each.At:u}", each.Kind, $"{each.TaskId}", SubjectOf(each),
                     Short(each.Failure is { } failure ? $"{failure.Type}: {failure.Message}" : each.Data ?? $"{each.DueAt:u}"),
                 ]));
+
+            static string SubjectOf(HistoryEventReply each) => each switch
+            {
+                { LockSet: { } entities } => string.Join(", ", entities),
+                { Name: { } operation, Target: ['@', ..] entity } => $"{operation} of {entity}",
+                _ => each.Name ?? each.Target ?? "",
+            };
         });
 
     public static Command Parked() => new Command("parked", "Lists the work that keeps losing its workers").Printing(

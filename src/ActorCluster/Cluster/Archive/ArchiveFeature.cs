@@ -30,6 +30,9 @@ internal sealed class ArchiveFeature : Feature
         ? [PromotionFence.Refusal]
         : replica.Services.Find<NodeArchive>()?.Warnings(withCauses) ?? [];
 
+    public override BackupAges? Copies(Replica replica) =>
+        new(ArchiveLagMs: replica.Node.Default.Services.Find<NodeArchive>()?.Lag.TotalMilliseconds);
+
     public override IEnumerable<Metric> Metrics(Replica replica) =>
     [
         Metric.Gauges("archive.lag", "s", "Age of the oldest write of this node's spaces that a restore from the archive may lack.",

@@ -24,6 +24,9 @@ internal sealed class BackupsFeature : Feature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.ScheduledBackups?.Warnings(withCauses) ?? [];
 
+    public override BackupAges? Copies(Replica replica) =>
+        replica.Node.Default.ScheduledBackups is { HasSaved: true } backups ? new(ScheduledMs: backups.Age.TotalMilliseconds) : null;
+
     public override IEnumerable<Metric> Metrics(Replica replica) =>
     [
         Metric.Gauges("backup.age", "s", "Time since this node's last good scheduled backup began; since 1970 before the first.",

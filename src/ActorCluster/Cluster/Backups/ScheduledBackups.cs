@@ -17,6 +17,8 @@ internal sealed class ScheduledBackups(IReplica log, ReplicaGroup group, SideDat
     /// <summary>The time since the last complete backup began; since 1970 if there is none, so that an alert fires.</summary>
     public TimeSpan Age => DateTimeOffset.UtcNow - DateTimeOffset.FromUnixTimeMilliseconds(Volatile.Read(ref _lastGoodUnixMs));
 
+    public bool HasSaved => Volatile.Read(ref _lastGoodUnixMs) > 0;
+
     /// <summary>True while the node has damaged data, of which an old backup may be the last copy.</summary>
     public Func<bool> KeepsAll { get; init; } = () => false;
 

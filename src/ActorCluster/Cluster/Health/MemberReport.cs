@@ -32,6 +32,8 @@ internal sealed record MemberReport(string Name, string Role, long Term, long La
 
     public IReadOnlyList<BreakerReport> Breakers { get; init; } = [];
 
+    public BackupAges? Backups { get; init; }
+
     public MemberReport WithoutReasons() => this with { Breakers = [.. Breakers.Select(breaker => breaker with { Reason = null })] };
 }
 

@@ -14,12 +14,11 @@ internal sealed class MemberReports(CircuitBreakers breakers, NodeMetrics metric
 
     private readonly ActivityWindow _window = new();
 
-    public MemberReport Of(NodeStatus status, IReadOnlyList<Concern> concerns)
+    public MemberReport Of(NodeStatus status, IReadOnlyList<Concern> concerns, BackupAges backups)
     {
         var shown = breakers.Status().OrderBy(breaker => breaker.State == BreakerState.Closed).Take(MaxBreakers);
         var linked = breakers.Warnings(users.ShowsCauses).Concat(concerns.Select(concern => concern.Text));
-        var failed = Requests(RequestOutcome.Failed).Sum();
-        var all = Requests(Enum.GetValues<RequestOutcome>());
+        var (all, failed) = RequestsOf(metrics);
         return new(status.Name.Name, status.Role, status.Term.Value, status.Last.Value, status.Commit.Value, status.Applied.Value)
         {
             Revision = status.Revision,
@@ -27,6 +26,7 @@ internal sealed class MemberReports(CircuitBreakers breakers, NodeMetrics metric
             Release = Releases.Own,
             Kafka = kafka.Current,
             Concerns = concerns,
+            Backups = backups,
             Recent = _window.Add(time.GetElapsedTime(0), all, failed, status.Commit.Value),
 
             // The overview has lines of its own for breakers, workflows and stuck sagas, with links.
@@ -36,7 +36,11 @@ internal sealed class MemberReports(CircuitBreakers breakers, NodeMetrics metric
         };
     }
 
-    private long[] Requests(params RequestOutcome[] outcomes) => outcomes
+    /// <summary>The requests since the node's start: all of them by duration, and the number of failed ones.</summary>
+    public static (long[] All, long Failed) RequestsOf(NodeMetrics metrics) =>
+        (Requests(metrics, Enum.GetValues<RequestOutcome>()), Requests(metrics, RequestOutcome.Failed).Sum());
+
+    private static long[] Requests(NodeMetrics metrics, params RequestOutcome[] outcomes) => outcomes
         .SelectMany(outcome => new[] { metrics.Grpc[outcome].Counts(), metrics.Http[outcome].Counts() })
         .Aggregate((sums, counts) => [.. sums.Zip(counts, (sum, count) => sum + count)]);
 }

@@ -19,8 +19,11 @@ internal sealed class StatusFeature : ServedFeature
     public override void Start(Replica replica)
     {
         var reports = new MemberReports(replica.Breakers, replica.Metrics, replica.Users, replica.Node.KafkaAddress, replica.Time);
-        replica.PeerCalls.Answer(MemberReport.Question, _ =>
-            reports.Of(replica.Status(), [.. replica.Node.Features.SelectMany(feature => feature.Concerns(replica))]));
+        var features = replica.Node.Features;
+        replica.PeerCalls.Answer(MemberReport.Question, _ => reports.Of(
+            replica.Status(),
+            [.. features.SelectMany(feature => feature.Concerns(replica))],
+            BackupAges.Merge([.. features.Select(feature => feature.Copies(replica))])));
         replica.PeerCalls.Answer(Abilities.Question, _ => new Abilities(LogFormat.Known, replica.View.Machine.Applied.Index.Value)
         {
             SagaDefinitions = replica.Control.IsAside ? null : SagaHandover.DefinitionsOf(replica.SagaService.Registry),

@@ -14,7 +14,7 @@ namespace ActorCluster.Upkeep;
 /// <summary>Sends a backup to a client.</summary>
 internal sealed class BackupStream(
     IReplica log, SideDataReader sideData, AccessGate gate, ReplicaGroup group, Task whenServing, JournalSettings journal,
-    Func<IEnumerable<string>> lossWarnings)
+    Func<IEnumerable<string>> lossWarnings, LastDownload lastDownload)
 {
     private const int MaxBlobBytes = 1 << 20;
 
@@ -37,6 +37,7 @@ internal sealed class BackupStream(
         }
 
         await RequireAdministratorAsync();
+        var beganAt = lastDownload.Begin();
         var side = await sideData.ReadAsync(stalled.Token, allowsStale: !LongCalls.NeedsLeader(context));
         var warning = side.Warning;
         await BackupWriter.WriteAsync(log, async bytes =>
@@ -63,6 +64,11 @@ internal sealed class BackupStream(
             var others = side.MissingSpaces.Count > 1 ? $"; it lacks {side.MissingSpaces.Count} spaces in all" : "";
             throw new GrpcException(
                 GrpcStatusCode.FailedPrecondition, $"{side.MissingSpaces[0]}{others}. 'actorcluster snapshot save' keeps the other spaces");
+        }
+
+        if (warning == "")
+        {
+            lastDownload.Complete(beganAt);
         }
 
         ValueTask RequireAdministratorAsync() => gate.CheckAsync(context.GetHttpContext(), caller =>

@@ -18,6 +18,7 @@ internal sealed class UpkeepFeature : ServedFeature
             replica.Log.Snapshots, replica.View.Damage, replica.WhenServing, replica.Maintenance,
             replica.Settings.Raft.Compaction.MaxChunkBytes, replica.Time);
         replica.Scope.OnStop(lender.Dispose);
+        replica.Services.Add(new LastDownload(replica.UpkeepTime));
 
         var calls = replica.PeerCalls;
         calls.Answer(UpkeepQuestions.LowDisk, (level, asker) =>
@@ -44,6 +45,13 @@ internal sealed class UpkeepFeature : ServedFeature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
+    /// <summary>The default replica's backup includes the other spaces.</summary>
+    public override BackupAges? Copies(Replica replica)
+    {
+        Replica[] senders = [replica, replica.Node.Default];
+        return new(DownloadedMs: senders.Min(sender => sender.Services.Get<LastDownload>().Age)?.TotalMilliseconds);
+    }
+
     private static MaintenanceService MaintenanceOf(Replica replica)
     {
         var settings = replica.Settings;
@@ -52,7 +60,7 @@ internal sealed class UpkeepFeature : ServedFeature
             replica.EtcdHeaders);
         var backups = new BackupStream(
             replica, replica.SideData, replica.Gate, replica.Group, replica.WhenServing, settings.Journal,
-            () => RepairFeature.LossesInBackupOf(replica));
+            () => RepairFeature.LossesInBackupOf(replica), replica.Services.Get<LastDownload>());
         var transfer = new RemoteTransfer(replica.PeerCalls, settings.Requests.Timeout);
         var leader = new LeaderMove(replica.Status, replica.Group, transfer, replica.EtcdHeaders);
         return new(replica, replica.EtcdHeaders, replica.Alarms, status, backups, leader);

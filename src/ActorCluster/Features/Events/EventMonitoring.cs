@@ -17,6 +17,9 @@ internal static class EventMonitoring
             "topic", "group"),
     ];
 
+    public static IEnumerable<GroupPosition> GroupsShownTo(Viewer viewer, NodeView view) =>
+        view.Counts?.GroupPositions().Where(each => viewer.MayRead($"+topics/{each.Topic}")) ?? [];
+
     public static IEnumerable<Concern> DeadLetterConcerns(IEnumerable<GroupPosition> groups) => Concern.FirstFew(
         from each in groups
         where each.DeadLetters > 0
@@ -24,7 +27,7 @@ internal static class EventMonitoring
         select new Concern(
             $"Group {each.Group} of {each.Topic} has {PlainText.Count(each.DeadLetters, "dead letter", "dead letters")}",
             $"topic?name={each.Topic}"),
-        more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "topics"));
+        more => new($"{PlainText.Count(more, "more group has", "more groups have")} dead letters", "groups?problem=dead"));
 
     private static IEnumerable<Sample> Lags(StateCounts counts, KafkaUpkeep kafka) => counts.GroupPositions()
         .Select(each => Of(each.Topic, each.Group, Lag(counts.LastOffsetOf(each.Topic).Value, each.Position.Value)))

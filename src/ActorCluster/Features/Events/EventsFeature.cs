@@ -43,11 +43,16 @@ internal sealed class EventsFeature : ServedFeature
         StreamsApi.Declare(routes.Http(RouteScope.Space, StreamsOf));
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => Concerns(replica).Select(warning => warning.Text);
+
+    public override IEnumerable<Concern> Concerns(Replica replica) =>
         replica.View.Member.LeaderRules is null ? [] : replica.Webhooks.Troubles.Warnings();
 
-    public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
-        EventMonitoring.DeadLetterConcerns(replica.View.Counts?.GroupPositions() ?? []);
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
+        EventMonitoring.DeadLetterConcerns(EventMonitoring.GroupsShownTo(viewer, replica.View));
+
+    public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) =>
+        replica.View.Counts?.Topics > 0 && viewer.MayReadSome("+topics/") ? ["topics"] : [];
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         EventMonitoring.Metrics(replica.View, replica.Services.Get<KafkaUpkeep>());
@@ -71,6 +76,8 @@ internal static class EventServices
     extension(Replica replica)
     {
         public TopicService TopicService => replica.Services.Get<TopicService>();
+
+        public GroupSurvey GroupSurvey => new(replica.TopicService.Calls, replica.View, replica.Services.Get<KafkaUpkeep>());
 
         public WebhookResources Webhooks => replica.Services.Get<WebhookResources>();
     }

@@ -35,6 +35,8 @@ internal sealed class KeysFeature : ServedFeature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
+    public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) => replica.View.KeySpace.Bytes > 0 ? ["keys"] : [];
+
     public override IEnumerable<Metric> Metrics(Replica replica) =>
     [
         Metric.Gauge("keys.size", "By", "Size of all kept versions of keys, as their quota counts it.",

@@ -89,6 +89,20 @@ internal sealed class ReadModelsFeature : ServedFeature, IDataBesideLog
 
     public override IEnumerable<Concern> Concerns(Replica replica) => MonitoringOf(replica).Concerns();
 
+    public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer)
+    {
+        if (replica.DeclaredModels.Count > 0)
+        {
+            yield return "models";
+        }
+
+        // The built-in tables need no read model.
+        if (viewer.MayReadSome("+queries"))
+        {
+            yield return "query";
+        }
+    }
+
     public override IEnumerable<Metric> Metrics(Replica replica) => MonitoringOf(replica).Metrics();
 
     /// <summary>Checks that another member has the tables of the leaving one.</summary>

@@ -10,6 +10,11 @@ internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGr
     private const int MaxSteps = 5;
     private const int MinFailuresShown = 3;
 
+    /// <summary>The number of sagas by status; empty for a viewer who may not list them all.</summary>
+    public static Dictionary<string, int> CountsShownTo(Viewer viewer, NodeView view) => viewer.MayRead("+sagas/")
+        ? Enum.GetValues<Core.Sagas.SagaStatus>().ToDictionary(SagaJson.StatusWord, status => view.Counts?.SagasOf(status) ?? 0)
+        : [];
+
     public IEnumerable<string> Warnings(bool withCauses)
     {
         string[] stuck = Stuck() is { } text ? [$"{text}: {StuckAdvice}"] : [];
@@ -36,7 +41,10 @@ internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGr
         let cause = withCauses ? $": {step.Error}" : ""
         select new Concern(
             $"step {step.Step} of saga {step.Definition} has failed {step.Failures} times in a row{cause}",
-            $"sagas?definition={Uri.EscapeDataString(step.Definition)}")).Take(MaxSteps);
+            $"sagas?definition={Uri.EscapeDataString(step.Definition)}")
+        {
+            Resource = $"+sagas/{step.Definition}",
+        }).Take(MaxSteps);
 
     public IEnumerable<Concern> ClusterConcerns() =>
         Stuck() is { } stuck ? [new(stuck, "sagas?status=stuck", IsSevere: true)] : [];

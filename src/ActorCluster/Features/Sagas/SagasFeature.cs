@@ -78,11 +78,18 @@ internal sealed class SagasFeature : ServedFeature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => MonitoringOf(replica).Warnings(withCauses);
 
+    public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer)
+    {
+        var hasSagas = SagaMonitoring.CountsShownTo(Viewer.Unrestricted, replica.View).Values.Any(count => count > 0);
+        return hasSagas && viewer.MayReadSome("+sagas/") ? ["sagas"] : [];
+    }
+
     public override IEnumerable<Metric> Metrics(Replica replica) => MonitoringOf(replica).Metrics();
 
     public override IEnumerable<Concern> Concerns(Replica replica) => MonitoringOf(replica).Concerns(replica.Gate.ShowsCauses);
 
-    public override IEnumerable<Concern> ClusterConcerns(Replica replica) => MonitoringOf(replica).ClusterConcerns();
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
+        viewer.MayRead("+sagas/") ? MonitoringOf(replica).ClusterConcerns() : [];
 
     private static SagaMonitoring MonitoringOf(Replica replica) => new(replica.SagaService, replica.View, replica.Group, replica.Time);
 

@@ -37,7 +37,14 @@ internal sealed class SchedulesFeature : ServedFeature
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         ScheduleMonitoring.Warnings(replica.View, replica.Capacity);
 
-    public override IEnumerable<Concern> ClusterConcerns(Replica replica) => ScheduleMonitoring.ClusterConcerns(replica.View);
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
+        viewer.MayRead("+schedules/") ? ScheduleMonitoring.ClusterConcerns(replica.View) : [];
+
+    public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer)
+    {
+        var hasSchedules = Enum.GetValues<ScheduleState>().Any(state => replica.View.Counts?.Schedules[state] > 0);
+        return hasSchedules && viewer.MayReadSome("+schedules/") ? ["schedules"] : [];
+    }
 
     public override IEnumerable<Metric> Metrics(Replica replica) => ScheduleMonitoring.Metrics(replica.View);
 }

@@ -44,7 +44,15 @@ internal sealed class WorkflowsFeature : ServedFeature
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
         Concerns(replica).Select(warning => warning.Text);
 
-    public override IEnumerable<Concern> Concerns(Replica replica) => replica.Pause.IsPaused ? [] : replica.WorkflowHealth.Warnings();
+    public override IEnumerable<Concern> Concerns(Replica replica) =>
+        replica.Pause.IsPaused ? [] : replica.WorkflowHealth.Warnings().Select(warning => warning with { Resource = "+workflows/" });
+
+    public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer)
+    {
+        var counts = replica.WorkflowService.Counts;
+        var isUsed = counts is not null && counts.ByStatus.Values.Sum() + counts.Queued + counts.Parked + counts.Workers > 0;
+        return isUsed && viewer.MayRead("+workflows/") ? ["workflows"] : [];
+    }
 
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         WorkflowMonitoring.Metrics(replica.WorkflowService, replica.WorkflowHealth);

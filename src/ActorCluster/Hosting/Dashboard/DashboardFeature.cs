@@ -1,10 +1,13 @@
+using ActorCluster.Background;
 using ActorCluster.Breakers;
 using ActorCluster.Core.Auth;
+using ActorCluster.Events;
 using ActorCluster.Events.Routes;
 using ActorCluster.Keys;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
 using ActorCluster.Spaces;
+using ActorCluster.Workflows;
 using static ActorCluster.Routing.AccessRule;
 
 namespace ActorCluster.Hosting.Dashboard;
@@ -14,6 +17,10 @@ internal sealed class DashboardFeature : ServedFeature
 {
     public override void Start(Replica replica)
     {
+        var requests = replica.IsDefault ? SampleRequests(replica) : replica.Node.Default.Services.Get<RequestSampler>();
+        var work = replica.Services.Add(new WorkSampler(replica.GroupSurvey, replica.WorkflowService, replica.UpkeepTime));
+        replica.Background.Add(BackgroundTask.Every(LastHour.Step, "the sampling of work", TaskRole.ServingReplica, work.SampleAsync));
+        replica.PeerCalls.Answer(MemberHistory.Question, _ => new MemberHistory(requests.Samples.Read(), work.Samples.Read()));
     }
 
     public override void Declare(RouteTable routes)
@@ -34,6 +41,12 @@ internal sealed class DashboardFeature : ServedFeature
         var readsKeys = Request((caller, context) => caller.Require(KeyAccess.Read, PageKeys.RangeOf(context)));
         routes.Http(RouteScope.Space, replica => new PageKeys(replica, replica.Leases))
             .Unlisted("GET", "/ui/api/keys", keys => keys.ReadAsync, readsKeys, Audited.No);
+
+        var work = routes.Http(RouteScope.Space, WorkOf);
+        work.Unlisted("GET", "/ui/api/work", page => page.ReadAsync, Local(AnyUser), Audited.No);
+        work.Unlisted("GET", "/ui/api/groups", page => page.GroupsAsync, Local(AnyUser), Audited.No);
+        routes.Http(RouteScope.Space, replica => new PageHistory(replica.PeerCalls, replica.Gate))
+            .Unlisted("GET", "/ui/api/history", history => history.ReadAsync, Local(AnyUser), Audited.No);
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
@@ -42,5 +55,17 @@ internal sealed class DashboardFeature : ServedFeature
 
     private static PageOverview OverviewOf(Replica replica) => new(
         replica.Group, replica.PeerCalls, replica.View, replica.Gate, replica.Node.Plan,
-        () => replica.Node.Features.SelectMany(feature => feature.ClusterConcerns(replica)));
+        viewer => replica.Node.Features.SelectMany(feature => feature.ClusterConcerns(replica, viewer)));
+
+    private static PageWork WorkOf(Replica replica) => new(
+        replica, replica.View, replica.GroupSurvey, replica.Gate,
+        viewer => replica.Node.Features.SelectMany(feature => feature.ViewsInUse(replica, viewer)));
+
+    private static RequestSampler SampleRequests(Replica root)
+    {
+        var requests = root.Services.Add(new RequestSampler(root.Metrics, root.UpkeepTime));
+        var sampling = BackgroundTask.Every(LastHour.Step, "the sampling of requests", TaskRole.Replica, requests.Sample);
+        root.Background.Add(sampling with { First = NextRun.Now });
+        return requests;
+    }
 }

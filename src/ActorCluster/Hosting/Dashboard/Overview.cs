@@ -15,6 +15,8 @@ internal sealed record Overview(
     /// <summary>Whether the dashboard offers the tab of spaces.</summary>
     public bool HasSpaces { get; init; }
 
+    public BackupAges Backups => BackupAges.Merge([.. Members.Select(member => member.Report?.Backups)]);
+
     public static Overview Of(
         NodeId node, Configuration configuration, IReadOnlyList<MemberReport> reports, IReadOnlyDictionary<string, int> sagas,
         IEnumerable<Concern> ofFeatures)
@@ -46,7 +48,7 @@ internal sealed record Overview(
             concerns.Add(new(difference));
         }
 
-        return new(node.Name, leader, concerns, members, Traffic.Of(reports), sagas);
+        return new(node.Name, leader, concerns, members, Traffic.Of(reports.Select(report => report.Recent)), sagas);
 
         bool Answers(NodeId member) => reports.Any(report => report.Name == member.Name);
     }

@@ -1,5 +1,4 @@
 using ActorCluster.Access;
-using ActorCluster.Core.Sagas;
 using ActorCluster.Health;
 using ActorCluster.Http;
 using ActorCluster.Peers;
@@ -11,17 +10,18 @@ namespace ActorCluster.Hosting.Dashboard;
 
 /// <summary><c>GET /ui/api/overview</c>: asks every member, and gives an <see cref="Overview"/>.</summary>
 internal sealed class PageOverview(
-    ReplicaGroup group, IPeerCalls peers, NodeView view, AccessGate gate, PlanView plan, Func<IEnumerable<Concern>> clusterConcerns)
+    ReplicaGroup group, IPeerCalls peers, NodeView view, AccessGate gate, PlanView plan, Func<Viewer, IEnumerable<Concern>> clusterConcerns)
 {
     public async Task ReadAsync(HttpContext context)
     {
         var members = group.Members;
         var reports = await Task.WhenAll(members.Members.Select(
             async member => (await peers.AskAsync(member.Name, MemberReport.Question, default)).Value));
-        var counts = view.Counts;
-        var sagas = Enum.GetValues<SagaStatus>().ToDictionary(SagaJson.StatusWord, status => counts?.SagasOf(status) ?? 0);
-        var shown = reports.OfType<MemberReport>().Select(report => gate.HidesDetails(context) ? report.WithoutReasons() : report);
-        var overview = Overview.Of(group.Self, members, [.. shown], sagas, clusterConcerns());
+        var viewer = new Viewer(gate.GrantsOf(context));
+        var shown = reports.OfType<MemberReport>()
+            .Select(report => gate.HidesDetails(context) ? report.WithoutReasons() : report)
+            .Select(report => report with { Concerns = [.. report.Concerns.Where(viewer.MaySee)] });
+        var overview = Overview.Of(group.Self, members, [.. shown], SagaMonitoring.CountsShownTo(viewer, view), clusterConcerns(viewer));
         overview = overview with { HasSpaces = plan.Current.Spaces.Count > 0 };
         await HttpReplies.WriteAsync(context, overview with { User = context.Features.Get<Caller>()?.Login.User });
     }

@@ -7,9 +7,9 @@ namespace ActorCluster.Hosting.Dashboard;
 internal sealed record Traffic(double PerSecond, double FailedPerSecond, double? P50Ms, double? P99Ms)
 {
     /// <summary>The sum over members; null if none has rates yet.</summary>
-    public static Traffic? Of(IEnumerable<MemberReport> reports)
+    public static Traffic? Of(IEnumerable<RecentActivity?> members)
     {
-        var all = reports.Select(report => report.Recent).OfType<RecentActivity>().ToList();
+        var all = members.OfType<RecentActivity>().ToList();
         if (all.Count == 0)
         {
             return null;

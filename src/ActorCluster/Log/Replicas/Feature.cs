@@ -29,7 +29,13 @@ internal abstract class Feature
     public virtual IEnumerable<Concern> Concerns(Replica replica) => [];
 
     /// <summary>The dashboard's lines about the replicated state, which is the same at every member.</summary>
-    public virtual IEnumerable<Concern> ClusterConcerns(Replica replica) => [];
+    public virtual IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) => [];
+
+    /// <summary>The names of the dashboard's views that have something to show. Only those get a tab.</summary>
+    public virtual IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) => [];
+
+    /// <summary>The ages of the copies that this feature has made of the replica's data, for the dashboard.</summary>
+    public virtual BackupAges? Copies(Replica replica) => null;
 
     public virtual IEnumerable<Metric> Metrics(Replica replica) => [];
 }

@@ -60,6 +60,8 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
 
     private long Lag => topic.Log.Last - Backlog.Scanned + Backlog.Count;
 
+    private FailingEvent? Failing => Backlog.Find(Position.Next.Value)?.AsFailing();
+
     public Rejection? Check(AcknowledgeGroup acknowledge)
     {
         if (acknowledge.Offset <= Position || (Exclusive?.Member == acknowledge.Member && acknowledge.Offset <= Exclusive.Last))
@@ -186,10 +188,18 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         Delivery,
         Options with { DeadLetterTopic = DeadLetterTopic, Webhook = Options.Webhook?.WithoutSecret() })
     {
-        Failing = Backlog.Find(Position.Next.Value)?.AsFailing(),
+        Failing = Failing,
         IsPaused = IsPaused,
         Expired = Expired,
         HasDeclaredFilter = Interests.OwnsGroupFilter,
+    };
+
+    public GroupProgress Progress() => new(topic.Name, name, Lag)
+    {
+        DeadLetters = DeadLetters.Count,
+        DeadLetterTopic = DeadLetters.Count > 0 ? DeadLetterTopic : null,
+        Failing = Failing,
+        IsPaused = IsPaused,
     };
 
     private void EndExclusiveIfPassed() => Exclusive = Exclusive?.Last > Position ? Exclusive : null;

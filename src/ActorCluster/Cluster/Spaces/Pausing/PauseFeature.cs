@@ -48,7 +48,7 @@ internal sealed class PauseFeature : ServedFeature
         }
     }
 
-    public override IEnumerable<Concern> ClusterConcerns(Replica replica) =>
+    public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
         replica is { IsDefault: false, Pause.IsPaused: true } ? [new("this space is paused: see 'actorcluster status'")] : [];
 
     /// <summary>The order is fixed, so that a seeded run repeats.</summary>

@@ -57,21 +57,25 @@ internal sealed class WebhookTroubles(TimeProvider time)
     }
 
     /// <summary>They are shown without a login, so they quote neither a URL nor data.</summary>
-    public string[] Warnings()
+    public Concern[] Warnings()
     {
         var now = time.GetUtcNow();
         lock (_gate)
         {
             var refusing = _refusals.Where(each => each.Value.InARow == RefusalsToWarn && now - each.Value.At < RefusalShownFor)
-                .Select(each => $"{HookOf(each.Key)} keeps refusing events: {each.Value.Status}");
+                .Select(each => About(each.Key, $"keeps refusing events: {each.Value.Status}"));
             var pausing =
                 from each in Pauses
                 where each.Event.RetryAt > now
-                select $"{HookOf((each.Topic, each.Group))} has postponed events by Retry-After, the last until {each.Event.RetryAt:u}";
-            var gone = _gone.Select(name => $"{HookOf(name)} has stopped after HTTP 410: change its URL, or seek the group to resume");
+                select About((each.Topic, each.Group), $"has postponed events by Retry-After, the last until {each.Event.RetryAt:u}");
+            var gone = _gone.Select(name => About(name, "has stopped after HTTP 410: change its URL, or seek the group to resume"));
             return [.. gone.Concat(refusing).Concat(pausing).Take(MaxWarnings)];
         }
     }
 
-    private static string HookOf((string Topic, string Group) name) => $"the web hook of group {name.Group} of topic {name.Topic}";
+    private static Concern About((string Topic, string Group) name, string trouble) =>
+        new($"the web hook of group {name.Group} of topic {name.Topic} {trouble}", $"topic?name={name.Topic}")
+        {
+            Resource = $"+topics/{name.Topic}",
+        };
 }

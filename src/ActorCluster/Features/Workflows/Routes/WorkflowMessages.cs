@@ -59,16 +59,16 @@ internal sealed record WorkflowReply(
 
 internal sealed record WorkflowList(IReadOnlyList<WorkflowReply> Workflows, string? Next);
 
-/// <summary>An event of a history. A result has the <c>TaskId</c> of its action.</summary>
+/// <summary>An event of a history. A result has the <c>TaskId</c> of its action, and an entity's response its <c>RequestId</c>.</summary>
 internal sealed record HistoryEventReply(
     string Kind, DateTimeOffset At, int? TaskId, string? Name, string? Target, DateTimeOffset? DueAt, string? Data,
-    WorkflowFailureReply? Failure)
+    WorkflowFailureReply? Failure, string? RequestId, IReadOnlyList<string>? LockSet)
 {
     public static HistoryEventReply Of(WorkflowEvent each) => new(
         JsonNamingPolicy.CamelCase.ConvertName(each.Kind.ToString()), DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs),
         each.TaskId < 0 ? null : each.TaskId, NamedCommits.NameOf(each), each.Target,
         each.DueUnixMs > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(each.DueUnixMs) : null, each.Data,
-        WorkflowFailureReply.Of(each.Failure));
+        WorkflowFailureReply.Of(each.Failure), each.RequestId, each.LockSet);
 }
 
 internal sealed record HistoryPage(IReadOnlyList<HistoryEventReply> Events, string? Next);

@@ -2,7 +2,7 @@
 
 import { form } from './actions.js';
 import { hasToken, logIn, logOut, space } from './api.js';
-import { askCluster, cluster, watchCluster } from './cluster.js';
+import { askCluster, cluster, concerns, isInUse, watchCluster } from './cluster.js';
 import { h, patch } from './dom.js';
 import { time } from './format.js';
 import { overview } from './overview.js';
@@ -94,11 +94,11 @@ function drawLogin() {
 
 function drawFrame() {
   const seen = needsLogin() ? null : cluster.overview;
-  const count = seen?.concerns.length ?? 0;
+  const count = seen ? concerns().length : 0;
   const mark = cluster.error ? '(!) ' : count > 0 ? `(${count}) ` : '';
   document.title = `${mark}${shown.values.id ?? shown.values.name ?? shown.view.tab} · ActorCluster`;
   main.classList.toggle('stale', Boolean(cluster.error) && !needsLogin());
-  patch(document.querySelector('nav'), tabs.filter(name => name !== 'spaces' || space || seen?.hasSpaces).map(name =>
+  patch(document.querySelector('nav'), tabs.filter(name => views.get(name).tab === shown.view.tab || isInUse(name, seen)).map(name =>
     h('a', { 'href': address(name), 'aria-current': views.get(name).tab === shown.view.tab && 'page' },
       views.get(name).tab, name === '' && count > 0 && badge(count, 'bad'))));
   patch(document.getElementById('session'), seen && [

@@ -3,23 +3,24 @@
 import { get, path } from './api.js';
 import { h } from './dom.js';
 import { number, time, visible } from './format.js';
-import { address, badge, block, empty, facts, field, heading, link, pager, search, section, table } from './parts.js';
-import { linkTo, summary, waitTable } from './waits.js';
+import { instanceLink } from './links.js';
+import { badge, choices, empty, facts, field, heading, link, pager, search, section, table } from './parts.js';
+import { valueBlock } from './values.js';
+import { summary, waitTable } from './waits.js';
 
 export const entities = {
   tab: 'Workflows',
   head: ({ prefix, locked }) => [
     heading('Entities', search('entities', { locked }, 'Show', field('ID begins with', 'prefix', prefix, { placeholder: '@name@' }))),
-    h('p', { class: 'filters' }, [undefined, 'true'].map(each =>
-      h('a', { 'href': address('entities', { prefix, locked: each }), 'aria-current': each === locked }, each ? 'locked' : 'all'))),
+    h('p', { class: 'filters' }, choices('entities', { prefix, locked }, 'locked', [undefined, 'true'], each => each ? 'locked' : 'all')),
   ],
   load: ({ prefix, locked, after }) => get('v1/entities', { prefix, locked, after, limit: 50 }),
   body: (page, values) => [
     table([
-      ['Entity', each => linkTo(each.id), 'text'],
+      ['Entity', each => instanceLink(each.id), 'text'],
       ['Updated', each => each.updatedAt && time(each.updatedAt)],
       ['Messages', each => number(each.backlog), 'number'],
-      ['Locked by', each => each.lockedBy && linkTo(each.lockedBy), 'text'],
+      ['Locked by', each => each.lockedBy && instanceLink(each.lockedBy), 'text'],
       ['Waits for', each => summary(each.waits), 'text main'],
     ], page.entities, each => each.id, page.next ? 'No entity matches so far.' : 'No entity matches.'),
     pager(
@@ -37,9 +38,9 @@ export const entity = {
     h('div', { class: 'card' }, facts({
       'Updated': found.updatedAt ? time(found.updatedAt) : undefined,
       'Messages that wait': number(found.backlog),
-      'Locked by': found.lockedBy ? linkTo(found.lockedBy) : undefined,
+      'Locked by': found.lockedBy ? instanceLink(found.lockedBy) : undefined,
     })),
     found.waits.length > 0 && section('Waits for', waitTable(found.id, found.waits)),
-    section('State', found.hasState ? block(found.state) : empty('It has no state.')),
+    section('State', found.hasState ? valueBlock(found.state) : empty('It has no state.')),
   ],
 };

@@ -5,6 +5,8 @@ const rough = new Intl.NumberFormat('en', { maximumSignificantDigits: 3 });
 
 export const number = value => typeof value === 'number' ? (value < 100 ? rough : whole).format(value) : '–';
 
+export const counted = (count, one, many = `${one}s`) => `${number(count)} ${count === 1 ? one : many}`;
+
 function scaled(value, units) {
   const [unit, size] = Object.entries(units).findLast(([, each], i) => i === 0 || value >= each);
   return typeof value === 'number' ? `${rough.format(value / size)} ${unit}` : '–';

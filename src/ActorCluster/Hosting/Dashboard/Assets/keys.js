@@ -1,7 +1,8 @@
 import { get } from './api.js';
 import { h } from './dom.js';
 import { bytes, distinct, duration, number } from './format.js';
-import { block, code, empty, facts, field, heading, link, pager, search, section, table } from './parts.js';
+import { code, empty, facts, field, heading, link, pager, search, section, table } from './parts.js';
+import { readable, storedValue } from './values.js';
 
 const leaseOf = ({ lease }) => lease ? [code(lease.id), ' ', h('small', {}, `${duration(lease.seconds * 1000)} left`)] : '–';
 
@@ -12,7 +13,7 @@ export const keys = {
   body: (page, { prefix, from }) => [
     table([
       ['Key', each => link(code(distinct(each.key)), 'key', { key: each.id }), 'text'],
-      ['Value', each => code(each.value), 'text'],
+      ['Value', each => code(readable(each.value)), 'text'],
       ['Size', each => bytes(each.bytes), 'number'],
       ['Revision', each => number(each.revision), 'number'],
       ['Lease', leaseOf],
@@ -34,6 +35,6 @@ export const key = {
       'Size': bytes(found.bytes),
       'Lease': leaseOf(found),
     })),
-    section('Value', block(found.value)),
+    section('Value', storedValue(found.value)),
   ],
 };

@@ -2,14 +2,14 @@
 
 import { queryString } from './api.js';
 import { h } from './dom.js';
-import { shorten, visible } from './format.js';
+import { counted, shorten, visible } from './format.js';
 
 const tones = {
-  good: ['completed', 'succeeded', 'closed', 'active', 'started', 'triggered', 'fired', 'awake', 'up'],
+  good: ['completed', 'succeeded', 'closed', 'active', 'started', 'triggered', 'fired', 'awake', 'up', 'granted'],
   busy: ['leader', 'running', 'waiting', 'due', 'pending', 'moving', 'creating', 'restoring'],
   warn: [
     'candidate', 'recovering', 'lagging', 'compensating', 'retry', 'refused', 'halfopen', 'isolated', 'canceled', 'paused', 'missed',
-    'suspended', 'leaving', 'draining',
+    'suspended', 'retrying', 'leaving', 'draining',
   ],
   bad: ['unreachable', 'stuck', 'failed', 'open', 'failing', 'parked', 'down', 'unavailable'],
 };
@@ -30,6 +30,14 @@ export const json = value => block(JSON.stringify(value, null, 2));
 
 /** The beginning of a long text, which opens to all of it. */
 export const folded = text => text.length > 160 ? h('details', {}, h('summary', {}, code(shorten(text))), block(text)) : code(text);
+
+const attemptsShown = 100;
+
+/** One line that opens to the latest of a step's earlier attempts. */
+export const earlierAttempts = (attempts, show) => attempts.length > 0 && h('details', { 'data-key': 'earlier' },
+  h('summary', {}, h('small', {}, counted(attempts.length, 'earlier attempt'))),
+  attempts.length > attemptsShown && h('small', {}, `The last ${attemptsShown} are shown.`),
+  attempts.slice(-attemptsShown).map(show));
 
 export const heading = (title, ...beside) => h('div', { class: 'heading' }, h('h1', {}, title), beside);
 

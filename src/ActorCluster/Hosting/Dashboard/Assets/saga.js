@@ -4,9 +4,9 @@ import { action, confirmed } from './actions.js';
 import { get, path, post } from './api.js';
 import { h } from './dom.js';
 import { duration, time, visible } from './format.js';
-import { badge, bar, facts, field, folded, heading, json, link, section, toneOf } from './parts.js';
+import { badge, bar, earlierAttempts, facts, field, folded, heading, json, link, section, toneOf } from './parts.js';
+import { value } from './values.js';
 
-const attemptsShown = 5;
 const latestTime = Date.UTC(9999, 0);
 
 export const retryButton = ({ id }) => action('Retry', `${id} goes on.`, async () => post(path`v1/sagas/${id}/retry`));
@@ -67,7 +67,7 @@ function attempt(saga, entry) {
   const answer = isAnswered ? saga.outputs[entry.step] : null;
   return h('div', { class: 'attempt' },
     h('small', {}, `${time(entry.atUnixMs)} · attempt ${entry.attempt} · ${entry.outcome}`),
-    h('div', {}, entry.error && h('div', {}, folded(entry.error)), answer !== null && folded(JSON.stringify(answer))));
+    h('div', {}, entry.error && h('div', {}, folded(entry.error)), answer !== null && value(JSON.stringify(answer))));
 }
 
 function timelineItem(saga, phase, end) {
@@ -75,14 +75,14 @@ function timelineItem(saga, phase, end) {
   const state = isStuck ? 'stuck' : open ? (open.waiting ? 'waiting' : 'running') : entries.at(-1)?.outcome ?? 'not begun';
   const to = open ? end : entries.at(-1)?.atUnixMs;
   const share = at => 0.99 * (at - saga.startedUnixMs) / Math.max(1, end - saga.startedUnixMs);
-  const earlier = entries.slice(0, -attemptsShown);
+  const earlier = entries.slice(0, -1);
   return h('li', { 'class': toneOf(state), 'data-key': key },
     h('div', { class: 'heading' }, h('h3', {}, compensating ? `undo ${step}` : step), badge(state),
       open?.waiting === 'signal' && signalButton(saga, open.subject),
       (open || isStuck) && skipButton(saga, phase),
       to !== undefined && [h('small', {}, duration(Math.max(0, to - from))), bar(share(from), share(to) + 0.01, toneOf(state))]),
-    earlier.length > 0 && h('details', {}, h('summary', {}, `${earlier.length} earlier`), earlier.map(entry => attempt(saga, entry))),
-    entries.slice(-attemptsShown).map(entry => attempt(saga, entry)),
+    earlierAttempts(earlier, entry => attempt(saga, entry)),
+    entries.slice(-1).map(entry => attempt(saga, entry)),
     open && h('small', {}, waitText(open)));
 }
 

@@ -1,8 +1,8 @@
 import { get } from './api.js';
-import { cluster } from './cluster.js';
+import { countOf } from './cluster.js';
 import { h } from './dom.js';
-import { number, shorten, time, visible } from './format.js';
-import { address, badge, field, heading, link, pager, search, table } from './parts.js';
+import { shorten, time, visible } from './format.js';
+import { badge, choices, field, heading, link, pager, search, table } from './parts.js';
 import { retryButton, waitText } from './saga.js';
 
 const statuses = ['stuck', 'running', 'compensating', 'completed', 'compensated'];
@@ -14,9 +14,8 @@ export const sagas = {
   head: ({ status, prefix, definition }) => [
     heading('Sagas',
       search('sagas', { status }, 'Show', field('ID begins with', 'prefix', prefix), field('Definition', 'definition', definition))),
-    h('p', { class: 'filters' }, [undefined, ...statuses].map(each =>
-      h('a', { 'href': address('sagas', { status: each, prefix, definition }), 'aria-current': each === status },
-        each ?? 'all', each && !prefix && !definition && [' ', h('b', {}, number(cluster.overview?.sagas[each]))]))),
+    h('p', { class: 'filters' }, choices('sagas', { status, prefix, definition }, 'status', [undefined, ...statuses],
+      each => [each ?? 'all', !prefix && !definition && countOf('sagas', each)])),
   ],
   load: ({ status, prefix, definition, after }) =>
     get('v1/sagas', { status, prefix: prefix?.trim(), definition: definition?.trim(), after, limit: 50 }),

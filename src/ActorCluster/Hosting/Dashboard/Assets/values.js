@@ -32,6 +32,12 @@ export function readable(text, indent = 0) {
 
 export const valueBlock = text => block(readable(text, 2));
 
+/** A decoded value, with its exact text at hand where that differs. */
+export const storedValue = text => [
+  valueBlock(text),
+  readable(text, 2) !== text && h('details', {}, h('summary', {}, h('small', {}, 'As stored')), block(text)),
+];
+
 /** A value on one line. A long one opens to its indented form. */
 export function value(text) {
   const line = readable(text);

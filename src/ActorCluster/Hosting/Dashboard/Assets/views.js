@@ -6,6 +6,7 @@
 import { audit } from './audit.js';
 import { breakers } from './breakers.js';
 import { entities, entity } from './entities.js';
+import { groups } from './groups.js';
 import { key, keys } from './keys.js';
 import { models } from './models.js';
 import { overview } from './overview.js';
@@ -21,7 +22,7 @@ import { workers, workflows } from './workflows.js';
 export const views = new Map(Object.entries({
   '': overview,
   keys, key,
-  topics, topic, stream,
+  topics, topic, stream, groups,
   workflows, workflow, workers, entities, entity,
   sagas, saga,
   schedules, schedule,
@@ -31,5 +32,5 @@ export const views = new Map(Object.entries({
   audit,
 }));
 
-/** The views that have a tab, in order. */
+/** The views that have a tab while they are in use, in order. */
 export const tabs = ['', 'keys', 'topics', 'workflows', 'sagas', 'schedules', 'breakers', 'models', 'query', 'spaces', 'audit'];

@@ -4,13 +4,12 @@ import { action, confirmed } from './actions.js';
 import { path, post } from './api.js';
 import { h } from './dom.js';
 import { duration, number, shorten, time, visible } from './format.js';
-import { badge, field, folded, link, table } from './parts.js';
+import { instanceLink } from './links.js';
+import { badge, field, folded, table } from './parts.js';
 
 export const problems = { parked: 'bad', mismatch: 'bad', unserved: 'warn', retrying: 'warn' };
 
 export const change = (id, verb, query, body) => post(path`v1/workflows/${id}/${verb}`, query, body);
-
-export const linkTo = id => link(visible(id), id.startsWith('@') ? 'entity' : 'workflow', { id });
 
 const problemOf = ({ problem }) => problem && badge(problem, problems[problem]);
 
@@ -64,7 +63,7 @@ function buttonsOf(id, wait, waits) {
   return !wait.target && (wait.problem === 'parked' ? parkedButtons(id, wait.kind) : wait.problem === 'mismatch' && retryButton(id));
 }
 
-const linksOf = ({ target, lockHolder }) => [target, lockHolder].filter(Boolean).map(id => h('div', {}, linkTo(id)));
+const linksOf = ({ target, lockHolder }) => [target, lockHolder].filter(Boolean).map(id => h('div', {}, instanceLink(id)));
 
 export const waitTable = (id, waits) => table([
   ['Kind', each => problemOf(each) || badge(each.kind, 'busy')],
@@ -74,8 +73,8 @@ export const waitTable = (id, waits) => table([
 ], waits);
 
 export const parkedTable = items => table([
-  ['Instance', each => linkTo(each.id), 'text'],
+  ['Instance', each => instanceLink(each.id), 'text'],
   ['Work', each => `${each.kind} ${visible(each.name)}`, 'text'],
   ['Reason', each => folded(each.reason), 'text main'],
   ['Actions', each => parkedButtons(each.id, each.kind), 'actions'],
-], items, null, 'Nothing is parked.');
+], items);

@@ -4,17 +4,14 @@ import { action, confirmed } from './actions.js';
 import { get, path, remove } from './api.js';
 import { h } from './dom.js';
 import { bytes, duration, number, time, visible } from './format.js';
-import { address, badge, bar, block, facts, field, folded, heading, link, pager, section, toneOf } from './parts.js';
+import { address, badge, block, facts, field, heading, link, pager, section } from './parts.js';
+import { stepItem } from './step.js';
+import { stepsOf } from './steps.js';
+import { valueBlock } from './values.js';
 import { change, waitTable } from './waits.js';
 
 const stepsShown = 200;
 const ended = ['completed', 'failed', 'terminated'];
-
-/** The events that begin a step, with its state until a result follows. */
-const beginnings = { activityScheduled: 'waiting', childStarted: 'running', timerCreated: 'waiting' };
-const results = {
-  activityCompleted: 'completed', activityFailed: 'failed', childCompleted: 'completed', childFailed: 'failed', timerFired: 'fired',
-};
 
 const withReason = (id, label, effect, done) => confirmed(
   label, { question: `${label} ${id}?`, effect, input: field('Reason', 'reason'), done },
@@ -48,44 +45,6 @@ const buttons = ({ id, status, isCanceling }) => ended.includes(status)
     withReason(id, 'Terminate', 'It ends at once. No compensation runs, and its children go on.', `${id} is terminated.`),
   ];
 
-/** One step for each action with its result, and for each other event. */
-function stepsOf(events) {
-  const open = new Map();
-  const steps = [];
-  for (const event of events.filter(each => each.kind !== 'turnStarted')) {
-    if (event.kind in results && open.has(event.taskId)) {
-      open.get(event.taskId).result = event;
-    } else {
-      steps.push({ event, key: steps.length });
-      if (event.kind in beginnings) {
-        open.set(event.taskId, steps.at(-1));
-      }
-    }
-  }
-  return steps;
-}
-
-const words = kind => kind.replace(/[A-Z]/g, letter => ` ${letter.toLowerCase()}`);
-
-function detail(label, event) {
-  const text = event?.failure ? `${event.failure.type}: ${event.failure.message}` : event?.data;
-  return text && h('div', { class: 'attempt' }, h('small', {}, `${time(event.at)} · ${label}`), h('div', {}, folded(text)));
-}
-
-function timelineItem({ event, result, key }, began, end, isOver) {
-  const isAction = event.kind in beginnings;
-  const state = result ? results[result.kind] : !isAction ? words(event.kind) : isOver ? 'begun' : beginnings[event.kind];
-  const [from, to] = [Date.parse(event.at), result ? Date.parse(result.at) : isAction && !isOver ? end : undefined];
-  const share = at => 0.99 * (at - began) / Math.max(1, end - began);
-  const title = event.kind === 'timerCreated' ? `timer until ${time(event.dueAt)}` : visible(event.name ?? event.target ?? 'workflow');
-  return h('li', { 'class': toneOf(state), 'data-key': `step ${key}` },
-    h('div', { class: 'heading' },
-      h('h3', {}, event.kind === 'childStarted' ? link(title, 'workflow', { id: event.target }) : title), badge(state),
-      h('small', {}, to === undefined ? time(from) : duration(Math.max(0, to - from))),
-      to !== undefined && bar(share(from), share(to) + 0.01, toneOf(state))),
-    detail(isAction ? 'input' : 'data', event), detail('result', result));
-}
-
 export const workflow = {
   tab: 'Workflows',
   head: () => null,
@@ -113,16 +72,16 @@ export const workflow = {
       })),
       found.waits.length > 0 && section('Waits for', waitTable(found.id, found.waits),
         found.waitCount > found.waits.length && h('p', {}, `And ${number(found.waitCount - found.waits.length)} more.`)),
-      found.customStatus && section('Custom status', block(found.customStatus)),
+      found.customStatus && section('Custom status', valueBlock(found.customStatus)),
       steps.length > 0 && section('Timeline', h('ol', { class: 'card timeline' },
-        steps.slice(from, from + stepsShown).map(step => timelineItem(step, began, end, isEnded || Boolean(history.next))))),
+        steps.slice(from, from + stepsShown).map(step => stepItem(step, began, end, isEnded || Boolean(history.next))))),
       pager(
         (from > 0 || values.after) && link('First', 'workflow', { id: found.id }),
         from + stepsShown < steps.length
           ? link('Later', 'workflow', { ...values, from: from + stepsShown })
           : history.next && link('Later', 'workflow', { id: found.id, after: history.next })),
-      found.input && section('Input', block(found.input)),
-      found.output && section('Output', block(found.output)),
+      found.input && section('Input', valueBlock(found.input)),
+      found.output && section('Output', valueBlock(found.output)),
       found.failure?.stackTrace && section('Stack trace', block(found.failure.stackTrace)),
     ];
   },

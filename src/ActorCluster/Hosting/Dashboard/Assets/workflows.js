@@ -2,10 +2,11 @@
 
 import { confirmed } from './actions.js';
 import { get, post } from './api.js';
+import { countOf } from './cluster.js';
 import { h } from './dom.js';
 import { duration, number, shorten, time, visible } from './format.js';
 import { limitTable } from './limits.js';
-import { address, badge, field, folded, heading, link, pager, search, section, table } from './parts.js';
+import { badge, choices, field, folded, heading, link, pager, search, section, table } from './parts.js';
 import { parkedTable, problems, summary } from './waits.js';
 
 const statuses = ['pending', 'running', 'suspended', 'completed', 'failed', 'terminated'];
@@ -61,9 +62,6 @@ function bulkButtons(filter) {
   return Object.values(filter).some(Boolean) && verbs.map(verb => bulkButton(verb, filter));
 }
 
-const choices = (filter, name, words, labelOf) => words.map(each =>
-  h('a', { 'href': address('workflows', { ...filter, [name]: each }), 'aria-current': each === filter[name] }, labelOf(each)));
-
 const stateOf = ({ failure, waits, waitCount }) => failure && waits.length === 0
   ? h('span', { class: 'error' }, visible(shorten(`${failure.type}: ${failure.message}`)))
   : summary(waits, waitCount);
@@ -73,14 +71,16 @@ export const workflows = {
   head(values) {
     const filter = filterOf(values);
     const { status, problem, prefix, name, activity, tag, waited } = filter;
+    const isNarrowed = [problem, prefix, name, activity, tag, waited].some(Boolean);
     return [
       heading('Workflows', link('Workers, parked work and subscriptions', 'workers'), '·', link('Entities', 'entities'),
         search('workflows', { status, problem }, 'Show',
           field('ID begins with', 'prefix', prefix), field('Workflow', 'name', name), field('Activity', 'activity', activity),
           field('Tag', 'tag', tag, { placeholder: 'name=value' }), field('Has waited', 'waited', waited, { placeholder: '2h' }))),
-      h('p', { class: 'filters' }, choices(filter, 'status', [undefined, ...statuses], each => each ?? 'all')),
+      h('p', { class: 'filters' }, choices('workflows', filter, 'status', [undefined, ...statuses],
+        each => [each ?? 'all', !isNarrowed && countOf('workflows', each)])),
       h('p', { class: 'filters' }, h('small', {}, 'Problem'),
-        choices(filter, 'problem', [undefined, 'any', ...Object.keys(problems)], each => each ?? 'no filter')),
+        choices('workflows', filter, 'problem', [undefined, 'any', ...Object.keys(problems)], each => each ?? 'no filter')),
     ];
   },
   async load(values) {
@@ -132,13 +132,13 @@ export const workers = {
       ['Oldest item', each => each.since && duration(Math.max(0, Date.now() - Date.parse(each.since))), 'number'],
     ], queues, each => each.work)),
     limits.length > 0 && section('Limits', limitTable(limits)),
-    section('Parked work', parkedTable(items)),
-    section('Subscriptions', table([
+    items.length > 0 && section('Parked work', parkedTable(items)),
+    subscriptions.length > 0 && section('Subscriptions', table([
       ['Topic', each => link(each.topic, 'topic', { name: each.topic }), 'text'],
       ['Group', each => each.group, 'text'],
       ['Action', each => each.action],
       ['Workflow', each => link(visible(each.workflow), 'workflows', { name: each.workflow }), 'text'],
       ['Event type', each => visible(each.eventType ?? 'all'), 'text main'],
-    ], subscriptions, each => `${each.topic} ${each.group}`, 'No topic starts or signals a workflow.')),
+    ], subscriptions, each => `${each.topic} ${each.group}`)),
   ],
 };
