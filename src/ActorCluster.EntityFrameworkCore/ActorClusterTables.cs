@@ -62,8 +62,29 @@ public static class ActorClusterTables
     {
         ArgumentNullException.ThrowIfNull(entity);
         ArgumentException.ThrowIfNullOrWhiteSpace(column);
-        SpaceColumn.AddTo(entity, column);
+        SpaceColumn.AddTo(entity, column, isGuarded: !AggregateModel.IsAggregate(entity.Metadata));
         AggregateModel.IndexBySpace(entity, column);
         return entity;
+    }
+
+    /// <summary>
+    /// Gives the rows that an earlier tenant has left in the <see cref="PerSpace"/> tables to the present tenant of the scope's space.
+    /// Until those rows are adopted or deleted, queries and saves throw in that space.
+    /// </summary>
+    /// <param name="db">A context with <see cref="AddActorClusterTables"/>.</param>
+    /// <param name="cluster">The host's cluster.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    /// <exception cref="InvalidOperationException">The caller has no <see cref="SpaceScope"/>.</exception>
+    public static async Task AdoptSpaceRowsAsync(this DbContext db, IActorCluster cluster, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(db);
+        if (cluster is not ActorClusterClient client)
+        {
+            throw new ArgumentException("pass the host's own cluster, and no mock or wrapper", nameof(cluster));
+        }
+
+        var space = SpaceColumn.SpaceFor(db);
+        var tenant = await PresentTenants.AskAsync(client, space, cancellationToken).ConfigureAwait(false);
+        await new TenantRows(db, space, tenant).ClaimAsync(cancellationToken).ConfigureAwait(false);
     }
 }

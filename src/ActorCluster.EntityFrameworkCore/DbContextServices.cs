@@ -56,6 +56,7 @@ public static class DbContextServices
     {
         var age = keepFor ?? TimeSpan.FromDays(7);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(age, TimeSpan.Zero, nameof(keepFor));
+        services.GuardTenants<TContext>();
         services.AddOnce(provider => new Inbox<TContext>(
             new(() => ClusterOf(provider).Topics, TimeOf(provider), LogOf(provider)), () => new SpaceRule(ClusterOf(provider), null).Own));
         return services.AddWorker((provider, loggers) =>
@@ -162,6 +163,7 @@ public static class DbContextServices
         this IServiceCollection services, SpacePattern? spaces, Func<IServiceProvider, List<ProjectionDefinition>> definitions)
         where TContext : DbContext
     {
+        services.GuardTenants<TContext>();
         services.TryAddSingleton(host => new DbProjections<TContext>(SetOf(host), ClusterOf(host)));
         return spaces is null
             ? services.AddWorkers(host => [.. definitions(host).SelectMany(SetOf(host).WorkersOf)])
@@ -182,6 +184,7 @@ public static class DbContextServices
         var signal = new CommitSignal { Next = new() };
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(interval, TimeSpan.Zero, nameof(pollInterval));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(interval, TimeSpan.FromDays(1), nameof(pollInterval));
+        services.GuardTenants<TContext>();
         services.AddOnce(provider => new Outbox<TContext>(
             DatabaseOf<TContext>(provider), ClusterOf(provider), spaces, signal, RelayedOf<TContext>(provider), TimeOf(provider),
             LogOf(provider)));
@@ -203,6 +206,20 @@ public static class DbContextServices
         return services.AddWorker((provider, _) => RelayIn(provider));
 
         static OutboxRelay RelayIn(IServiceProvider provider) => provider.GetRequiredKeyedService<OutboxRelay>(typeof(TContext));
+    }
+
+    private static void GuardTenants<TContext>(this IServiceCollection services)
+        where TContext : DbContext
+    {
+        if (services.Any(each => each.ServiceType == typeof(TenantGuard) && Equals(each.ServiceKey, typeof(TContext))))
+        {
+            return;
+        }
+
+        services.AddKeyedSingleton(typeof(TContext), (host, _) =>
+            new TenantGuard(new(host.GetService<IActorCluster>, TimeOf(host), LogOf(host))));
+        services.ConfigureDbContext<TContext>((host, options) =>
+            options.AddInterceptors(host.GetRequiredKeyedService<TenantGuard>(typeof(TContext))));
     }
 
     private static void AddOnce<T>(this IServiceCollection services, Func<IServiceProvider, T> create)

@@ -12,22 +12,26 @@ namespace ActorCluster.EntityFrameworkCore.Tables;
 internal static class SpaceColumn
 {
     private const string Annotation = "ActorCluster:SpaceColumn";
+    private const string GuardAnnotation = "ActorCluster:GuardsTenant";
     private const string FilterName = "PerSpace";
 
     /// <summary>Null if all spaces share the table's rows.</summary>
     public static string? NameIn(IReadOnlyEntityType entity) => (string?)entity[Annotation];
 
-    public static void AddTo<T>(EntityTypeBuilder<T> entity, string column)
+    /// <summary>Whether the <see cref="TenantGuard"/> covers the table. An aggregate's table clears itself instead.</summary>
+    public static bool IsGuarded(IReadOnlyEntityType entity) => entity[GuardAnnotation] is true;
+
+    public static void AddTo<T>(EntityTypeBuilder<T> entity, string column, bool isGuarded)
         where T : class
     {
-        entity.HasAnnotation(Annotation, column);
+        entity.HasAnnotation(Annotation, column).HasAnnotation(GuardAnnotation, isGuarded);
 
         // As a concurrency token, the column is a condition of each update and delete, also of an entity that no query has returned.
         entity.Property<string>(column).IsRequired().IsConcurrencyToken().HasValueGenerator((_, _) => new CurrentSpace());
 
         // EF Core caches the values in a filter, except those that depend on a context. It replaces this null with the querying one.
         DbContext? context = null;
-        entity.HasQueryFilter(FilterName, row => EF.Property<string>(row, column) == SpaceFor(context));
+        entity.HasQueryFilter(FilterName, row => EF.Property<string>(row, column) == SpaceOfQuery(context, isGuarded));
 
         var key = entity.Metadata.FindPrimaryKey()?.Properties;
         if (key is not null && key.All(part => part.ValueGenerated == ValueGenerated.Never && part.Name != column))
@@ -40,7 +44,18 @@ internal static class SpaceColumn
         }
     }
 
-    private static string SpaceFor(DbContext? context) =>
+    private static string SpaceOfQuery(DbContext? context, bool isGuarded)
+    {
+        var space = SpaceFor(context);
+        if (isGuarded && context is not null)
+        {
+            SpaceUse.Of(context).IsQueryPending = true;
+        }
+
+        return space;
+    }
+
+    public static string SpaceFor(DbContext? context) =>
         SpaceScope.Current ?? throw new MissingScopeException($"a PerSpace table of {context?.GetType().Name}");
 
     private sealed class CurrentSpace : ValueGenerator<string>

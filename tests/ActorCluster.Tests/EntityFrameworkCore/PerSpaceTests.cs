@@ -1,6 +1,9 @@
+using System.Net;
+using System.Net.Sockets;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
 using Xunit;
 
 namespace ActorCluster.Tests.EntityFrameworkCore;
@@ -67,6 +70,83 @@ public sealed class PerSpaceTests(SharedNode node) : DatabaseTest(node)
         }
     }
 
+    [Fact]
+    public async Task A_new_tenant_is_refused_until_the_deleted_tenants_rows_are_deleted()
+    {
+        var app = await StartWithSuccessorAsync("reused");
+        await using var db = app.NewContext<GuestDb>();
+        using var scope = SpaceScope.Enter("reused");
+        var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => db.Set<Guest>().ToListAsync());
+        Assert.Contains("an earlier tenant's rows remain in Guest", refusal.Message);
+        Assert.Throws<InvalidOperationException>(() => db.Set<Guest>().Count());
+        await Assert.ThrowsAsync<InvalidOperationException>(() =>
+            db.Set<Guest>().ExecuteUpdateAsync(set => set.SetProperty(guest => guest.Tenant, "other")));
+        db.Add(new Order("1", "new", 1));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => db.SaveChangesAsync());
+
+        await using (await db.Database.BeginTransactionAsync())
+        {
+            await db.Set<Guest>().ExecuteDeleteAsync();
+            Assert.Empty(await db.Set<Guest>().ToListAsync());
+        }
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => db.Set<Guest>().ToListAsync());
+        Assert.Equal(1, await db.Set<Guest>().ExecuteDeleteAsync());
+        await db.SaveChangesAsync();
+        await using var later = app.NewContext<GuestDb>();
+        Assert.Equal("new", (await later.Set<Order>().SingleAsync()).Customer);
+    }
+
+    [Fact]
+    public async Task An_adoption_of_rows_holds_for_one_tenant()
+    {
+        var app = await StartWithSuccessorAsync("adopted");
+        await using var db = app.NewContext<GuestDb>();
+        using (SpaceScope.Enter("adopted"))
+        {
+            await db.AdoptSpaceRowsAsync(Cluster);
+            await db.AdoptSpaceRowsAsync(Cluster);
+            Assert.Equal(1, await db.Set<Guest>().CountAsync());
+        }
+
+        await Cluster.Spaces.DeleteAsync("adopted");
+        await Cluster.Spaces.CreateAsync("adopted");
+        using var third = SpaceScope.Enter("adopted");
+        await Assert.ThrowsAsync<InvalidOperationException>(() => db.Set<Guest>().CountAsync());
+    }
+
+    [Fact]
+    public async Task A_tenants_table_stays_usable_without_the_cluster()
+    {
+        using var closed = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var options = new ActorClusterClientOptions { Endpoints = $"{closed.LocalEndPoint}", RetryFor = TimeSpan.Zero };
+        using var away = new ActorClusterClient(options);
+        var app = await StartAsync<GuestDb>(services => services.AddSingleton<IActorCluster>(away).AddInbox<GuestDb>());
+        await using var db = app.NewContext<GuestDb>();
+        using var scope = SpaceScope.Enter("t-a");
+        db.Add(new Guest());
+        await db.SaveChangesAsync();
+        Assert.Equal(1, await db.Set<Guest>().CountAsync());
+    }
+
+    /// <summary>No timer fires, so that a slow node is never taken for a missing one.</summary>
+    private async Task<Instance> StartWithSuccessorAsync(string space)
+    {
+        var app = await StartAsync<GuestDb>(services => services.AddSingleton<TimeProvider>(new StoppedTime()).AddInbox<GuestDb>());
+        await Cluster.Spaces.CreateAsync(space);
+        using (SpaceScope.Enter(space))
+        {
+            await using var db = app.NewContext<GuestDb>();
+            db.Add(new Guest());
+            await db.SaveChangesAsync();
+        }
+
+        await Cluster.Spaces.DeleteAsync(space);
+        await Cluster.Spaces.CreateAsync(space);
+        return app;
+    }
+
     private static string RequiredTenant() => SpaceScope.Current ?? throw new UnauthorizedAccessException();
 
     private sealed class Guest
@@ -80,7 +160,7 @@ public sealed class PerSpaceTests(SharedNode node) : DatabaseTest(node)
     {
         protected override void OnModelCreating(ModelBuilder modelBuilder)
         {
-            modelBuilder.Entity<Guest>().PerSpace(nameof(Guest.Tenant));
+            modelBuilder.AddActorClusterTables().Entity<Guest>().PerSpace(nameof(Guest.Tenant));
             modelBuilder.Entity<Order>().PerSpace();
         }
     }

@@ -52,10 +52,12 @@ internal static class AggregateModel
         }
     }
 
+    public static bool IsAggregate(IReadOnlyEntityType entity) => entity[TopicAnnotation] is not null;
+
     /// <summary>Puts the space first in an aggregate's indexes. SQLite would otherwise scan all rows of a tenant.</summary>
     public static void IndexBySpace(EntityTypeBuilder entity, string spaceColumn)
     {
-        if (entity.Metadata[TopicAnnotation] is null)
+        if (!IsAggregate(entity.Metadata))
         {
             return;
         }
@@ -70,7 +72,7 @@ internal static class AggregateModel
     /// <exception cref="InvalidOperationException">The model has no such table, or some that cannot be kept.</exception>
     public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces)
     {
-        var entities = db.Model.GetEntityTypes().Where(entity => entity[TopicAnnotation] is not null).ToList();
+        var entities = db.Model.GetEntityTypes().Where(IsAggregate).ToList();
         var mistakes = entities.SelectMany(entity => MistakesOf(entity, spaces)).ToList();
         if (entities.Count == 0)
         {
