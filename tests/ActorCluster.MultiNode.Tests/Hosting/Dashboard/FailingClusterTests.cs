@@ -46,7 +46,7 @@ public sealed class FailingClusterTests(Chromium browser, ITestOutputHelper outp
             await page.ShowsAsync($"no answer from {leader.Name}.");
 
             await LocalCluster.KillAsync(other);
-            await page.FollowAsync("Keys");
+            await page.GotoAsync($"http://{serving.Http}/#/keys");
             await page.ShowsAsync("There are no keys yet");
             await page.ShowsAsync("No quorum", "#notice");
             await PrintsAsync(terminal, "reaches 1 of 3 voters");

@@ -52,8 +52,15 @@ public sealed class OverviewTests
     {
         var fast = Leader with { Recent = new([0, 0, 80, .. new double[9]], 0, 0) };
         var slow = Leader with { Recent = new([.. new double[11], 20], 3, 0) };
-        Assert.Equal(new Traffic(100, 3, 0.81, 10_000), Traffic.Of([fast, slow, Follower("c")]));
-        Assert.Equal(new Traffic(0, 0, null, null), Traffic.Of([Leader]));
+        Assert.Equal(new Traffic(100, 3, 0.81, 10_000), Traffic.Of([fast.Recent, slow.Recent, null]));
+        Assert.Equal(new Traffic(0, 0, null, null), Traffic.Of([Leader.Recent]));
+    }
+
+    [Fact]
+    public void The_newest_backup_and_the_largest_lag_of_the_archive_are_shown()
+    {
+        var overview = Of([Leader with { Backups = new(900, null, 1) }, Follower("b") with { Backups = new(20, null, 7) }, Follower("c")]);
+        Assert.Equal(new(20, null, 7), overview.Backups);
     }
 
     [Fact]

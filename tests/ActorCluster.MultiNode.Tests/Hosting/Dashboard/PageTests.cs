@@ -169,7 +169,7 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
     public async Task Requests_of_clients_appear_in_the_lines()
     {
         var page = await browser.OpenAsync(host.Own);
-        await page.ShowsAsync("all 0", "[aria-label='Per second']");
+        await page.ShowsAsync("all 0", "[aria-label='Requests per second']");
         await host.PostAsync("/v1/topics/load/events", "1");
         await Expect(page.Locator("[aria-label=Latency] .line").First).ToBeAttachedAsync();
     }

@@ -32,6 +32,8 @@ public sealed class StuckWorkflowPageTests(PageHost host, Chromium browser) : IC
         await Expect(page.Locator("tbody tr")).ToHaveCountAsync(1);
         await page.Locator("tbody").GetByRole(AriaRole.Link).ClickAsync();
         await page.ShowsAsync("a retry", Waits);
+        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["started", "failed", "attempt 3", "waiting"]);
+        await page.ShowsAsync("2 earlier attempts", ".timeline");
         await ConfirmAsync(page, "Skip", "Result", "\"by hand\"");
         await page.ShowsAsync("by hand", "[aria-label=Output]");
 
@@ -47,6 +49,8 @@ public sealed class StuckWorkflowPageTests(PageHost host, Chromium browser) : IC
         await page.Locator(Waits).GetByRole(AriaRole.Link, new() { Name = "@account@7" }).ClickAsync();
         await page.ShowsAsync("5", "[aria-label=State]");
         await page.Locator("dl").GetByRole(AriaRole.Link, new() { Name = "holder" }).ClickAsync();
+        await Expect(page.Locator(".timeline h3")).ToHaveTextAsync(["Job", "lock of @account@7", "Add of @account@7"]);
+        await Expect(page.Locator(".timeline .badge")).ToHaveTextAsync(["started", "granted", "completed"]);
         await ConfirmAsync(page, "Cancel");
         await page.ShowsAsync("terminated", Status);
         Assert.Contains("holder Undo", workflows.Calls);

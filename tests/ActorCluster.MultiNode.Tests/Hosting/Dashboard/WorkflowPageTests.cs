@@ -1,3 +1,6 @@
+using System.Text;
+using ActorCluster.Client;
+using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Worker;
 using Microsoft.Extensions.Hosting;
@@ -21,6 +24,7 @@ public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassF
         builder.Services.AddDurableTaskWorker().UseGrpc($"http://{host.Node.Settings.Self.Client}").AddTasks(tasks => tasks
             .AddOrchestratorFunc<string, int>("Bill", BillAsync)
             .AddOrchestratorFunc("Ship", _ => Task.FromResult("shipped"))
+            .AddOrchestratorFunc("Book", BookAsync)
             .AddActivityFunc<string, string>("Echo", (_, text) => text));
         _worker = builder.Build();
         return _worker.StartAsync();
@@ -100,6 +104,28 @@ public sealed class WorkflowPageTests(PageHost host, Chromium browser) : IClassF
         await workers.ShowsAsync("At once for each key: 3");
         await workers.Locator("[aria-label=Limits]").GetByText("Resume").ClickAsync();
         await page.ShowsAsync("completed", Status);
+    }
+
+    [FactNeeding("chromium")]
+    public async Task A_commit_is_decoded_and_links_to_its_key_and_a_malformed_one_stays_text()
+    {
+        await host.PostAsync("/v1/workflows", """{"name": "Book", "id": "booked"}""");
+        var page = await browser.OpenAsync($"{host.Own}/#/workflow?id=booked");
+        await page.ShowsAsync("failed", Status);
+        await page.ShowsAsync($"note to books, key ann, offset 1{Markup}", ".timeline");
+        await page.ShowsAsync("""z\xff = {"id":9007199254740993,"to":"é"}""", ".timeline");
+        await page.ShowsAsync("""[{"put":7}]""", ".timeline");
+        await page.FollowAsync(@"z\xff");
+        await page.ShowsAsync("\"to\": \"é\"", "[aria-label=Value]");
+    }
+
+    private static async Task BookAsync(TaskOrchestrationContext context)
+    {
+        var note = new { type = "note", key = "ann", data = Encoding.UTF8.GetBytes(Markup), encoding = "base64" };
+        var batch = new { topic = "books", events = new[] { note } };
+        await context.CallActivityAsync("actorcluster.commit", new { publish = new[] { batch } });
+        await context.CommitAsync("book", new AtomicCommit().Put(new byte[] { 0x7a, 0xff }, """{"id":9007199254740993,"to":"\u00e9"}"""));
+        await context.CallActivityAsync("actorcluster.commit", new { put = 7 });
     }
 
     private static async Task<int> BillAsync(TaskOrchestrationContext context, string text)

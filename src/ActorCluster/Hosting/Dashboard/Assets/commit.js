@@ -62,6 +62,9 @@ const bodyOf = input => [parse(input)].flat()[0];
 export function commitLines(input, result) {
   try {
     const { conditions, streamConditions, put, delete: deletes, publish } = bodyOf(input);
+    if (![conditions, streamConditions, put, deletes, publish].some(isGiven)) {
+      return null;
+    }
     const batches = result ? parse(result).batches : [];
     return [
       ...(conditions ?? []).map(each => ['if', [keyOf(each), ' ', demandOf(each)]]),
