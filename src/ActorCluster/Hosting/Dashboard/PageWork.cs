@@ -27,7 +27,7 @@ internal sealed class PageWork(
             workflows = viewer.MayRead("+workflows/") ? byStatus : [],
             sagas = SagaMonitoring.CountsShownTo(viewer, view),
             consumers = GroupTotals.Of(groups),
-            groups = Worst(context, groups.Where(group => group.Lag > 0 || group.DeadLetters > 0), GroupsInOverview),
+            groups = Worst(context, groups, GroupsInOverview),
         });
     }
 

@@ -83,7 +83,7 @@ export const overview = {
           stateCard('Sagas', 'sagas', work.sagas, 'stuck'),
         ],
         backupCard(backups))),
-      work?.groups.length > 0 && section('Consumers that fail or lag', groupTable(work.groups)),
+      work?.groups.length > 0 && section('Consumer groups, the worst first', groupTable(work.groups)),
       section('Last hour', problemOf(cluster.history), h('div', { class: 'grid charts' }, charts(traffic, work))),
       section('Members', h('div', { class: 'grid' }, members.map(member))),
     ];

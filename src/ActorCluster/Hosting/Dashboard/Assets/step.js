@@ -28,19 +28,19 @@ const line = (label, content) => h('div', { class: 'attempt' }, h('small', {}, l
 
 function detail(label, event) {
   const content = event?.failure ? folded(`${event.failure.type}: ${event.failure.message}`) : event?.data && value(event.data);
-  return content && line(`${time(event.at)} · ${label}`, content);
+  return content && line(`${time(event.at)} · ${event.failure ? 'error' : label}`, content);
 }
 
 /** A child's attempt has a history of its own. */
-const attempt = ({ event, result }) => [detail('failed', result), event.kind === 'childStarted' && line('', instanceLink(event.target))];
+const attempt = ({ event, result }) => [detail('error', result), event.kind === 'childStarted' && line('', instanceLink(event.target))];
 
 function detailsOf({ event, result, earlier }) {
   const commit = isCommit(event) && commitLines(event.data, result?.data);
   return [
     commit ? commit.map(([label, content]) => line(label, content)) : detail(event.kind in beginnings ? 'input' : 'data', event),
     earlierAttempts(earlier, attempt),
-    !result && detail('last error', earlier.at(-1)?.result),
-    (!commit || result?.failure) && detail(result?.failure ? 'error' : 'result', result),
+    !result && detail('error', earlier.at(-1)?.result),
+    (!commit || result?.failure) && detail('result', result),
   ];
 }
 
