@@ -22,4 +22,7 @@ internal sealed class AuditFeature : ServedFeature
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.Audit.HasOverflowed
         ? ["too many audit records wait to be stored, so some are only in this node's log: restore a majority, or finish the upgrade"]
         : [];
+
+    public override IEnumerable<string> ViewsInUse(Replica replica, Viewer viewer) =>
+        viewer.Grants is null or { IsAdministrator: true } ? ["audit"] : [];
 }

@@ -10,7 +10,8 @@ const deadLetters = count => count > 0 ? badge(number(count), 'bad') : '0';
 
 export const topics = {
   tab: 'Topics',
-  head: ({ prefix }) => heading('Topics', search('topics', {}, 'Show', field('Prefix', 'prefix', prefix))),
+  head: ({ prefix }) =>
+    heading('Topics', link('Consumer groups', 'groups'), search('topics', {}, 'Show', field('Prefix', 'prefix', prefix))),
   load: ({ prefix, from }) => get('ui/api/topics', { prefix: prefix?.trim(), from }),
   body: (page, { prefix, from }) => [
     table([
