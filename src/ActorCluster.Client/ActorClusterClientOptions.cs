@@ -36,6 +36,16 @@ public sealed class ActorClusterClientOptions
     public string? Password { get; init; }
 
     /// <summary>
+    /// Gets an access token from the cluster's OpenID Connect provider, in place of <see cref="User"/>. The client caches the token. It
+    /// calls again when half of the token's remaining lifetime has passed, or a node refuses the token. While this callback fails, the
+    /// cached token serves until it expires; then calls fail with <see cref="ErrorCodes.Unavailable"/>.
+    /// </summary>
+    public Func<CancellationToken, Task<string>>? GetAccessToken { get; init; }
+
+    /// <summary>A file with an access token, which another program renews. It is read in place of <see cref="GetAccessToken"/>.</summary>
+    public string? TokenFile { get; init; }
+
+    /// <summary>
     /// The naming policy, converters and other options for the application's values: events, sagas, typed keys, rows and parameters.
     /// Null: <see cref="JsonSerializerOptions.Web"/>. With any options, fields and members without a public setter are kept too.
     /// </summary>
@@ -48,5 +58,16 @@ public sealed class ActorClusterClientOptions
         return calls.InSpace(Space);
     }
 
-    internal Credentials ToCredentials() => new(Credentials.TlsOf(new PemFiles(CertFile, KeyFile, CaFile)), User, Password);
+    internal Credentials ToCredentials()
+    {
+        object?[] logins = [User ?? Password, GetAccessToken, TokenFile];
+        if (logins.Count(login => login is not null) > 1)
+        {
+            throw new FormatException("give only one of User with Password, GetAccessToken and TokenFile");
+        }
+
+        var tls = Credentials.TlsOf(new PemFiles(CertFile, KeyFile, CaFile));
+        var getToken = TokenFile is null ? GetAccessToken : AccessTokens.ReaderOf(TokenFile);
+        return getToken is null ? new(tls, User, Password) : Credentials.OfTokens(tls, getToken);
+    }
 }

@@ -1,7 +1,9 @@
 using System.Net;
 using System.Security.Authentication;
+using ActorCluster.Access;
 using ActorCluster.Hosting;
 using ActorCluster.Kafka.Protocol;
+using ActorCluster.Kafka.Serving;
 using ActorCluster.Members;
 using ActorCluster.Spaces.Transport;
 using Akka.Event;
@@ -64,11 +66,16 @@ public sealed class KafkaListener : IAsyncDisposable
     {
         var stopping = transport.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().ConnectionClosedRequested;
         using var closed = CancellationTokenSource.CreateLinkedTokenSource(stopping, transport.ConnectionClosed);
-        using var session = _broker.NewSession(new($"/{(transport.RemoteEndPoint as IPEndPoint)?.Address}", transport.Abort, closed.Token));
+        var certificate = transport.Features.Get<ITlsConnectionFeature>()?.ClientCertificate;
+        var client = new ClientLink($"/{(transport.RemoteEndPoint as IPEndPoint)?.Address}", transport.Abort, closed.Token)
+        {
+            CertifiedName = Logins.NameIn(certificate),
+        };
+        using var session = _broker.NewSession(client);
         try
         {
             await _broker.NewConnection(session, transport.Transport).ServeAsync(stopping);
-            if (session.OtherSpace is not null)
+            if (session is { OtherSpace: not null, Refusal: null })
             {
                 await _spaces.ContinueAsync(session, transport.Transport, stopping);
             }

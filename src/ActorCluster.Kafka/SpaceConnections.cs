@@ -1,8 +1,7 @@
 using System.Buffers;
+using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Security.Authentication;
-using ActorCluster.Core;
-using ActorCluster.Core.Records;
 using ActorCluster.Hosting;
 using ActorCluster.Kafka.Serving;
 using ActorCluster.Routing;
@@ -21,33 +20,34 @@ internal sealed class SpaceConnections(PlanView plans, SpaceAccess access, Func<
     {
         var space = await plans.FindServedAsync(login.OtherSpace!, login.Closed)
             ?? throw new AuthenticationException($"there is no space '{login.OtherSpace}', which is the user's default space");
+        var moved = new MovedLogin(login.Client, login.Credentials, login.Unanswered);
         if (access.LocalOf(space) is { } replica)
         {
             using var use = await access.UseAsync(replica);
-            var client = new ClientLink(login.Host, login.Abort, login.Closed);
-            await ServeAsync(brokerOf(use.Served), client, login.Credentials, transport, stopping);
+            await ServeAsync(brokerOf(use.Served), moved, transport, stopping);
             return;
         }
 
         using var call = access.Open(space, RelayProtocol.Kafka);
-        var head = new RecordWriter();
-        Array.ForEach([login.Host, login.Credentials!.Value.User, login.Credentials.Value.Password], head.Text);
-        await call.SendAsync(head.Written);
+        await call.SendAsync(moved.ToHead());
+        if (moved.Unanswered is { } request)
+        {
+            await SendFrameAsync(call, request);
+        }
+
         await PumpAsync(call, transport, stopping);
     }
 
     /// <summary>Answers <see cref="RelayProtocol.Kafka"/>.</summary>
     public async Task ServeRelayedAsync(ServedReplica replica, RelayCall call)
     {
-        var head = new CompactReader(await call.RequireAsync());
         var (requests, responses) = (new Pipe(), new Pipe());
         Action abort = () => call.Abort(new("the connection is closed"));
-        var client = new ClientLink(head.Text(), abort, call.Aborted);
-        var credentials = (head.Text(), head.Text());
+        var moved = MovedLogin.Read(await call.RequireAsync(), abort, call.Aborted);
         var pumping = PumpAsync(call, new DuplexPipe(responses.Reader, requests.Writer), call.Aborted);
         try
         {
-            await ServeAsync(brokerOf(replica), client, credentials, new DuplexPipe(requests.Reader, responses.Writer), call.Aborted);
+            await ServeAsync(brokerOf(replica), moved, new DuplexPipe(requests.Reader, responses.Writer), call.Aborted);
         }
         catch (Exception cause) when (cause is FormatException or AuthenticationException or Protocol.KafkaException)
         {
@@ -61,18 +61,30 @@ internal sealed class SpaceConnections(PlanView plans, SpaceAccess access, Func<
     }
 
     /// <summary>Ends the connection when the replica stops, so that the client finds the space's new nodes.</summary>
-    private static async Task ServeAsync(
-        SpaceBroker broker, ClientLink client, (string, string)? credentials, IDuplexPipe transport, CancellationToken stop)
+    private static async Task ServeAsync(SpaceBroker broker, MovedLogin login, IDuplexPipe transport, CancellationToken stop)
     {
-        using var session = broker.NewSession(client);
-        session.Credentials = credentials;
+        using var session = broker.NewSession(login.Client);
+        session.Credentials = login.Credentials;
+        session.Unanswered = login.Unanswered;
         var serving = broker.NewConnection(session, transport).ServeAsync(stop);
         if (await Task.WhenAny(serving, broker.WhenStopped) != serving)
         {
-            client.Abort();
+            session.Abort();
         }
 
         await serving;
+    }
+
+    /// <summary>Sends a request as it came from the client.</summary>
+    private static async Task SendFrameAsync(RelayCall call, byte[] request)
+    {
+        var length = new byte[sizeof(int)];
+        BinaryPrimitives.WriteInt32BigEndian(length, request.Length);
+        await call.SendAsync(length);
+        foreach (var piece in request.Chunk(MemoryBudget.SmallBytes))
+        {
+            await call.SendAsync(piece);
+        }
     }
 
     /// <summary>Copies in both directions until the other node ends the call.</summary>

@@ -19,7 +19,7 @@ public static class ForeignProgram
     /// <summary>Another Python on the path does not see Debian's modules.</summary>
     private const string DebianPython = "/usr/bin/python3";
 
-    private static readonly string[] NodeModules = ["etcd3", "durabletask-js", "kafkajs"];
+    private static readonly string[] NodeModules = ["etcd3", "durabletask-js", "kafkajs", "oidc-provider"];
     private static readonly ConcurrentDictionary<string, string?> Reasons = new();
     private static readonly AsyncLocal<string[]?> Declared = new();
 
@@ -42,7 +42,7 @@ public static class ForeignProgram
         "cc" => WhyMissing(name, "gcc") ?? WhyMissing("/usr/include/errno.h", "libc6-dev"),
         "chromium" => WhyMissing(name, "chromium"),
         "etcd" => WhyMissing(name, "etcd-server"),
-        "etcd3" or "kafkajs" => WhyModuleIsMissing(name),
+        "etcd3" or "kafkajs" or "oidc-provider" => WhyModuleIsMissing(name),
         "kcat" => WhyMissing(name, name),
         "python3-kafka" => WhyMissing(DebianPython, name) ?? WhyFailed(DebianPython, "-c", "import kafka"),
         "durabletask-js" => WhyModuleIsMissing("@microsoft/durabletask-js"),

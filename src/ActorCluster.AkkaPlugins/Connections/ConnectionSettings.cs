@@ -14,6 +14,7 @@ internal sealed record ConnectionSettings(
     string? KeyFile,
     string? User,
     string? Password,
+    string? TokenFile,
     TimeSpan Timeout,
     int MaxWriteBytes)
 {
@@ -45,13 +46,22 @@ internal sealed record ConnectionSettings(
             reader.OptionalText("key-file"),
             reader.OptionalText("user"),
             reader.OptionalText("password"),
+            reader.OptionalText("token-file"),
             reader.Duration("timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(1)),
             (int)reader.Size("max-write-bytes", 1 << 10, 1 << 30));
         return errors.Count == 0 ? settings : throw new SettingsException(errors);
     }
 
-    public ActorClusterClientOptions ToClientOptions() =>
-        new() { Endpoints = Endpoints, CaFile = CaFile, CertFile = CertFile, KeyFile = KeyFile, User = User, Password = Password };
+    public ActorClusterClientOptions ToClientOptions() => new()
+    {
+        Endpoints = Endpoints,
+        CaFile = CaFile,
+        CertFile = CertFile,
+        KeyFile = KeyFile,
+        User = User,
+        Password = Password,
+        TokenFile = TokenFile,
+    };
 
     /// <summary>Leaves out the password.</summary>
     public override string ToString() => $"store {Store} at [{Endpoints}]";

@@ -25,6 +25,7 @@ public static class ActorClusterHosting
         ("key-file", cluster?.KeyFile),
         ("user", cluster?.User),
         ("password", cluster?.Password),
+        ("token-file", TokenFileOf(cluster)),
         ("timeout", cluster?.RetryFor));
 
     /// <summary>Adds the journal, the snapshot store and the read journal.</summary>
@@ -63,6 +64,10 @@ public static class ActorClusterHosting
 
         return builder;
     }
+
+    private static string? TokenFileOf(ActorClusterClientOptions? cluster) => cluster?.GetAccessToken is null
+        ? cluster?.TokenFile
+        : throw new ArgumentException("the plugins are configured by HOCON, which cannot hold a callback: use TokenFile", nameof(cluster));
 
     private static string Line(string key, object? value) =>
         $"{key} = {JsonSerializer.Serialize(value is TimeSpan time ? $"{(long)time.TotalMilliseconds}ms" : value)}";

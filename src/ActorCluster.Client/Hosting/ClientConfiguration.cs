@@ -13,7 +13,8 @@ internal sealed class ClientConfiguration
     /// <summary>Not under "ActorCluster", where an embedded node would refuse these keys as unknown.</summary>
     private const string Section = "ActorClusterClient";
 
-    private static readonly string[] Names = ["Endpoints", "RetryFor", "CaFile", "CertFile", "KeyFile", "User", "Password", "Space"];
+    private static readonly string[] Names =
+        ["Endpoints", "RetryFor", "CaFile", "CertFile", "KeyFile", "User", "Password", "Space", "TokenFile"];
 
     private readonly Dictionary<string, string?> _values = new(StringComparer.OrdinalIgnoreCase);
 
@@ -78,6 +79,7 @@ internal sealed class ClientConfiguration
             KeyFile = _values.GetValueOrDefault("KeyFile"),
             User = _values.GetValueOrDefault("User"),
             Password = _values.GetValueOrDefault("Password"),
+            TokenFile = _values.GetValueOrDefault("TokenFile"),
             Space = _values.GetValueOrDefault("Space"),
             Json = json,
         };

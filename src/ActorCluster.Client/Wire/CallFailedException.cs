@@ -30,7 +30,7 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether the response is a bare status, as a proxy sends it.</summary>
     public bool IsBare { get; private init; }
 
-    /// <summary>Whether the node may lack the gRPC method. With authentication, it asks for the role root for such a method.</summary>
+    /// <summary>Whether the node may lack the gRPC method. Up to release 0.7, a node asks for the role root for such a method.</summary>
     public bool IsUnknownMethod =>
         IsUnimplemented || (Code == ErrorCodes.PermissionDenied && Message.EndsWith("role root", StringComparison.Ordinal));
 

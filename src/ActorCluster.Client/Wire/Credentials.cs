@@ -39,8 +39,13 @@ internal sealed class Credentials
     /// <summary>Whether every connection is encrypted, whatever its URL says.</summary>
     public bool HasTls => _tls is not null;
 
-    /// <summary>Whether a password or a certificate may name a user.</summary>
-    public bool MayNameUser => HasTls || _authorization is not null;
+    /// <summary>Whether a password, a token or a certificate may name a user.</summary>
+    public bool MayNameUser => HasTls || _authorization is not null || Tokens is not null;
+
+    private AccessTokens? Tokens { get; init; }
+
+    public static Credentials OfTokens(TlsHandshakes? tls, Func<CancellationToken, Task<string>> getToken) =>
+        new(tls) { Tokens = new(getToken, TimeProvider.System) };
 
     /// <summary>Has all requests of a handler use these credentials.</summary>
     public HttpMessageHandler Apply(SocketsHttpHandler handler)
@@ -57,6 +62,11 @@ internal sealed class Credentials
                 var plain = await connect(context, cancellation).ConfigureAwait(false);
                 return await EncryptAsync(plain, options, cancellation).ConfigureAwait(false);
             };
+        }
+
+        if (Tokens is not null)
+        {
+            return new HostConnections(new BearerHandler(handler, Tokens));
         }
 
         return new HostConnections(_authorization is null ? handler : new AuthorizingHandler(handler, _authorization));

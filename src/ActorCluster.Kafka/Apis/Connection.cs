@@ -61,18 +61,32 @@ internal sealed class Connection(
     {
         var input = new FrameInput(transport.Input, uploads, session.Abort);
         session.Seen = new(input);
-        for (var before = Task.CompletedTask; await input.ReadAsync(MaxFrameBytes, stopping) is { } frame;)
+        for (var before = Task.CompletedTask; await NextFrameAsync(input, stopping) is { } frame;)
         {
             var sent = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             var response = HandleAsync(frame, before, begun);
             await _pending.Writer.WriteAsync((response, sent));
             await Task.WhenAny(begun.Task, before = sent.Task);
-            if (response.IsFaulted || response.IsCanceled || session.IsRefused || session.OtherSpace is not null)
+            if (response.IsFaulted || response.IsCanceled || session.Refusal is not null || session.OtherSpace is not null)
             {
                 return;
             }
         }
+    }
+
+    private Task<Frame?> NextFrameAsync(FrameInput input, CancellationToken stopping)
+    {
+        var moved = session.Unanswered;
+        session.Unanswered = null;
+        return moved is null ? input.ReadAsync(MaxFrameBytes, stopping) : Task.FromResult<Frame?>(Frame.CopyOf(moved));
+    }
+
+    /// <summary>Keeps an admitted request for another space, if the connection must go there.</summary>
+    private bool TryMove(Frame frame)
+    {
+        session.Unanswered = session.OtherSpace is null ? null : frame.Bytes.ToArray();
+        return session.Unanswered is not null;
     }
 
     /// <param name="frame">The request, which is disposed of here.</param>
@@ -97,6 +111,11 @@ internal sealed class Connection(
         if (ApiTable.Produce.Has(header))
         {
             await session.AdmitAsync();
+            if (TryMove(frame))
+            {
+                return null;
+            }
+
             var batches = (ProduceRequest)Layout.Read(typeof(ProduceRequest), reader, header.Version);
             var producing = produce.HandleAsync(batches, header.Version);
             begun.SetResult();
@@ -114,6 +133,11 @@ internal sealed class Connection(
         var request = Layout.Read(api.Request, reader, header.Version);
         await before;
         await (api.NeedsLogin ? session.AdmitAsync() : Task.CompletedTask);
+        if (TryMove(frame))
+        {
+            return null;
+        }
+
         session.Request = header;
         var call = AuditedCall.Current = audit.Begin(api);
         try

@@ -68,7 +68,8 @@ internal sealed class FetchApi(KafkaLog log, SpacePartitions home, TopicIds topi
 
     private async Task<FetchedPartition[]> WaitAsync(Session session, PartitionFetch[] wanted, FetchRequest request)
     {
-        var endMs = log.NowUnixMs + Math.Clamp(request.WaitMs, 0, MaxWaitMs);
+        var longestMs = (int)Math.Clamp(session.TimeLeft?.TotalMilliseconds ?? MaxWaitMs, 0, MaxWaitMs);
+        var endMs = log.NowUnixMs + Math.Clamp(request.WaitMs, 0, longestMs);
         var bySpace = wanted.Select((fetch, index) => (Place: home.PlaceOf(fetch.Topic, fetch.Partition), Index: index))
             .ToLookup(each => each.Place.Space, each => (each.Index, Fetch: wanted[each.Index] with { Partition = each.Place.Partition }));
         while (true)

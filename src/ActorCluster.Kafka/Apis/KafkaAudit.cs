@@ -37,8 +37,8 @@ internal sealed class KafkaAudit(Session session, AuditTrail trail, LoginAudit l
     {
         switch (response.Error)
         {
-            case { Code: KafkaError.SaslAuthenticationFailed } error:
-                NoteDeniedLogin($"{error.Code}");
+            case { Code: KafkaError.SaslAuthenticationFailed }:
+                NoteDeniedLogin(session.Refusal!);
                 return response;
             case { IsDenial: true } error:
                 NoteDenial(request, error);

@@ -5,16 +5,16 @@ using ActorCluster.Kafka.Serving;
 
 namespace ActorCluster.Kafka.Apis;
 
-/// <summary>SASL/PLAIN. While authentication is off any login passes, so clients can get theirs before it is turned on.</summary>
+/// <summary>SASL. While authentication is off any login passes, so clients can get theirs before it is turned on.</summary>
 internal static class LoginApi
 {
-    private const string Plain = "PLAIN";
-
     public static Task<SaslHandshakeResponse> ShakeHandsAsync(Session session, SaslHandshakeRequest request)
     {
-        var isPlain = request.Mechanism == Plain;
-        session.ExpectsToken = isPlain && session.Request.Version == 0;
-        return Task.FromResult(new SaslHandshakeResponse(isPlain ? KafkaError.None : KafkaError.UnsupportedSaslMechanism, [Plain]));
+        var isOffered = session.Mechanisms.Contains(request.Mechanism);
+        session.Mechanism = request.Mechanism;
+        session.ExpectsToken = isOffered && session.Request.Version == 0;
+        var error = isOffered ? KafkaError.None : KafkaError.UnsupportedSaslMechanism;
+        return Task.FromResult(new SaslHandshakeResponse(error, session.Mechanisms));
     }
 
     public static async Task<SaslAuthenticateResponse> AuthenticateAsync(Session session, SaslAuthenticateRequest request)
@@ -22,11 +22,14 @@ internal static class LoginApi
         try
         {
             await session.LogInAsync(request.Token);
-            return new(KafkaError.None, null);
+
+            // Zero means that the login never expires.
+            var lifeMs = session.TimeLeft is { } left ? Math.Max(1, (long)left.TotalMilliseconds) : 0;
+            return new(KafkaError.None, null, LifeMs: lifeMs);
         }
         catch (AuthenticationException refusal)
         {
-            session.IsRefused = true;
+            session.Refusal = refusal.Message;
             return new(KafkaError.SaslAuthenticationFailed, refusal.Message);
         }
     }

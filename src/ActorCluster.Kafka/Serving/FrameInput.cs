@@ -9,6 +9,13 @@ internal sealed class Frame(byte[] buffer, int length, IDisposable? claim) : IDi
 {
     public Memory<byte> Bytes => buffer.AsMemory(0, length);
 
+    public static Frame CopyOf(byte[] request)
+    {
+        var frame = new Frame(ArrayPool<byte>.Shared.Rent(request.Length), request.Length, claim: null);
+        request.CopyTo(frame.Bytes);
+        return frame;
+    }
+
     public void Dispose()
     {
         claim?.Dispose();

@@ -1,5 +1,4 @@
 using System.Security.Authentication;
-using System.Text;
 using ActorCluster.Access;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kafka;
@@ -9,7 +8,11 @@ using ActorCluster.Kafka.Protocol;
 namespace ActorCluster.Kafka.Serving;
 
 /// <summary>A client's host, and the two ways in which its connection ends.</summary>
-internal sealed record ClientLink(string Host, Action Abort, CancellationToken Closed);
+internal sealed record ClientLink(string Host, Action Abort, CancellationToken Closed)
+{
+    /// <summary>The common name of a client certificate that the TLS handshake has verified.</summary>
+    public string? CertifiedName { get; init; }
+}
 
 /// <summary>
 /// A connection's user. The password is kept and checked again whenever users or roles change, because a connection can last for months,
@@ -20,6 +23,7 @@ internal sealed class Session(
     : IDisposable
 {
     private AppliedAuth? _checked;
+    private Login? _login;
     private Grants? _grants;
     private MemoryBudget.Claim? _response;
     private int _brokerFailures = directory.Failures;
@@ -33,12 +37,28 @@ internal sealed class Session(
 
     public string Host => client.Host;
 
-    /// <summary>The verified user; null while there is none.</summary>
-    public string? User => _grants is null ? null : Credentials?.User;
-
     public Action Abort => client.Abort;
 
-    public (string User, string Password)? Credentials { get; set; }
+    public ClientLink Client => client;
+
+    public string[] Mechanisms => logins.Mechanisms;
+
+    /// <summary>The SASL mechanism of the next login.</summary>
+    public string Mechanism { get; set; } = SaslCredentials.Plain;
+
+    public SaslCredentials? Credentials { get; set; }
+
+    /// <summary>The verified user; null before a login, and while authentication is off.</summary>
+    public string? User => _login?.User;
+
+    /// <summary>The time until the access token expires; null for any other login.</summary>
+    public TimeSpan? TimeLeft => logins.TimeLeftOf(_login);
+
+    /// <summary>
+    /// A request that moves to <see cref="OtherSpace"/> with the connection. Only its first ordinary request shows that a client with a
+    /// certificate will not use SASL.
+    /// </summary>
+    public byte[]? Unanswered { get; set; }
 
     /// <summary>The user's default space, if that is not the one that this session serves. The connection must then go there.</summary>
     public string? OtherSpace { get; private set; }
@@ -52,26 +72,29 @@ internal sealed class Session(
     /// <summary>After version 0 of the SASL handshake, the next frame is a bare token.</summary>
     public bool ExpectsToken { get; set; }
 
-    /// <summary>A login has failed. The connection ends after the response that says so.</summary>
-    public bool IsRefused { get; set; }
+    /// <summary>Why a login has failed. The connection ends after the response that says so.</summary>
+    public string? Refusal { get; set; }
 
     public SeenEntries Seen { get; set; } = new(input: null);
 
-    public bool MaySendLargeFrames => Credentials is not null || !logins.AreRequired;
+    public bool MaySendLargeFrames => Credentials is not null || client.CertifiedName is not null || !logins.AreRequired;
 
     /// <summary>Whether the user is root, or the administrator of this session's space.</summary>
     public bool IsRoot => _grants?.IsAdministrator != false;
 
-    /// <param name="token">Of SASL/PLAIN: an optional identity, the user and the password, separated by zero bytes.</param>
-    /// <exception cref="AuthenticationException">It is wrong.</exception>
-    public Task LogInAsync(ReadOnlyMemory<byte> token)
+    /// <summary>Also renews a login, which a client with an access token does before that expires (KIP-368).</summary>
+    /// <exception cref="AuthenticationException">The credentials are wrong.</exception>
+    public async Task LogInAsync(ReadOnlyMemory<byte> message)
     {
-        var parts = Encoding.UTF8.GetString(token.Span).Split('\0', 3);
-        Credentials = parts is [var identity, var user, var password] && (identity == "" || identity == user)
-            ? (user, password)
-            : throw new AuthenticationException("the token is not of SASL/PLAIN, or names two users");
+        var renewed = _login?.Provider is null ? null : User;
+        Credentials = SaslCredentials.Parse(Mechanism, message.Span);
         _checked = null;
-        return AdmitAsync(isLogin: true);
+        _login = null;
+        await AdmitAsync(isLogin: renewed is null);
+        if (renewed is not null && User is not null && User != renewed)
+        {
+            throw new AuthenticationException($"this connection belongs to {renewed}, and cannot change its user");
+        }
     }
 
     /// <summary>Brings the permissions up to date for the next request.</summary>
@@ -82,9 +105,16 @@ internal sealed class Session(
         var auth = await logins.ReadUsersAsync();
         if (auth != _checked)
         {
-            _grants = auth.State.IsEnabled ? auth.GrantsOf(await logins.VerifyAsync(auth.State, Credentials, Closed)) : null;
-            OtherSpace = await logins.FindOtherSpaceAsync(auth, Credentials?.User, isLogin, Closed);
+            isLogin |= _checked is null && Credentials is null;
+            _login = auth.State.IsEnabled ? await logins.VerifyAsync(auth.State, Credentials, client) : null;
+            _grants = _login is null ? null : auth.GrantsOf(_login);
+            OtherSpace = await logins.FindOtherSpaceAsync(auth, _login, isLogin, Closed);
             _checked = auth;
+        }
+
+        if (TimeLeft <= TimeSpan.Zero)
+        {
+            throw new AuthenticationException($"the access token of {User} has expired");
         }
     }
 

@@ -73,7 +73,7 @@ internal static partial class CommandRun
         }
         catch (ActorClusterException e) when (e.Code == ErrorCodes.Unauthenticated)
         {
-            return Fail(ExitCodes.Failed, $"{PlainText.OneLine(e.Message)} (see --user and --cert)");
+            return Fail(ExitCodes.Failed, $"{PlainText.OneLine(e.Message)} (see --user, --token-file and --cert)");
         }
         catch (ActorClusterException e)
         {

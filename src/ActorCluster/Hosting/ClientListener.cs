@@ -1,5 +1,6 @@
 using ActorCluster.Events.Routes;
 using ActorCluster.Grpc;
+using ActorCluster.Oidc;
 using ActorCluster.Routing;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Builder;
@@ -40,6 +41,12 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
             kestrel.Limits.Http2.InitialConnectionWindowSize = 1024 * 1024;
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
+            if (node.Settings.Auth.Oidc is not null)
+            {
+                kestrel.Limits.MaxRequestHeadersTotalSize = ProviderTokens.MaxHeaderBytes;
+                kestrel.Limits.Http2.MaxRequestHeaderFieldSize = ProviderTokens.MaxHeaderBytes;
+            }
+
             new ClientPorts(kestrel, node.Settings, node.System.Log).ListenForHttp();
         });
         var target = new RequestTarget(node.Served, web.Lifetime.ApplicationStopping);

@@ -70,7 +70,8 @@ internal sealed class ClientPipeline
         _routes.Methods.TryGetValue(request.Path.Value ?? "", out var method);
         if (method?.Service is not null || GrpcEndpoint.IsGrpc(request))
         {
-            return RouteAsync(context, method ?? GrpcRoute.Unknown, target);
+            // No space has an unknown method, and every caller may learn that: etcd's clients fall back on UNIMPLEMENTED.
+            return method is null ? AnswerHereAsync(context, GrpcRoute.Unknown, target) : RouteAsync(context, method, target);
         }
 
         context.Features.Set(target);

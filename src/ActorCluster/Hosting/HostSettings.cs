@@ -23,7 +23,7 @@ internal static class HostSettings
         """;
 
     /// <summary>What stands directly in these is named by users.</summary>
-    private static readonly HashSet<string> NamedByUsers = ["members", "read-models", "columns", "breakers", "secrets"];
+    private static readonly HashSet<string> NamedByUsers = ["members", "read-models", "columns", "breakers", "secrets", "mappings"];
 
     /// <summary>These say where the data are, and whose.</summary>
     private static readonly string[] PlacesOfData = ["data-directory", "journal", "read-model-store", "cluster-name"];

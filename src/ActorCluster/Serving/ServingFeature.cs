@@ -1,7 +1,10 @@
 using System.Text.Json;
 using ActorCluster.Access;
+using ActorCluster.Background;
 using ActorCluster.Grpc;
+using ActorCluster.Oidc;
 using ActorCluster.Routing;
+using ActorCluster.Settings;
 
 namespace ActorCluster.Serving;
 
@@ -12,7 +15,7 @@ internal sealed class ServingFeature : ServedFeature
     {
         var auth = replica.Settings.Auth;
         var logins = replica.IsDefault
-            ? new Logins(new Passwords(auth.BcryptCost), new Tokens(auth.TokenTtl, replica.Time))
+            ? new Logins(new Passwords(auth.BcryptCost), new Tokens(auth.TokenTtl, replica.Time), StartProvider(replica, auth.Oidc))
             : replica.Node.Default.Gate.Logins;
         var ofLogins = replica.IsDefault ? new(replica.Audit, replica.View.Auth, replica.Time) : replica.Node.Default.Gate.Audit.Logins;
         var audit = new RequestAudit(replica.Audit, ofLogins, replica.AuditWriter.WriteAheadAsync);
@@ -27,6 +30,23 @@ internal sealed class ServingFeature : ServedFeature
         new("getOpenApi", "This document", typeof(JsonElement)));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    /// <summary>The node starts without waiting for the provider. The provider's tokens do not follow a test's clock.</summary>
+    private static ProviderTokens? StartProvider(Replica replica, OidcSettings? oidc)
+    {
+        if (oidc is null)
+        {
+            return null;
+        }
+
+        var metadata = new ProviderMetadata(oidc.Issuer, ProviderMetadata.NewClient(oidc.Issuer), replica.UpkeepTime);
+        replica.Background.Add(new("the refresh of the identity provider's keys", TaskRole.Replica, async cancellation =>
+        {
+            await metadata.ReadAgainAsync(cancellation);
+            return NextRun.After(oidc.RefreshKeysEvery);
+        }));
+        return new(oidc, metadata, replica.UpkeepTime);
+    }
 }
 
 internal static class ServingServices

@@ -58,16 +58,14 @@ internal static class SpaceRoles
             : changes;
     }
 
-    public static string DefaultSpaceOf(AuthState state, string? user) =>
-        user is not null && state.Users.TryGetValue(user, out var found) && found.Roles.FirstOrDefault(NamesDefaultSpace) is { } role
-            ? role[DefaultSpacePrefix.Length..]
-            : Space.Default;
+    public static string DefaultSpaceOf(AuthUser? user) =>
+        user?.Roles.FirstOrDefault(NamesDefaultSpace) is { } role ? role[DefaultSpacePrefix.Length..] : Space.Default;
 
     public static bool HasDefaultSpaces(AuthState state) => state.Users.Values.Any(user => user.Roles.Any(NamesDefaultSpace));
 
     public static bool NamesDefaultSpace(string role) => role.StartsWith(DefaultSpacePrefix, StringComparison.Ordinal);
 
-    private static bool NamesAdministrator(string role) => role.StartsWith(AdministratorPrefix, StringComparison.Ordinal);
+    public static bool NamesAdministrator(string role) => role.StartsWith(AdministratorPrefix, StringComparison.Ordinal);
 
     private static KeyRange NamesOf(string space) => KeyRange.Prefix(Encoding.UTF8.GetBytes($"+spaces/{space}/"));
 

@@ -46,8 +46,7 @@ internal sealed class SpacesFeature : ServedFeature, IDataBesideLog
             return new SpacesApi(root, node.Plan, node.SpaceReplies, deletion, node.SpaceHealth, root.Group, root.Settings.Spaces);
         }));
         UsableSpacesApi.Declare(routes.Http(RouteScope.Cluster, root => new UsableSpacesApi(
-            root.Node.Plan, root.Node.Beats, root.Node.HostedSpaces, root.Group, root.View.Auth, root.Pause, root.Settings.Spaces,
-            root.Time)));
+            root.Node.Plan, root.Node.Beats, root.Node.HostedSpaces, root.Group, root.Pause, root.Settings.Spaces, root.Time)));
         SpreadApi.Declare(routes.Http(RouteScope.Space, replica =>
             new SpreadApi(new TopicSpreading(replica.Node.Plan, replica.Node.SpaceAccess), replica.IsDefault)));
     }

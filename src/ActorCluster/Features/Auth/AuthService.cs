@@ -29,7 +29,8 @@ internal sealed class AuthService(
 
     public static void Declare(GrpcRoutes<AuthService> auth)
     {
-        var ownUser = Call<AuthUserGetRequest>((caller, user) => caller.RequireRoot(unless: user.Name == caller.Login.User));
+        var ownUser = Call<AuthUserGetRequest>((caller, user) =>
+            caller.RequireRoot(unless: caller.Login.Provider is null && user.Name == caller.Login.User));
         var ownRole = Call<AuthRoleGetRequest>((caller, role) => caller.RequireRoot(unless: caller.HasRole(role.Role)));
         auth.Method(nameof(AuthEnable), Root, Audited.As("auth.enable"), "auth/enable");
         auth.Method(nameof(AuthDisable), Root, Audited.As("auth.disable"), "auth/disable");
@@ -62,8 +63,8 @@ internal sealed class AuthService(
     }
 
     public override async Task<AuthDisableResponse> AuthDisable(AuthDisableRequest request, ServerCallContext context) =>
-        view.Current.HasDefaultSpaces
-            ? throw WithoutLogins("take the users' default spaces away first")
+        view.Current.HasDefaultSpaces || gate.Logins.Provider is { GivesDefaultSpaces: true }
+            ? throw WithoutLogins("take the users' default spaces away first, also in auth.oidc.mappings")
             : new() { Header = await ChangeAsync(new() { Kind = Kind.Disable }, context) };
 
     public override async Task<AuthStatusResponse> AuthStatus(AuthStatusRequest request, ServerCallContext context)
@@ -85,6 +86,13 @@ internal sealed class AuthService(
 
     public override async Task<AuthUserAddResponse> UserAdd(AuthUserAddRequest request, ServerCallContext context)
     {
+        if (gate.Logins.Provider is not null && request.Name.StartsWith(ProviderIdentity.Prefix, StringComparison.Ordinal))
+        {
+            throw new GrpcException(
+                GrpcStatusCode.InvalidArgument,
+                $"names beginning with '{ProviderIdentity.Prefix}' get their roles from auth.oidc.mappings");
+        }
+
         var hash = request.Options is { NoPassword: true }
             ? ByteString.Empty
             : await HashAsync(request.Password, request.HashedPassword, context);

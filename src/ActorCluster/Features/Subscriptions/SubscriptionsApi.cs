@@ -49,7 +49,7 @@ internal sealed class SubscriptionsApi(IReplica replica, TimeProvider time)
             Version = body.Version ?? "",
             IsKeyId = body.IdFromKey,
             SignalName = body.EventName ?? "",
-            Owner = context.Features.Get<Caller>()?.Login.User ?? "",
+            Owner = context.Features.Get<Caller>()?.Owner ?? "",
         };
         await ChangeAsync(context, new PutSubscription(subscription, body.FromFirst), ReplyOf(subscription));
     }

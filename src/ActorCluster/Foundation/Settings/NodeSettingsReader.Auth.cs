@@ -1,7 +1,7 @@
 namespace ActorCluster.Settings;
 
 /// <summary>How this node checks callers. Users and roles are in the log.</summary>
-internal sealed record AuthSettings(TimeSpan TokenTtl, int BcryptCost, IReadOnlyList<string> TrustedOrigins);
+internal sealed record AuthSettings(TimeSpan TokenTtl, int BcryptCost, IReadOnlyList<string> TrustedOrigins, OidcSettings? Oidc = null);
 
 /// <content>The section <c>auth</c>.</content>
 internal static partial class NodeSettingsReader
@@ -22,6 +22,9 @@ internal static partial class NodeSettingsReader
         }
 
         return new(
-            reader.Duration("token-ttl", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)), reader.Integer("bcrypt-cost", 4, 16), origins);
+            reader.Duration("token-ttl", TimeSpan.FromSeconds(1), TimeSpan.FromDays(365)),
+            reader.Integer("bcrypt-cost", 4, 16),
+            origins,
+            reader.Section("oidc", OidcSettings.Read));
     }
 }

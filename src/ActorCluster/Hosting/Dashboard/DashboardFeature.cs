@@ -4,6 +4,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Events;
 using ActorCluster.Events.Routes;
 using ActorCluster.Keys;
+using ActorCluster.Oidc;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
 using ActorCluster.Spaces;
@@ -47,9 +48,24 @@ internal sealed class DashboardFeature : ServedFeature
         work.Unlisted("GET", "/ui/api/groups", page => page.GroupsAsync, Local(AnyUser), Audited.No);
         routes.Http(RouteScope.Space, replica => new PageHistory(replica.PeerCalls, replica.Gate))
             .Unlisted("GET", "/ui/api/history", history => history.ReadAsync, Local(AnyUser), Audited.No);
+
+        var provider = routes.Http(RouteScope.Cluster, ProviderLoginOf);
+        provider.Unlisted("GET", "/ui/api/provider", api => api.DescribeAsync, Anyone, Audited.No);
+        provider.Unlisted("POST", "/ui/api/provider/start", api => api.StartAsync, Anyone, Audited.No);
+        provider.Unlisted("POST", "/ui/api/provider/login", api => api.LoginAsync, Anyone, Audited.No);
+        provider.Unlisted("POST", "/ui/api/provider/renew", api => api.RenewAsync, Anyone, Audited.No);
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
+
+    /// <summary>The flow has its own connections, so anonymous callers cannot delay the reading of keys.</summary>
+    private static ProviderLogin ProviderLoginOf(Replica replica)
+    {
+        var flow = replica.Settings.Auth.Oidc is { Dashboard: { } client } oidc
+            ? new CodeFlow(client, replica.Gate.Logins.Provider!.Metadata, ProviderMetadata.NewClient(oidc.Issuer))
+            : null;
+        return new(flow, replica.Gate, replica.View.Auth);
+    }
 
     private static PageApi ApiOf(Replica replica) => new(replica, replica.View.Auth, replica.Gate, replica.Group, replica.PeerCalls);
 

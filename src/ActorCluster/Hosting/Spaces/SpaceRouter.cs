@@ -125,9 +125,7 @@ internal sealed class SpaceRouter(
         }
 
         SpaceChoice.MarkByUser(context);
-        return auth.Current is { HasDefaultSpaces: true, State: var users }
-            ? SpaceRoles.DefaultSpaceOf(users, gate.Logins.ClaimedBy(context, certificate, users))
-            : Space.Default;
+        return await gate.Logins.DefaultSpaceOfAsync(context, certificate, auth.Current);
 
         static string Checked(string name) => Space.CheckName(name) is { } wrong ? throw new FormatException(wrong.Message) : name;
     }

@@ -8,6 +8,12 @@ internal sealed class AccessRefusedException : GrpcException
     private AccessRefusedException(GrpcStatusCode code, string message, string detail)
         : base(code, message) => Detail = detail;
 
+    /// <summary>The detail, for protocols other than gRPC.</summary>
+    public string Reason => Detail!;
+
+    /// <summary>Such a refusal ends a whole stream, because its client needs a new one for a new token.</summary>
+    public bool IsOfProviderToken { get; private init; }
+
     public static AccessRefusedException NoUser() => new(
         GrpcStatusCode.InvalidArgument, NoUserText, "authentication is on: give a user and a password, a token or a client certificate");
 
@@ -16,6 +22,9 @@ internal sealed class AccessRefusedException : GrpcException
 
     public static AccessRefusedException InvalidToken() =>
         new(GrpcStatusCode.Unauthenticated, "etcdserver: invalid auth token", "the token is invalid or has expired: log in again");
+
+    public static AccessRefusedException InvalidProviderToken(string reason) =>
+        new(GrpcStatusCode.Unauthenticated, "etcdserver: invalid auth token", $"the access token {reason}") { IsOfProviderToken = true };
 
     public static AccessRefusedException Denied(string reason) =>
         new(GrpcStatusCode.PermissionDenied, "etcdserver: permission denied", $"permission denied: {reason}");

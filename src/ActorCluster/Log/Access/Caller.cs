@@ -7,35 +7,30 @@ using ActorCluster.Core.Spaces;
 
 namespace ActorCluster.Access;
 
-/// <summary>A proof of who a caller is. It ends with the user, with the password, and when authentication is switched off.</summary>
-internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> TokenKey)
-{
-    public static Login? Of(string name, AuthState state) =>
-        state.Users.TryGetValue(name, out var user) ? new Login(name, user.Stamp, state.TokenKey) : null;
-
-    public bool HoldsIn(AuthState state) =>
-        state.Users.TryGetValue(User, out var user) && user.Stamp == Stamp && state.TokenKey.Span.SequenceEqual(TokenKey.Span);
-}
-
 /// <summary>A user who sends a request. Each check throws <see cref="AccessRefusedException"/> if the user's roles fall short.</summary>
 internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, OperationCatalog operations, CancellationToken cancellation)
 {
     private const int ShownKeyBytes = 256;
 
-    /// <summary>The logged-in user of the current request.</summary>
+    /// <summary>The <see cref="Owner"/> of what the current request starts.</summary>
     public static AsyncLocal<string?> RequestUser { get; } = new();
 
     public Login Login => login;
 
-    public Grants Grants { get; } = auth.GrantsOf(login.User);
+    public Grants Grants { get; } = auth.GrantsOf(login);
 
-    /// <summary>Completes when any user or role changes after this caller was admitted.</summary>
-    public Task WhenOutdated => auth.WhenReplaced;
+    /// <inheritdoc cref="OwnerRights.OwnerOf"/>
+    public string Owner => OwnerRights.OwnerOf(login, auth.State);
 
-    public bool HasRole(string role) => auth.State.Users[login.User].Roles.Contains(role);
+    public string DefaultSpace => auth.DefaultSpaceOf(login);
 
-    /// <inheritdoc cref="AppliedAuth.Admits"/>
-    public bool MayUse(string space) => auth.Admits(login.User, space);
+    /// <summary>Completes when a long request needs a guard: after any change of users or roles, or at once if its token expires.</summary>
+    public Task WhenOutdated => login.Provider is null ? auth.WhenReplaced : Task.CompletedTask;
+
+    public bool HasRole(string role) => login.AccountIn(auth.State).Roles.Contains(role);
+
+    /// <inheritdoc cref="LoginRights.Admits"/>
+    public bool MayUse(string space) => auth.Admits(login, space);
 
     public void RequireRoot(bool unless = false)
     {

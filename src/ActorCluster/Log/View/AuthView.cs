@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Spaces;
 
@@ -37,7 +38,7 @@ internal sealed class AuthView((AuthView View, string Space)? source = null)
 internal sealed class AppliedAuth(AuthState state, Task? whenSourceReplaced = null, string? ofSpace = null)
 {
     private readonly ConcurrentDictionary<string, AppliedAuth> _spaces = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<string, Grants> _grants = new(StringComparer.Ordinal);
+    private readonly ConditionalWeakTable<AuthUser, Grants> _grants = [];
     private readonly TaskCompletionSource _replaced = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public AuthState State => state;
@@ -52,20 +53,13 @@ internal sealed class AppliedAuth(AuthState state, Task? whenSourceReplaced = nu
     public AppliedAuth Within(string space) =>
         _spaces.GetOrAdd(space, static (name, all) => new(SpaceRoles.Within(all.State, name), all.WhenReplaced, name), this);
 
-    /// <param name="user">A user who exists in this state.</param>
-    public Grants GrantsOf(string user) => _grants.GetOrAdd(user, static (name, auth) => auth.Compute(name), this);
-
-    /// <summary>Whether a user may use a space at all. Ask this of the default space's view.</summary>
-    public bool Admits(string user, string space) => SpaceRoles.Admits(state.Users[user], GrantsOf(user), space);
-
-    /// <summary>Why a named space refuses a user even the requests that need only a login; null if it does not.</summary>
-    public string? ExclusionOf(string user) =>
-        ofSpace is not null && GrantsOf(user).IsEmpty ? $"{user} has no permission in space '{ofSpace}'" : null;
+    /// <param name="user">A user of this state, or of a provider's token. The result is cached as long as that object lives.</param>
+    public Grants GrantsOf(AuthUser user) => _grants.GetOrAdd(user, static (each, auth) => auth.Compute(each), this);
 
     public void Replace() => _replaced.SetResult();
 
-    private Grants Compute(string user) => new(state, state.Users[user])
+    private Grants Compute(AuthUser user) => new(state, user)
     {
-        AdministersSpace = ofSpace is not null && state.Users[user].Roles.Contains(SpaceRoles.AdministratorOf(ofSpace)),
+        AdministersSpace = ofSpace is not null && user.Roles.Contains(SpaceRoles.AdministratorOf(ofSpace)),
     };
 }

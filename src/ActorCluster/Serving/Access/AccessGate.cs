@@ -1,7 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Auth;
-using ActorCluster.Core.Spaces;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Access;
@@ -18,6 +17,9 @@ internal delegate ValueTask AccessCheck(Caller caller);
 internal sealed class AccessGate
 {
     private static readonly TimeSpan SecondLookWithin = TimeSpan.FromSeconds(1);
+
+    /// <summary>Timers do not follow a correction of the clock.</summary>
+    private static readonly TimeSpan LongestTokenWait = TimeSpan.FromMinutes(1);
 
     private readonly NodeUsers _users;
     private readonly AuthView _view;
@@ -91,7 +93,7 @@ internal sealed class AccessGate
         await JudgeAsync(context, mayBeBehind: level.Consistency != Consistency.Lease, async auth =>
         {
             var login = await IdentifyAsync(context, certificate, auth.State);
-            SpaceChoice.Confirm(context, auth, login.User, _space);
+            SpaceChoice.Confirm(context, auth, login, _space);
             var caller = CallerOf(login, auth, context);
             await (caller.Grants.IsRoot ? default : check(caller));
             context.Features.Set(caller);
@@ -110,11 +112,12 @@ internal sealed class AccessGate
         await RefreshAsync(Consistency.Local, isDiagnosis: true, context.RequestAborted);
         await JudgeAsync(context, mayBeBehind: true, async auth =>
         {
-            var user = (await IdentifyAsync(context, certificate, auth.State)).User;
-            if (!auth.Admits(user, space))
+            var login = await IdentifyAsync(context, certificate, auth.State);
+            if (!auth.Admits(login, space))
             {
-                var cause = SpaceRoles.DefaultSpaceOf(auth.State, user) == space ? absence() : null;
-                throw AccessRefusedException.Denied(cause ?? $"{user} has no permission in space '{space}', or that space does not exist");
+                var cause = auth.DefaultSpaceOf(login) == space ? absence() : null;
+                throw AccessRefusedException.Denied(
+                    cause ?? $"{login.User} has no permission in space '{space}', or that space does not exist");
             }
         });
     }
@@ -132,9 +135,9 @@ internal sealed class AccessGate
         try
         {
             var login = await Logins.OfAsync(context, certificate, auth.State);
-            return space => auth.Admits(login.User, space);
+            return space => auth.Admits(login, space);
         }
-        catch (AccessRefusedException)
+        catch (Exception cause) when (cause is AccessRefusedException or ReadUnavailableException)
         {
             return _ => false;
         }
@@ -212,16 +215,23 @@ internal sealed class AccessGate
         while (true)
         {
             var auth = _view.Current;
-            var now = caller is not null && caller.Login.HoldsIn(auth.State) ? auth.GrantsOf(caller.Login.User) : null;
+            var now = caller is not null && caller.Login.HoldsIn(auth.State) ? auth.GrantsOf(caller.Login) : null;
             if (Checks(stream, auth) && (isUnchecked || (held is not null && now?.Include(held) != true)))
             {
                 throw new GrpcException(GrpcStatusCode.Unavailable, "the permissions of this stream have changed: open it again");
             }
 
+            var left = Checks(stream, auth) ? Logins.TimeLeftOf(caller?.Login) : null;
+            if (left <= TimeSpan.Zero)
+            {
+                throw new GrpcException(GrpcStatusCode.Unavailable, "the access token of this stream has expired: open it with a new one");
+            }
+
             (held, isUnchecked) = (now, !auth.State.IsEnabled);
 
             // Every long call ends by this cancellation, so it costs no exception.
-            await auth.WhenReplaced.WaitAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var pause = left > LongestTokenWait ? LongestTokenWait : left ?? Timeout.InfiniteTimeSpan;
+            await auth.WhenReplaced.WaitAsync(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (cancellation.IsCancellationRequested)
             {
                 return;
@@ -229,9 +239,14 @@ internal sealed class AccessGate
         }
     }
 
+    /// <summary>The reason for a request that <see cref="GuardStreamAsync"/> has ended.</summary>
+    public string WhyGuardEnded(HttpContext request) => Logins.TimeLeftOf(request.Features.Get<Caller>()?.Login) <= TimeSpan.Zero
+        ? "the access token has expired"
+        : "the caller's permissions changed";
+
     private static bool Checks(HttpContext context, AppliedAuth auth) => auth.State.IsEnabled && !OwnCaller.HasSent(context);
 
-    private Caller CallerOf(Login login, AppliedAuth auth, HttpContext context) => auth.ExclusionOf(login.User) is { } reason
+    private Caller CallerOf(Login login, AppliedAuth auth, HttpContext context) => auth.ExclusionOf(login) is { } reason
         ? throw AccessRefusedException.Denied(reason)
         : new(login, auth, _replica, _operations, context.RequestAborted);
 

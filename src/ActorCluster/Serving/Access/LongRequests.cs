@@ -26,7 +26,7 @@ internal static class LongRequests
         try
         {
             var answer = next(context);
-            if (await Task.WhenAny(answer, authChanged) != answer)
+            if (await Task.WhenAny(answer, context.Features.Get<Caller>()?.WhenOutdated ?? authChanged) != answer)
             {
                 await Task.WhenAny(answer, target.Served.Gate.GuardStreamAsync(context, ended.Token));
                 await ended.CancelAsync();
@@ -37,7 +37,7 @@ internal static class LongRequests
         catch (OperationCanceledException) when (ended.IsCancellationRequested && !aborted.IsCancellationRequested)
         {
             context.RequestAborted = aborted;
-            var reason = stopping.IsCancellationRequested ? "this node stops" : "the caller's permissions changed";
+            var reason = stopping.IsCancellationRequested ? "this node stops" : target.Served.Gate.WhyGuardEnded(context);
             await EndAsync(context, rule, reason);
         }
         finally

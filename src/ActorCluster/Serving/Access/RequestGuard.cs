@@ -41,7 +41,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
                 return;
             }
 
-            Caller.RequestUser.Value = context.Features.Get<Caller>()?.Login.User;
+            Caller.RequestUser.Value = context.Features.Get<Caller>()?.Owner;
         }
 
         await replica.Gate.Audit.BeginAsync(route);
@@ -103,7 +103,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
         }
 
         // A script has a login form of its own, which the browser's dialog for Basic would cover.
-        context.Response.Headers.WWWAuthenticate = context.Request.Headers.XRequestedWith.Count > 0
+        context.Response.Headers.WWWAuthenticate = context.Request.Headers.XRequestedWith.Count > 0 || refusal.IsOfProviderToken
             ? "Bearer realm=\"actorcluster\""
             : "Basic realm=\"actorcluster\", charset=\"UTF-8\"";
         return HttpReplies.FailAsync(context, StatusCodes.Status401Unauthorized, ErrorCodes.Unauthenticated, refusal.Detail!);
@@ -135,7 +135,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
         var needsLogin = rule.NeedsLoginAt(target.Served, context);
         switch (needsLogin ? await RefusalAsync(context, method, target) : null)
         {
-            case AccessRefusedException refusal when rule.RefusesMessages:
+            case AccessRefusedException { IsOfProviderToken: false } refusal when rule.RefusesMessages:
                 context.Features.Set(refusal);
                 break;
             case { } refusal:

@@ -14,12 +14,12 @@ internal sealed class SpaceChoice
 
     /// <summary>A request is routed before its node has caught up with the users, so its admission checks the choice again.</summary>
     /// <exception cref="ReadUnavailableException">The request has reached another space than its user's.</exception>
-    public static void Confirm(HttpContext context, AppliedAuth auth, string user, string? reached)
+    public static void Confirm(HttpContext context, AppliedAuth auth, Login login, string? reached)
     {
-        if (IsByUser(context) && (auth.HasDefaultSpaces || reached is not null)
-            && SpaceRoles.DefaultSpaceOf(auth.State, user) != (reached ?? Space.Default))
+        if (IsByUser(context) && (auth.HasDefaultSpaces || reached is not null || login.Provider is not null)
+            && auth.DefaultSpaceOf(login) != (reached ?? Space.Default))
         {
-            throw new ReadUnavailableException($"the default space of {user} has just changed: nothing was done; repeat the request");
+            throw new ReadUnavailableException($"the default space of {login.User} has just changed: nothing was done; repeat the request");
         }
     }
 }

@@ -71,7 +71,7 @@ internal sealed record HttpRoute(
 internal sealed record GrpcRoute(string Path, RouteScope Scope, AccessRule Access, Audited Audit) : Route(Path, Scope, Access, Audit)
 {
     /// <summary>Stands for every method that no feature declares.</summary>
-    public static GrpcRoute Unknown { get; } = new("", RouteScope.Space, AccessRule.Root, Audited.No);
+    public static GrpcRoute Unknown { get; } = new("", RouteScope.Space, AccessRule.Anyone, Audited.No);
 
     /// <summary>Makes the handler for one replica, if <see cref="GrpcEndpoint"/> serves the method.</summary>
     public Func<Replica, GrpcMethod>? Direct { get; init; }

@@ -87,6 +87,16 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     }
 
     [Fact]
+    public async Task An_unknown_method_is_unimplemented_for_every_caller()
+    {
+        var tenant = await guarded.Node.AddUserAsync(null, TestUsers.Permission("read +spaces/acme/*"));
+        foreach (var token in new[] { null, "invalid", guarded.Node.TokenOf(tenant), guarded.Node.TokenOf("root") })
+        {
+            Assert.StartsWith("12 ", await guarded.CallAsync("/etcdserverpb.KV/Later", new Google.Protobuf.WellKnownTypes.Empty(), token));
+        }
+    }
+
+    [Fact]
     public async Task A_user_of_one_definition_learns_that_a_saga_is_missing_and_may_send_empty_and_unknown_fields()
     {
         var token = _node.TokenOf(await _node.AddUserAsync(null, TestUsers.Permission("readwrite +sagas/order")));
@@ -276,8 +286,10 @@ public sealed class GuardsTests(GuardedNode guarded) : IClassFixture<GuardedNode
     [InlineData("/etcdserverpb.Auth/UserList/", "Application/Grpc+proto")]
     [InlineData("/V1/Commands/", "text/plain")]
     [InlineData("/v1/commands", "application/grpc")]
-    public async Task Other_spellings_of_a_request_need_a_login_too(string path, string contentType) =>
-        Assert.Matches("user name is empty|unauthenticated", await guarded.CallAsync(path, new AuthUserListRequest(), null, contentType));
+    public async Task Other_spellings_of_a_request_need_a_login_too_or_are_not_served(string path, string contentType) =>
+        Assert.Matches(
+            "user name is empty|unauthenticated|^12 .* is not served$",
+            await guarded.CallAsync(path, new AuthUserListRequest(), null, contentType));
 
     [Fact]
     public async Task One_of_two_roots_with_a_password_stays_if_both_are_deleted_at_once()

@@ -14,8 +14,7 @@ namespace ActorCluster.Spaces.Routes;
 
 /// <summary>Tells an application which spaces it can serve, and which of them have changed. It wakes none of them.</summary>
 internal sealed class UsableSpacesApi(
-    PlanView plans, NodeBeats beats, HostedSpaces held, ReplicaGroup cluster, AuthView auth, PauseView pause, SpaceSettings settings,
-    TimeProvider time)
+    PlanView plans, NodeBeats beats, HostedSpaces held, ReplicaGroup cluster, PauseView pause, SpaceSettings settings, TimeProvider time)
 {
     public static void Declare(HttpRoutes<UsableSpacesApi> web) => web.Strict(
         "GET", UsableSpaces.Path, api => api.ListAsync, AccessRule.Local(AccessRule.AnyUser), Audited.No,
@@ -58,7 +57,7 @@ internal sealed class UsableSpacesApi(
         await HttpReplies.WriteAsync(context, new UsableSpaces(
             context.Request.Query["known"] == digest ? null : usable,
             digest,
-            SpaceRoles.DefaultSpaceOf(auth.Current.State, caller?.Login.User),
+            caller?.DefaultSpace ?? Space.Default,
             (long)settings.SleepAfter.TotalMilliseconds,
             HasLeader: plans.IsConfirmed && cluster.Leader is not null,
             time.GetUtcNow().ToUnixTimeMilliseconds()));

@@ -96,7 +96,7 @@ internal class TopicsService(TopicService topics, NodeView view, AuthView auth, 
         }
         catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
         {
-            var reason = target.IsStopping ? "this node stops" : "the caller's permissions changed";
+            var reason = target.IsStopping ? "this node stops" : gate.WhyGuardEnded(http);
             throw GrpcErrors.Of(new() { Code = Machine.Wire.Failure.Types.Code.OutcomeUnknown, Message = $"{reason}: ask again" });
         }
     }

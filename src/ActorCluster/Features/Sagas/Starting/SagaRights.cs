@@ -74,7 +74,7 @@ internal readonly record struct SagaRights(string? RunAs, string? Starter)
         }
 
         var (who, user) = RunAs == OfStarter
-            ? (Starter, auth.Users.GetValueOrDefault(Starter!))
+            ? (Starter, OwnerRights.AccountOf(auth, Starter!))
             : (RunAs, new AuthUser(default, 0, [RunAs![RolePrefix.Length..]]));
         if (user is null || !new Grants(auth, user).Allow(access, KeyRange.Single(Encoding.UTF8.GetBytes(key))))
         {

@@ -56,7 +56,7 @@ internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, 
         caller.Require(Write, NamedPermissions.Named(ScheduleActions.PermissionOf(spec.Action)));
     }
 
-    private static string UserOf(HttpContext context) => context.Features.Get<Caller>()?.Login.User ?? "";
+    private static string UserOf(HttpContext context) => context.Features.Get<Caller>()?.Owner ?? "";
 
     private async Task ListAsync(HttpContext context)
     {

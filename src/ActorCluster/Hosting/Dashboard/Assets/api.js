@@ -2,6 +2,7 @@
 
 const root = new URL('../../', import.meta.url);
 const tokenKey = `actorcluster-token ${root.pathname}`;
+const renewalKey = `actorcluster-renewal ${root.pathname}`;
 
 /** The space that the page shows; null for the user's default. */
 export const space = new URLSearchParams(location.search).get('space');
@@ -33,7 +34,8 @@ export const parse = text => JSON.parse(text, (_, value, context) =>
 async function send(method, route, query, { body, level = 'local', withinMs = 30_000 }) {
   // X-Requested-With keeps the browser's own password dialog away. Authorization is left to a proxy or an application.
   const headers = { 'Accept': 'application/json', 'X-Requested-With': 'page', 'actorcluster-consistency': level };
-  if (hasToken()) {
+  if (hasToken() && !route.startsWith('ui/api/provider') && route !== 'ui/api/login') {
+    await renewIfDue();
     headers.token = sessionStorage.getItem(tokenKey);
   }
   if (space) {
@@ -63,11 +65,43 @@ export const remove = route => send('DELETE', route, {}, {});
 
 export const hasToken = () => sessionStorage.getItem(tokenKey) !== null;
 
-export async function logIn(user, password) {
-  sessionStorage.setItem(tokenKey, (await post('ui/api/login', {}, { user, password })).token);
+/** Keeps a login for this tab. With a refresh token, it is renewed after half of its lifetime. */
+export function keepLogin({ token, refreshToken, lifetimeMs }) {
+  const renewal = refreshToken ? { refreshToken, dueAt: Date.now() + lifetimeMs / 2, urgentAt: Date.now() + lifetimeMs * 0.8 } : null;
+  sessionStorage.setItem(tokenKey, token);
+  sessionStorage.setItem(renewalKey, JSON.stringify(renewal));
+}
+
+let renewing = null;
+
+/** Requests share one renewal, because a refresh token may work only once. They wait for it only if the token is about to expire. */
+async function renewIfDue() {
+  const renewal = JSON.parse(sessionStorage.getItem(renewalKey));
+  if (renewal && Date.now() >= renewal.dueAt) {
+    renewing ??= renew(renewal).finally(() => { renewing = null; });
+    if (Date.now() >= renewal.urgentAt) {
+      await renewing;
+    }
+  }
+}
+
+/** After a failure the token serves until it expires, and then the login form appears. */
+async function renew(renewal) {
+  const token = sessionStorage.getItem(tokenKey);
+  const result = await post('ui/api/provider/renew', {}, { refreshToken: renewal.refreshToken }).catch(error => ({ error }));
+  if (sessionStorage.getItem(tokenKey) !== token) {
+    return; // The user has logged out or in meanwhile.
+  }
+  if (result.error) {
+    const retry = result.error.status === 401 ? null : { ...renewal, dueAt: Date.now() + 5000 };
+    sessionStorage.setItem(renewalKey, JSON.stringify(retry));
+  } else {
+    keepLogin({ ...result, refreshToken: result.refreshToken ?? renewal.refreshToken });
+  }
 }
 
 export function logOut() {
   sessionStorage.removeItem(tokenKey);
+  sessionStorage.removeItem(renewalKey);
   location.reload();
 }

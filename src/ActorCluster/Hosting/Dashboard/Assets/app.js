@@ -1,12 +1,12 @@
 // Shows the view that the address names, and keeps it fresh.
 
-import { form } from './actions.js';
-import { hasToken, logIn, logOut, space } from './api.js';
+import { hasToken, logOut, space } from './api.js';
 import { askCluster, cluster, concerns, isInUse, watchCluster } from './cluster.js';
 import { h, patch } from './dom.js';
 import { time } from './format.js';
+import { finishProviderLogin, isBackFromProvider, loginCard } from './login.js';
 import { overview } from './overview.js';
-import { address, badge, empty, field, heading } from './parts.js';
+import { address, badge, empty, heading } from './parts.js';
 import { tabs, views } from './views.js';
 
 const unknown = { tab: 'Not found', head: () => heading('Not found'), body: () => empty('This page has no such view.') };
@@ -83,11 +83,7 @@ function draw() {
 function drawLogin() {
   if (!main.querySelector('.login')) {
     document.querySelector('dialog')?.close();
-    main.replaceChildren(h('div', { class: 'card login' }, form(({ user, password }) => logIn(user, password).then(askCluster), [
-      h('h1', {}, 'Log in'),
-      field('User', 'user', '', { autocomplete: 'username', required: true }),
-      field('Password', 'password', '', { type: 'password', autocomplete: 'current-password', required: true }),
-    ], h('button', { class: 'primary' }, 'Log in'))));
+    main.replaceChildren(loginCard());
     main.querySelector('input').focus();
   }
 }
@@ -136,12 +132,16 @@ addEventListener('keydown', event => {
     input.focus();
   }
 });
-navigate();
-watchCluster(() => {
-  const isLoginShown = main.querySelector('.login') !== null;
-  if (needsLogin() !== isLoginShown || (!isPaused && !shown.view.load)) {
-    draw();
-  } else {
-    drawFrame();
-  }
-});
+if (isBackFromProvider()) {
+  finishProviderLogin();
+} else {
+  navigate();
+  watchCluster(() => {
+    const isLoginShown = main.querySelector('.login') !== null;
+    if (needsLogin() !== isLoginShown || (!isPaused && !shown.view.load)) {
+      draw();
+    } else {
+      drawFrame();
+    }
+  });
+}
