@@ -4,6 +4,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Kafka.Transactions;
@@ -68,6 +69,7 @@ public sealed partial class ReplicatedState
         (Applied, Configuration, NowUnixMs) = (head.Applied, head.Configuration, head.NowUnixMs);
         events.Projections.SetMembers(Configuration);
         EventTimes.Restore(events, store);
+        TopicLinks.Restore(events, store);
         TopicPartitions.Restore(events, store);
         Weigh();
     }
@@ -215,7 +217,9 @@ public sealed partial class ReplicatedState
         }
 
         var (prepared, rejection) = Prepare(command.Operations);
-        return rejection is null ? Seal(ApplyPrepared(prepared)) : new ApplyResult([], rejection, Changes.None);
+        return rejection is null
+            ? Seal(ApplyPrepared(prepared, CommitRecorder.For(Context, prepared)))
+            : new ApplyResult([], rejection, Changes.None);
     }
 
     /// <summary>Applies a command in the same way, but leaves keys out of its results once they would take too much memory.</summary>
@@ -262,7 +266,7 @@ public sealed partial class ReplicatedState
         Array.ForEach(tables, table => table.Load(Context));
     }
 
-    private OperationResult[] ApplyPrepared(Operation[] prepared)
+    private OperationResult[] ApplyPrepared(Operation[] prepared, CommitRecorder? recorder)
     {
         var results = new OperationResult[prepared.Length];
         for (var i = 0; i < results.Length; i++)
@@ -313,8 +317,11 @@ public sealed partial class ReplicatedState
                     results[i] = new FormatAgreed();
                     break;
             }
+
+            recorder?.Note(prepared[i], results[i]);
         }
 
+        recorder?.Finish();
         return results;
     }
 
@@ -333,10 +340,11 @@ public sealed partial class ReplicatedState
 
     private sealed class NestedCommands(ReplicatedState state) : INestedCommands
     {
-        public (IReadOnlyList<OperationResult> Results, Rejection? Rejection) Apply(IReadOnlyList<Operation> operations)
+        public (IReadOnlyList<OperationResult> Results, Rejection? Rejection) Apply(IReadOnlyList<Operation> operations, string? workflowId)
         {
             var (prepared, rejection) = state.Prepare(operations);
-            return rejection is null ? (state.ApplyPrepared(prepared), null) : ([], rejection);
+            var recorder = workflowId is null ? null : new CommitRecorder(state.Context, workflowId);
+            return rejection is null ? (state.ApplyPrepared(prepared, recorder), null) : ([], rejection);
         }
     }
 

@@ -4,5 +4,7 @@ namespace ActorCluster.Core.Storage;
 internal interface INestedCommands
 {
     /// <summary>Applies all operations or none. An entry makes one revision, so the caller must not write a key twice in it.</summary>
-    (IReadOnlyList<OperationResult> Results, Rejection? Rejection) Apply(IReadOnlyList<Operation> operations);
+    /// <param name="operations">The operations.</param>
+    /// <param name="workflowId">If they are a workflow's commit, the instance with which they are linked.</param>
+    (IReadOnlyList<OperationResult> Results, Rejection? Rejection) Apply(IReadOnlyList<Operation> operations, string? workflowId = null);
 }

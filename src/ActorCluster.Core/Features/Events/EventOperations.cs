@@ -48,6 +48,9 @@ public sealed record Publish(string Topic, IReadOnlyList<NewEvent> Events) : Eve
 
     /// <summary>The <see cref="EventDigest.Command"/> to store with its message IDs; 0 for none.</summary>
     internal ulong CommandDigest { get; init; }
+
+    /// <summary>When the events enter the topic if they are published now.</summary>
+    internal long DueAt(long nowUnixMs) => Math.Max(DeliverAtUnixMs, nowUnixMs + DelayMs);
 }
 
 /// <summary>How many events a key must have.</summary>

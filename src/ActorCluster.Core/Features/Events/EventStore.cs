@@ -141,10 +141,10 @@ public sealed partial class EventStore
         return topic;
     }
 
-    /// <summary>Takes a topic out of the heap if it is deleted.</summary>
+    /// <summary>Takes a topic out of the heap if it is deleted, and its links are gone.</summary>
     internal void Unload(Topic topic)
     {
-        if (!Earlier.KeepsDeletedTopics && !topic.Exists && topic.Groups.IsEmpty)
+        if (!Earlier.KeepsDeletedTopics && !topic.Exists && topic.Groups.IsEmpty && !topic.Links.IsBehind)
         {
             DeletedTopics.Save(topic);
             _topics = _topics.Remove(topic.Name);

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Sagas.Rows;
 using ActorCluster.Core.Storage;
@@ -10,6 +11,7 @@ namespace ActorCluster.Core.Sagas;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SagaStore
 {
+    private readonly IStore _store;
     private readonly SagaTable _table;
     private readonly SagaInbox _inbox;
     private readonly SagaLimits _limits;
@@ -32,6 +34,7 @@ public sealed class SagaStore
 
     internal SagaStore(IStore store)
     {
+        _store = store;
         (_table, _inbox) = (new(store), new(store));
         (_limits, _followers) = (new(store, _table), new(_table));
     }
@@ -140,6 +143,7 @@ public sealed class SagaStore
         while (_deleted.TryDequeue(out var saga))
         {
             _table.Set(saga.Id, null);
+            CommitLinks.ForgetSaga(_store, saga.Id);
             _followers.Tell(saga);
             (_touched ??= []).Add(saga.Id);
             ChildrenOf(saga).FindAll(child => child.IsFinal).ForEach(_deleted.Enqueue);

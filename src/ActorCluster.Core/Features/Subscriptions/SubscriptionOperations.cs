@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 
@@ -93,11 +94,20 @@ internal sealed record HandOverEvents(string Topic, string Group, long Generatio
             var settle = new SettleEvents(Topic, Group, Subscription.Member, Generation, outcome, [each.Offset]) { Reason = reason };
             if (context.Get<INestedCommands>().Apply([settle]).Results is [TopicChanged { Count: 1 }] && outcome == Settlement.Acknowledge)
             {
-                each.Effect?.Apply(context);
+                ApplyEffect(each, context);
             }
         }
 
         return new SubscriptionChanged();
+    }
+
+    private void ApplyEffect(Handover handover, RuleContext context)
+    {
+        var result = handover.Effect?.Apply(context);
+        if (result is not null && handover.Effect!.PartOf(result) is { } part)
+        {
+            CommitLinks.Add(context, [new HandledPart(Topic, handover.Offset, Group), part]);
+        }
     }
 
     /// <summary>Only a missing instance is worth another attempt: its start may be on its way.</summary>

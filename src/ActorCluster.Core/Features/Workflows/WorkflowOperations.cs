@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Rows;
 using ActorCluster.Core.Workflows.Rules;
@@ -17,6 +18,15 @@ internal abstract record WorkflowOperation : RuleOperation
         workflows.Flush();
         return new WorkflowOutcome(changed);
     }
+
+    /// <summary>The start or the signal with which the operation's commit is linked; null if it has made none.</summary>
+    public InstancePart? PartOf(OperationResult result) => this switch
+    {
+        _ when result is WorkflowOutcome { Changed: 0 } => null,
+        StartWorkflow start => new(InstanceRole.Started, start.Id),
+        RaiseWorkflowEvent raise => new(InstanceRole.Signaled, raise.Id, raise.Name),
+        _ => null,
+    };
 
     protected static Rejection? RequireInstance(RuleContext context, string id) =>
         WorkflowRows.Instance(context.Store, id) is null ? WorkflowNames.NotFound(id) : null;

@@ -34,6 +34,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>A space does not record that its name was used before.</summary>
     public bool OmitsTenants => agreedFormat < LogFormat.SafeDeployments;
 
+    /// <summary>Commits are not linked with their causes and effects.</summary>
+    public bool OmitsLinks => agreedFormat < LogFormat.Archives;
+
     /// <summary>Workflows follow <see cref="Format7Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat7Workflows => agreedFormat < LogFormat.Archives;
 

@@ -116,6 +116,20 @@ internal sealed class TopicPartitions(Topic topic)
                select (each, new PlacedEvent(each.Offset.Value, EventChunk.SizeOf(each), part.Partition, part.Run.Offset));
     }
 
+    /// <summary>The partition of an event and its offset there, without reading it; null if no partition has it.</summary>
+    public (int Partition, long Offset)? RecordAt(long logOffset)
+    {
+        foreach (var (index, partition) in _several.Index())
+        {
+            if (partition.RunsFrom(logOffset).FirstOrDefault() is { } run && run.LogOffset <= logOffset)
+            {
+                return (index, run.Offset + logOffset - run.LogOffset);
+            }
+        }
+
+        return _several.Length == 0 ? (0, logOffset - 1 - _base) : null;
+    }
+
     /// <summary>Whether no retention has removed an event since it was placed.</summary>
     public bool Has(PlacedEvent placed) =>
         placed.LogOffset >= topic.Log.First && (_several.Length == 0 || _several[placed.Partition].Has(placed.LogOffset));
@@ -125,6 +139,7 @@ internal sealed class TopicPartitions(Topic topic)
     {
         var present = events.FindAll(Has);
         topic.Log.Drop(present.Select(each => (new OffsetRange(each.LogOffset, each.LogOffset), new EventTally(1, each.Bytes))));
+        present.ForEach(each => topic.Links.Forget(each.LogOffset, each.LogOffset));
         foreach (var same in _several.Length == 0 ? [] : present.GroupBy(each => each.Partition))
         {
             _several[same.Key].Dropped(same);

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events.Topics;
@@ -23,9 +24,11 @@ internal sealed class DelayedEvents(IStore store, string topic)
 
     private bool IsIndexed => store.Get(EventTables.DelayedByKey, Prefix) is not null;
 
+    public static StoreKey KeyOf(string topic, long dueUnixMs, long number) => new StoreKey().Text(topic).Number(dueUnixMs).Number(number);
+
     public void Add(Publish single, long dueUnixMs)
     {
-        store.Put(EventTables.Delayed, Prefix.Number(dueUnixMs).Number(Totals.NextNumber), PublishCoding.Encode(single).Span);
+        store.Put(EventTables.Delayed, KeyOf(topic, dueUnixMs, Totals.NextNumber), PublishCoding.Encode(single).Span);
         if (IsIndexed)
         {
             store.Put(EventTables.DelayedByKey, IndexPrefixOf(single.Events[0].Key).Number(dueUnixMs).Number(Totals.NextNumber), []);
@@ -34,10 +37,10 @@ internal sealed class DelayedEvents(IStore store, string topic)
         Totals = new(Totals.Count + 1, Totals.NextNumber + 1, Math.Min(NextDueUnixMs, dueUnixMs));
     }
 
-    /// <summary>Removes the earliest events that are due, as many as one entry should append.</summary>
-    public List<Publish> TakeDue(long nowUnixMs)
+    /// <summary>Removes the earliest events that are due, as many as one entry should append. The caller moves their links.</summary>
+    public List<(byte[] Key, Publish Event)> TakeDue(long nowUnixMs)
     {
-        List<Publish> due = [];
+        List<(byte[] Key, Publish Event)> due = [];
         var bytes = 0L;
         foreach (var row in NextDueUnixMs <= nowUnixMs ? Rows() : [])
         {
@@ -47,7 +50,7 @@ internal sealed class DelayedEvents(IStore store, string topic)
                 break;
             }
 
-            due.Add(PublishCoding.Decode(row.Value));
+            due.Add((row.Key, PublishCoding.Decode(row.Value)));
             bytes += row.Value.Length;
             Remove(row);
         }
@@ -61,6 +64,7 @@ internal sealed class DelayedEvents(IStore store, string topic)
         var before = Totals.Count;
         foreach (var row in Rows().Where(row => PublishCoding.Decode(row.Value).Events[0].Key == key))
         {
+            CommitLinks.ForgetDelayed(store, row.Key);
             Remove(row);
         }
 
@@ -85,6 +89,7 @@ internal sealed class DelayedEvents(IStore store, string topic)
             var delayed = PublishCoding.Decode(row.Value).Events[0];
             if (delayed.Key == key && (type.Length == 0 || delayed.Type == type))
             {
+                CommitLinks.ForgetDelayed(store, row.Key);
                 Remove(row);
             }
         }
@@ -100,6 +105,7 @@ internal sealed class DelayedEvents(IStore store, string topic)
             var (publish, dueUnixMs) = (PublishCoding.Decode(row.Value), DueOf(row));
             if (publish.DelayMs > 0 && dueUnixMs - publish.DelayMs > shift.ToUnixMs)
             {
+                CommitLinks.ForgetDelayed(store, row.Key);
                 Delete(row);
                 Totals = Totals with { Count = Totals.Count - 1 };
                 Add(publish, shift.OfDeadline(dueUnixMs));
@@ -116,6 +122,11 @@ internal sealed class DelayedEvents(IStore store, string topic)
 
         if (Totals.Count > 0)
         {
+            foreach (var link in store.RowsWithPrefix(LinkTables.Delayed, Prefix))
+            {
+                CommitLinks.ForgetDelayed(store, link.Key);
+            }
+
             store.DeletePrefix(EventTables.Delayed, Prefix);
             Totals = default;
         }

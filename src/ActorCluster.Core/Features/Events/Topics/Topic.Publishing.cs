@@ -19,7 +19,7 @@ internal sealed partial class Topic
         }
 
         Ids.Forget(nowUnixMs - Options.DuplicateWindowMs);
-        var dueUnixMs = Math.Max(publish.DeliverAtUnixMs, nowUnixMs + publish.DelayMs);
+        var dueUnixMs = publish.DueAt(nowUnixMs);
         var bytesBefore = Log.Bytes;
         var published = publish.Events is RawBatch batch && dueUnixMs <= nowUnixMs && !Options.IndexByKey && AreNew(batch, nowUnixMs)
             ? PublishWhole(publish, batch, nowUnixMs)

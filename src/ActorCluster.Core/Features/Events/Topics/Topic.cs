@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Storage;
@@ -32,6 +33,8 @@ internal sealed partial class Topic(string name, EventStore store)
     public KeyIndex Keys => field ??= new(this);
 
     public DelayedEvents Delayed => field ??= new(store.Rows, name);
+
+    public TopicLinks Links => field ??= new(this);
 
     public Compactor Compactor => field ??= new(this);
 
@@ -104,7 +107,8 @@ internal sealed partial class Topic(string name, EventStore store)
     }
 
     /// <inheritdoc cref="TopicDuties.AwaitedAtUnixMs"/>
-    public long AwaitedAtUnixMs => Keys.IsBehind || (!store.IsPaused && (Compactor.IsBehind || HasExcess)) ? 0 : NextDelayedUnixMs;
+    public long AwaitedAtUnixMs =>
+        Keys.IsBehind || Links.IsBehind || (!store.IsPaused && (Compactor.IsBehind || HasExcess)) ? 0 : NextDelayedUnixMs;
 
     public long NextDelayedUnixMs => store.IsPaused ? long.MaxValue : Delayed.NextDueUnixMs;
 
@@ -234,6 +238,7 @@ internal sealed partial class Topic(string name, EventStore store)
         }
 
         Partitions.Trimmed(first);
+        Links.Trim();
         _transactions?.ForgetAborted(Log.First - 1);
         foreach (var group in _groups.Values)
         {
@@ -251,6 +256,7 @@ internal sealed partial class Topic(string name, EventStore store)
         }
 
         Log.Drop(first, last);
+        Links.Forget(first, last);
         Log.LostThrough = Math.Max(Log.LostThrough, last);
     }
 
@@ -258,6 +264,11 @@ internal sealed partial class Topic(string name, EventStore store)
     public void Erase(IReadOnlyCollection<long> offsets)
     {
         Log.Erase(offsets);
+        foreach (var offset in offsets)
+        {
+            Links.Forget(offset, offset);
+        }
+
         foreach (var group in _groups.Values)
         {
             group.Forget(offsets);
@@ -274,6 +285,7 @@ internal sealed partial class Topic(string name, EventStore store)
         }
 
         Keys.CatchUp();
+        Links.Trim();
         if (store.IsPaused)
         {
             _transactions?.DropAborted();
@@ -282,9 +294,10 @@ internal sealed partial class Topic(string name, EventStore store)
 
         Compactor.Step(nowUnixMs);
         _transactions?.DropAborted();
-        foreach (var due in Delayed.TakeDue(nowUnixMs))
+        foreach (var (key, due) in Delayed.TakeDue(nowUnixMs))
         {
-            Append(due.Events[0], due.Trace, nowUnixMs);
+            var offset = Append(due.Events[0], due.Trace, nowUnixMs);
+            CommitLinks.Arrive(this, key, offset);
             store.Archive.CopiedBytes += due.Events[0].Data.Length;
             store.Announce(this, due);
         }
@@ -293,6 +306,7 @@ internal sealed partial class Topic(string name, EventStore store)
     public void Delete()
     {
         Log.Trim(Log.Last);
+        Links.Trim();
         Ids.Forget(long.MaxValue);
         Keys.Clear();
         Delayed.Clear();

@@ -34,7 +34,7 @@ internal class Activities(WorkflowStore workflows)
         var heldUntilUnixMs = result is null ? _compensations.Hold(item, turn.Holds) : null;
         if (result is not null || (action.Name == WorkflowNames.Commit && heldUntilUnixMs is null))
         {
-            result ??= turn.Commits.Apply(action);
+            result ??= turn.Commits.Apply(instance.Id, action);
             workflows.Inboxes.Respond(instance.Id, instance.ExecutionId, result with { TaskId = action.TaskId });
             return;
         }
@@ -90,7 +90,7 @@ internal class Activities(WorkflowStore workflows)
             return false;
         }
 
-        Close(item, commits.Apply(action));
+        Close(item, commits.Apply(item.Key.Id, action));
         return true;
     }
 

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Rows;
 
@@ -39,9 +40,9 @@ internal class EntityTurn(WorkflowStore workflows, WorkItem turn)
             {
                 workflows.Entities.Send(action.Target!, action.InHub(turn.Hub));
             }
-            else if (action.Kind == WorkflowEventKind.ChildStarted)
+            else if (action.Kind == WorkflowEventKind.ChildStarted && workflows.Lifecycle.Start(action.Target!, action, turn.Hub))
             {
-                workflows.Lifecycle.Start(action.Target!, action, turn.Hub);
+                CommitLinks.Add(workflows.Context, [new EntityPart(_entity.Id), new InstancePart(InstanceRole.Started, action.Target!)]);
             }
         }
     }

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Legacy.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Flow;
@@ -53,6 +54,7 @@ internal class Lifecycle(WorkflowStore workflows)
         RemoveWaits(instance);
         workflows.Inboxes.CancelTurn(instance);
         instance.History.Clear(workflows.Store);
+        CommitLinks.ForgetExecution(workflows.Store, instance.Id);
         workflows.Instances.Announce(instance.Id);
         BeginExecution(instance, start with
         {
@@ -217,6 +219,7 @@ internal class Lifecycle(WorkflowStore workflows)
         workflows.Work.ItemsOf(instance.Id).ForEach(workflows.Work.Remove);
         workflows.Descendants.BeforePurge(instance);
         workflows.Instances.Delete(instance);
+        CommitLinks.ForgetWorkflow(workflows.Store, instance.Id);
     }
 
     private void BeginExecution(Instance instance, WorkflowEvent start)

@@ -13,9 +13,10 @@ internal sealed class TurnCommits(RuleContext context)
 
     private readonly HashSet<string> _written = [];
 
+    /// <param name="instanceId">The instance that commits.</param>
     /// <param name="action">Has either a commit, or the failure with which the worker's node has refused it.</param>
     /// <returns>The activity's result.</returns>
-    public WorkflowEvent Apply(WorkflowEvent action)
+    public WorkflowEvent Apply(string instanceId, WorkflowEvent action)
     {
         if (action.Commit is not { } commit)
         {
@@ -32,7 +33,7 @@ internal sealed class TurnCommits(RuleContext context)
         var store = context.Get<KvStore>();
         var txn = new Txn([], [.. commit.Puts, .. commit.Deletes], []) { MaxOperations = int.MaxValue };
         var (results, rejection) = context.Get<INestedCommands>()
-            .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. commit.Batches]);
+            .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. commit.Batches], instanceId);
         if (rejection is not null)
         {
             return Activities.Failed(WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message));
