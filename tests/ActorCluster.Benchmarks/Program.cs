@@ -15,6 +15,7 @@ var commands = new RootCommand("Measures ActorCluster.")
 {
     LoadCommand.Create(),
     EventsCommand.Create(),
+    HandlersCommand.Create(),
     StreamsCommand.Create(),
     OutboxCommand.Create(),
     ReadModelsCommand.Create(),

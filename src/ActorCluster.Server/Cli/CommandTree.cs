@@ -48,6 +48,7 @@ internal static class CommandTree
         ["stream"] = StreamCommand.Create,
         ["saga"] = SagaCommand.Create,
         ["workflow"] = WorkflowCommand.Create,
+        ["explain"] = ExplainCommand.Create,
         ["schedule"] = ScheduleCommand.Create,
         ["breaker"] = BreakerCommand.Create,
         ["readmodel"] = ReadModelCommand.Create,

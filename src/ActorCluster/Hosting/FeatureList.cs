@@ -25,6 +25,7 @@ using ActorCluster.Spaces.Forwarding;
 using ActorCluster.Spaces.Pausing;
 using ActorCluster.Spaces.Recovery;
 using ActorCluster.Subscriptions;
+using ActorCluster.Timelines;
 using ActorCluster.Upkeep;
 using ActorCluster.Workflows;
 
@@ -47,6 +48,7 @@ internal static class FeatureList
         new SchedulesFeature(),
         new SubscriptionsFeature(),
         new CommitsFeature(),
+        new TimelinesFeature(),
         new ReadModelsFeature(),
         new ActorStoresFeature(),
         new SharedFeature(),

@@ -17,7 +17,10 @@ public sealed class DirectionTests
     ];
 
     private static readonly string[][] CoreFeatures =
-        [["Audit", "Events"], ["Keys", "Sagas", "ActorStores"], ["Workflows"], ["Auth", "Kafka", "Schedules", "Subscriptions"], ["Spaces"]];
+    [
+        ["Audit", "Events"], ["Keys", "Sagas", "ActorStores"], ["Workflows"], ["Auth", "Kafka", "Schedules", "Subscriptions"],
+        ["Spaces", "Timelines"],
+    ];
 
     private static readonly string[][] Client =
     [
@@ -55,7 +58,7 @@ public sealed class DirectionTests
         ["Audit", "Auth", "Breakers", "Keys"],
         ["ActorStores", "Events", "Sagas"],
         ["ReadModels", "Workflows"],
-        ["Schedules", "Subscriptions", "Commits"],
+        ["Schedules", "Subscriptions", "Commits", "Timelines"],
     ];
 
     private static readonly string[][] Cluster =

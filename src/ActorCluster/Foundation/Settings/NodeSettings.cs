@@ -51,6 +51,9 @@ public sealed record NodeSettings(
 
     internal TimeSpan TrustedClockJump { get; init; }
 
+    /// <summary>The address of a trace, with <c>{traceId}</c> for its ID; empty for none.</summary>
+    internal string TraceUrl { get; init; } = "";
+
     internal StoreSettings Store { get; init; } = StoreSettings.InMemory;
 
     internal RepairSettings Repair { get; init; } = RepairSettings.Off;

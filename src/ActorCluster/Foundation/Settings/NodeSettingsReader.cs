@@ -55,6 +55,7 @@ internal static partial class NodeSettingsReader
         {
             ListenHost = ReadListenHost(reader),
             TrustedClockJump = reader.Duration("trusted-clock-jump", TimeSpan.FromSeconds(10), TimeSpan.FromDays(365)),
+            TraceUrl = reader.Text("trace-url", "must be empty, or an http or https URL that contains {traceId}", IsTraceUrl),
             Memory = reader.Section("memory", MemorySettings.Read),
             Keys = reader.Section("keys", ReadKeys),
             Shared = reader.Section("shared", ReadShared),
@@ -85,6 +86,9 @@ internal static partial class NodeSettingsReader
 
     /// <summary>It is the name of the actor system, for which Akka.NET allows less.</summary>
     private static bool IsClusterName(string text) => IsName(text) && text[0] != '-' && !text.Contains('_');
+
+    private static bool IsTraceUrl(string text) => text.Length == 0
+        || (text.Contains("{traceId}") && Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https");
 
     private static List<MemberSettings> ReadMembers(SettingsReader reader, NodeId self)
     {

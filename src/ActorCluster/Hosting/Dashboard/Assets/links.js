@@ -14,7 +14,7 @@ export const topicLink = name => link(visible(name), 'topic', { name });
 
 export const streamLink = (name, key) => link(visible(shorten(distinct(key))), 'stream', { name, key });
 
-export const eventLink = (name, offset, content = `offset ${number(offset)}`) => link(content, 'topic', { name, to: offset });
+export const eventLink = (name, offset, content = `offset ${number(offset)}`) => link(content, 'explain', { topic: name, offset });
 
 /** A workflow instance or an entity. */
 export const instanceLink = id => link(visible(id), id.startsWith('@') ? 'entity' : 'workflow', { id });

@@ -7,6 +7,7 @@ import { audit } from './audit.js';
 import { breakers } from './breakers.js';
 import { entities, entity } from './entities.js';
 import { groups } from './groups.js';
+import { explain } from './explain.js';
 import { key, keys } from './keys.js';
 import { models } from './models.js';
 import { overview } from './overview.js';
@@ -25,6 +26,7 @@ export const views = new Map(Object.entries({
   topics, topic, stream, groups,
   workflows, workflow, workers, entities, entity,
   sagas, saga,
+  explain,
   schedules, schedule,
   breakers,
   models, query,

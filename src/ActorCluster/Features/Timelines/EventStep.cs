@@ -1,0 +1,118 @@
+using System.Globalization;
+using ActorCluster.Core;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Links;
+using ActorCluster.Core.Timelines;
+
+namespace ActorCluster.Timelines;
+
+/// <summary>An event. Its cause is a commit, or the group whose dead letter it is. Its effects are its groups.</summary>
+internal sealed class EventStep : TimelineStep
+{
+    private readonly TimelineSource _source;
+
+    private EventStep(TimelineSource source, TimelineItem item)
+        : base(item) => _source = source;
+
+    public string Topic => Item.Topic!;
+
+    public long Offset => Item.Offset!.Value;
+
+    public override string Identity => $"event {Topic} {Offset}";
+
+    /// <summary>Whether the event can be read.</summary>
+    public bool Exists => Item.At is not null;
+
+    /// <summary>Null if the caller may not read the topic.</summary>
+    public static async Task<EventStep?> FindAsync(TimelineSource source, string topic, long offset)
+    {
+        if (!source.MayReadTopic(topic))
+        {
+            return null;
+        }
+
+        var linked = await source.AskAsync<LinkedEvent>(new LinkedEventQuery(topic, offset));
+        var item = new TimelineItem(ItemKind.Event, $"{topic} #{offset}") { Topic = topic, Offset = offset };
+        if (linked.Event is not { } found)
+        {
+            var state = linked.Loss is not null ? "lost" : linked.IsAhead ? "pending" : "removed";
+            return new(source, item with { State = state, Error = linked.Loss });
+        }
+
+        item = item with
+        {
+            At = TimeOf(found.AtUnixMs),
+            Note = Excerpts.OfEvent(found.Type, found.Key),
+            Data = Excerpts.Of(found.Data),
+            Error = found.Headers.TryGetValue("dead-letter-reason", out var reason) ? Excerpts.Of(reason) : null,
+        };
+        return new(source, source.WithTrace(item, found.Trace));
+    }
+
+    public override async Task<TimelineStep?> CauseAsync()
+    {
+        var linked = await ReadAsync();
+        if (await CommitsAsync(linked, ofHandlers: false) is [var commit])
+        {
+            return new CommitStep(_source, commit);
+        }
+
+        return linked.Event is { } found ? await GroupOfDeadLetterAsync(found) : null;
+    }
+
+    public override async Task<List<TimelineStep>> EffectsAsync() => [.. Limited(await GroupsAsync(only: null))];
+
+    /// <summary>A group that is known to have handled the event, even if the event or the group is gone.</summary>
+    public async Task<GroupStep> GroupAsync(string name) =>
+        await GroupsAsync(name) is [var group] ? group : new(_source, this, new(name, DeliveryState.Done), []);
+
+    /// <summary>A step does not keep its event, because a timeline has hundreds of steps and an event can be large.</summary>
+    private Task<LinkedEvent> ReadAsync() => _source.AskAsync<LinkedEvent>(new LinkedEventQuery(Topic, Offset));
+
+    private async Task<IReadOnlyList<LinkedCommit>> CommitsAsync(LinkedEvent linked, bool ofHandlers)
+    {
+        long[] numbers = [.. linked.Links.Where(link => link.IsHandler == ofHandlers).Select(link => link.Commit)];
+        return numbers is [] ? [] : (await _source.AskAsync<FoundCommits>(new LinkedCommitsQuery(numbers))).Commits;
+    }
+
+    private async Task<List<GroupStep>> GroupsAsync(string? only)
+    {
+        var linked = await ReadAsync();
+        if (linked.Event is null)
+        {
+            return [];
+        }
+
+        var handlers = from commit in await CommitsAsync(linked, ofHandlers: true)
+                       from part in commit.Parts.OfType<HandledPart>()
+                       where part.Topic == Topic && part.Offset == Offset && (only is null || part.Group == only)
+                       select (part.Group, Commit: commit);
+        var commits = handlers.ToLookup(each => each.Group, each => each.Commit);
+        var present = await _source.AskAsync<GroupStates>(new GroupStatesQuery(Topic, linked.Event, MaxEffects + 1) { Group = only });
+
+        // A commit proves that its group has handled the event, although the group may be deleted or have another filter by now.
+        var states = present.Groups.Where(each => each.State != DeliveryState.Filtered || !commits.Contains(each.Group))
+            .UnionBy(commits.Select(each => new GroupState(each.Key, DeliveryState.Done)), each => each.Group);
+        return [.. states.Select(state => new GroupStep(_source, this, state, [.. commits[state.Group]]))];
+    }
+
+    /// <summary>Any publisher can set these headers, so they count only if they name an event with the same content.</summary>
+    private async Task<GroupStep?> GroupOfDeadLetterAsync(Event copy)
+    {
+        var topic = copy.Headers.GetValueOrDefault("dead-letter-topic", "");
+        var hasOffset = long.TryParse(copy.Headers.GetValueOrDefault("dead-letter-offset"), CultureInfo.InvariantCulture, out var offset);
+        if (!hasOffset || topic == Topic || Names.Check("topic", topic) is not null)
+        {
+            return null;
+        }
+
+        var original = await FindAsync(_source, topic, offset);
+        var content = original is null ? null : (await original.ReadAsync()).Event;
+        if (content is null || content.Key != copy.Key || !content.Data.Span.SequenceEqual(copy.Data.Span))
+        {
+            return null;
+        }
+
+        return (await original!.GroupsAsync(copy.Headers.GetValueOrDefault("dead-letter-group", ""))).FirstOrDefault();
+    }
+}

@@ -1,0 +1,81 @@
+using System.Globalization;
+using ActorCluster.Access;
+using ActorCluster.Core;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Events;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Http;
+using ActorCluster.Routing;
+using ActorCluster.Workflows;
+using ActorCluster.Workflows.Routes;
+using Microsoft.AspNetCore.Http;
+
+namespace ActorCluster.Timelines;
+
+/// <summary>The routes of timelines. The first read has the caller's level, and the others read this node's state after it.</summary>
+internal sealed class TimelinesApi(IReplica replica, string traceUrl)
+{
+    private static readonly QueryParameter Effects = new("effects", typeof(bool)) { Description = "false: only the chain of causes" };
+
+    public static void Declare(HttpRoutes<TimelinesApi> web)
+    {
+        var readsTopic = AccessRule.Needs(KeyAccess.Read, "+topics/{topic}");
+        web.Strict("GET", "/v1/topics/{topic}/events/{offset}/timeline", api => api.OfEventAsync, readsTopic, Audited.No,
+            new("explainEvent", "Shows an event's causes and effects", typeof(TimelineReply)) { Query = [Effects], IsRead = true });
+        web.Strict("GET", "/v1/workflows/{id}/timeline", api => api.OfWorkflowAsync, AccessRule.Request(CheckInstanceAsync), Audited.No,
+            new("explainWorkflow", "Shows an instance's causes and effects", typeof(TimelineReply)) { Query = [Effects], IsRead = true });
+    }
+
+    private static ValueTask CheckInstanceAsync(Caller caller, HttpContext context) =>
+        WorkflowPermissions.RequireInstanceAsync(caller, KeyAccess.Read, WorkflowRequest.IdOf(context));
+
+    private static async Task WriteAsync(HttpContext context, ReadAnswer first, TimelineSource source, TimelineStep subject)
+    {
+        var withEffects = QueryParameters.Flag(context.Request, Effects.Name) ?? true;
+        await HttpReads.WriteAsync(context, first, await Timeline.OfAsync(source, subject, withEffects));
+    }
+
+    private async Task OfEventAsync(HttpContext context)
+    {
+        var topic = context.NameInPath("topic");
+        if (!long.TryParse(context.RouteValue("offset"), NumberStyles.None, CultureInfo.InvariantCulture, out var offset) || offset < 1)
+        {
+            throw new BadRequestException("the offset must be a whole number from 1 on");
+        }
+
+        var first = await replica.ReadAsync(context, new TopicStatusQuery(topic));
+        var source = SourceOf(context);
+        var subject = await EventStep.FindAsync(source, topic, offset);
+        if (subject is { Exists: true })
+        {
+            await WriteAsync(context, first, source, subject);
+            return;
+        }
+
+        var problem = subject?.Item.Error ?? $"topic '{topic}' has no event at offset {offset}: it was removed, or is not published yet";
+        await HttpReplies.FailAsync(context, first.Rejection ?? new Rejection(RejectionReason.NotFound, problem));
+    }
+
+    private async Task OfWorkflowAsync(HttpContext context)
+    {
+        var id = WorkflowRequest.IdOf(context);
+        var first = await replica.ReadAsync(context, new WorkflowQuery(id, WithPayloads: false));
+        var source = SourceOf(context);
+        var subject = await WorkflowStep.FindAsync(source, id);
+        await (subject is null ? HttpReplies.FailAsync(context, WorkflowNames.NotFound(id)) : WriteAsync(context, first, source, subject));
+    }
+
+    private TimelineSource SourceOf(HttpContext context) =>
+        new(query => AskAsync(query, context.RequestAborted), context.Features.Get<Caller>()?.Grants, traceUrl);
+
+    private async Task<QueryResult?> AskAsync(Query query, CancellationToken cancellation)
+    {
+        var answer = await replica.ReadAsync(query, Consistency.Local, cancellation);
+        if (answer.Rejection is { Reason: not RejectionReason.NotFound } rejection)
+        {
+            throw new CommandFailedException(Failures.Of(rejection));
+        }
+
+        return answer.Result;
+    }
+}

@@ -1,0 +1,109 @@
+using ActorCluster.Core;
+using ActorCluster.Core.Events.Links;
+using ActorCluster.Core.Timelines;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Workflows;
+
+namespace ActorCluster.Timelines;
+
+/// <summary>A workflow instance. Its cause is a commit or its parent. Below it are its signals, activities, commits and children.</summary>
+internal sealed class WorkflowStep : TimelineStep
+{
+    private readonly TimelineSource _source;
+    private readonly LinkedCommit? _start;
+    private readonly string? _parentId;
+    private readonly bool _hasParent;
+    private readonly bool _isEnded;
+
+    private WorkflowStep(TimelineSource source, LinkedWorkflow linked)
+        : base(source.WithTrace(ItemOf(linked.Workflow), TraceContext.Parse(linked.Trace?.Parent, null)))
+    {
+        _source = source;
+        _start = linked.Start;
+        _parentId = linked.Workflow.ParentId;
+        _hasParent = linked.HasParent;
+        _isEnded = linked.Workflow.Status.IsEnded();
+    }
+
+    public override string Identity => $"workflow {Item.Id}";
+
+    /// <summary>Null if the instance does not exist, or the caller may not read it.</summary>
+    public static async Task<TimelineStep?> FindAsync(TimelineSource source, string id)
+    {
+        var depth = WaitDepth.ForList with { HidesOthers = !source.MayRead(WorkflowPermissions.All) };
+        var linked = await source.FindAsync<LinkedWorkflow>(new LinkedWorkflowQuery(id, depth));
+        return linked is not null && source.MayRead(WorkflowPermissions.Of(linked.Workflow.Name)) ? new WorkflowStep(source, linked) : null;
+    }
+
+    /// <summary>Its name is gone, so only a caller who may read all workflows learns of it.</summary>
+    public static TimelineStep? Purged(TimelineSource source) =>
+        source.MayRead(WorkflowPermissions.All) ? new(new(ItemKind.Workflow, "") { State = "purged" }) : null;
+
+    public override async Task<TimelineStep?> CauseAsync()
+    {
+        if (_parentId is not null)
+        {
+            return _hasParent ? await FindAsync(_source, _parentId) : Purged(_source);
+        }
+
+        return _start is null ? null : new CommitStep(_source, _start);
+    }
+
+    public override async Task<List<TimelineStep>> EffectsAsync()
+    {
+        if (await _source.FindAsync<WorkflowEffects>(new WorkflowEffectsQuery(Item.Id!, MaxEffects)) is not { } found)
+        {
+            return [];
+        }
+
+        Item = Item with { HasMore = found.HasMore };
+        List<TimelineStep> effects =
+        [
+            .. found.Signals.Select(SignalOf),
+            .. found.Activities.Select(ActivityOf),
+            .. found.Commits.Select(commit => new CommitStep(_source, commit)),
+        ];
+        foreach (var id in found.Children)
+        {
+            if (await FindAsync(_source, id) is { } child)
+            {
+                effects.Add(child);
+            }
+        }
+
+        return [.. effects.OrderBy(effect => effect.Item.At)];
+    }
+
+    private static TimelineItem ItemOf(WorkflowInfo workflow) => new(ItemKind.Workflow, $"{workflow.Name} {workflow.Id}")
+    {
+        Id = workflow.Id,
+        At = TimeOf(workflow.CreatedUnixMs),
+        State = workflow.Status.Text(),
+        Error = Excerpts.Of(workflow.Failure),
+        Note = workflow.Waits is [var wait, ..] ? $"waits for {Excerpts.Of(wait.Text)}" : null,
+    };
+
+    private TimelineStep ActivityOf(ActivityRun run) => new(new(ItemKind.Activity, run.Call.Name!)
+    {
+        At = TimeOf(run.Call.AtUnixMs),
+        State = run.Result?.Kind switch
+        {
+            WorkflowEventKind.ActivityCompleted => "completed",
+            WorkflowEventKind.ActivityFailed => "failed",
+            _ => _isEnded ? "begun" : "waiting",
+        },
+        Note = run.Attempts > 1 ? $"attempt {run.Attempts}" : null,
+        Data = run.Result?.Data is { } result ? Excerpts.Of(result) : null,
+        Error = Excerpts.Of(run.Result?.Failure),
+    });
+
+    private TimelineStep SignalOf(LinkedCommit commit)
+    {
+        var raised = commit.Parts.OfType<InstancePart>().Where(part => part.Role == InstanceRole.Signaled && part.Id == Item.Id);
+        var names = Excerpts.Of(string.Join(", ", raised.Select(part => part.SignalName)));
+        var cause = commit.Parts.OfType<HandledPart>().FirstOrDefault(part => _source.MayReadTopic(part.Topic));
+        var title = cause is null ? names : $"{names} from {cause.Topic} #{cause.Offset}";
+        return new(new(ItemKind.Signal, title) { At = TimeOf(commit.AtUnixMs), Topic = cause?.Topic, Offset = cause?.Offset });
+    }
+}
