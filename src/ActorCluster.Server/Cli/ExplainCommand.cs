@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Text.Json;
 using ActorCluster.Client.Wire;
 using ActorCluster.Http;
-using ActorCluster.Server.Client;
 using ActorCluster.Server.Terminal;
 using ActorCluster.Timelines;
 

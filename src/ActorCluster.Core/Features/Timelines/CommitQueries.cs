@@ -8,7 +8,7 @@ using ActorCluster.Core.Storage;
 namespace ActorCluster.Core.Timelines;
 
 /// <summary>Reads those of some commits that still exist.</summary>
-internal sealed record CommitsQuery(IReadOnlyList<long> Numbers) : RuleQuery
+internal sealed record LinkedCommitsQuery(IReadOnlyList<long> Numbers) : RuleQuery
 {
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
         (new DeferredResult(context.Store, rows => (Read(rows), null)) { IsBrief = true }, null);

@@ -16,9 +16,14 @@ internal sealed class WalletSite : IAsyncDisposable
     private readonly string _folder;
 
     public WalletSite(string folder, int nodes, string location, string keyFile)
+        : this(folder, nodes, [$"Archive:Location={location}", $"Archive:KeyFile={keyFile}", "Archive:BaseEvery=10s"])
+    {
+    }
+
+    public WalletSite(string folder, int nodes, string[] settings)
     {
         _folder = Directory.CreateDirectory(folder).FullName;
-        _settings = [$"DataDirectory={folder}", $"Archive:Location={location}", $"Archive:KeyFile={keyFile}", "Archive:BaseEvery=10s"];
+        _settings = [$"DataDirectory={folder}", .. settings];
         List<string> endpoints = [];
         foreach (var name in Enumerable.Range(1, nodes).Select(number => $"n{number}"))
         {
@@ -28,8 +33,11 @@ internal sealed class WalletSite : IAsyncDisposable
             endpoints.Add(at[0]);
         }
 
-        Cluster = new(string.Join(',', endpoints), ServedNode.Patience);
+        Endpoints = string.Join(',', endpoints);
+        Cluster = new(Endpoints, ServedNode.Patience);
     }
+
+    public string Endpoints { get; }
 
     public ActorClusterClient Cluster { get; }
 

@@ -6,8 +6,8 @@
 import { audit } from './audit.js';
 import { breakers } from './breakers.js';
 import { entities, entity } from './entities.js';
-import { groups } from './groups.js';
 import { explain } from './explain.js';
+import { groups } from './groups.js';
 import { key, keys } from './keys.js';
 import { models } from './models.js';
 import { overview } from './overview.js';
