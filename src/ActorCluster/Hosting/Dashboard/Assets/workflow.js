@@ -3,6 +3,7 @@
 import { action, confirmed } from './actions.js';
 import { get, path, remove } from './api.js';
 import { h } from './dom.js';
+import { causesOf, startedBy } from './explain.js';
 import { bytes, duration, number, time, visible } from './format.js';
 import { address, badge, block, facts, field, heading, link, pager, section } from './parts.js';
 import { stepItem } from './step.js';
@@ -49,10 +50,12 @@ export const workflow = {
   tab: 'Workflows',
   head: () => null,
   async load({ id, after }) {
-    const [found, history] = await Promise.all([get(path`v1/workflows/${id}`), get(path`v1/workflows/${id}/history`, { after })]);
-    return { found, history };
+    const [found, history, causes] = await Promise.all([
+      get(path`v1/workflows/${id}`), get(path`v1/workflows/${id}/history`, { after }), causesOf(id),
+    ]);
+    return { found, history, causes };
   },
-  body({ found, history }, values) {
+  body({ found, history, causes }, values) {
     const isEnded = ended.includes(found.status);
     const [began, end] = [Date.parse(found.createdAt), Math.max(Date.parse(found.updatedAt), isEnded ? 0 : Date.now())];
     const [steps, from] = [stepsOf(history.events), Number(values.from) || 0];
@@ -69,6 +72,7 @@ export const workflow = {
         'Duration': duration(end - began),
         'History': `${number(found.historyEvents)} events, ${bytes(found.historyBytes)}`,
         'Parent': found.parent ? link(visible(found.parent), 'workflow', { id: found.parent }) : undefined,
+        'Started by': causes ? startedBy(found.id, causes) : undefined,
       })),
       found.waits.length > 0 && section('Waits for', waitTable(found.id, found.waits),
         found.waitCount > found.waits.length && h('p', {}, `And ${number(found.waitCount - found.waits.length)} more.`)),
