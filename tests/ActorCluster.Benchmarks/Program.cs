@@ -17,6 +17,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     EventsCommand.Create(),
     HandlersCommand.Create(),
     StreamsCommand.Create(),
+    SearchCommand.Create(),
     OutboxCommand.Create(),
     ReadModelsCommand.Create(),
     BesideEtcdCommand.Create(),

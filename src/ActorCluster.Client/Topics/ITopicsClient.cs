@@ -119,6 +119,14 @@ public interface ITopicsClient
         string topic, TopicStart from = default, string? key = null, string? type = null, ReadLevel? level = null,
         CancellationToken cancellationToken = default);
 
+    /// <summary>
+    /// Searches the events that a topic has when the enumeration begins, or follows new ones. The node filters them. Each page has the
+    /// matches of one bounded step, the progress, and a cursor for continuing later.
+    /// </summary>
+    /// <exception cref="ActorClusterException">The topic does not exist, the criteria are invalid, or no node can answer.</exception>
+    IAsyncEnumerable<EventSearchPage> SearchAsync(string topic, EventSearch search, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(SearchAsync)}");
+
     /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>
     Task DeleteAsync(string topic, CancellationToken cancellationToken = default);
 

@@ -5,7 +5,7 @@ using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
 
-/// <content>Reads that do not wait for new events.</content>
+/// <content>Reads and searches, page by page.</content>
 public sealed partial class TopicsClient
 {
     private const int EventsPerPage = 500;
@@ -26,6 +26,18 @@ public sealed partial class TopicsClient
         string topic, TopicStart from = default, string? key = null, string? type = null, ReadLevel? level = null,
         CancellationToken cancellationToken = default) =>
         new ScopedSequence<Event>(EnumerateAsync(topic, from, key, type, level, cancellationToken));
+
+    /// <inheritdoc />
+    public IAsyncEnumerable<EventSearchPage> SearchAsync(string topic, EventSearch search, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(search);
+        if (search.Filter is { } filter)
+        {
+            search = search with { Filter = new EnumConditions(_calls.Values).AddNumbers(filter, ApplicationClasses.Loaded()) };
+        }
+
+        return new ScopedSequence<EventSearchPage>(new SearchSteps(_calls, topic, search).PagesAsync(cancellationToken));
+    }
 
     private async IAsyncEnumerable<Event> EnumerateAsync(
         string topic, TopicStart from, string? key, string? type, ReadLevel? level,

@@ -29,6 +29,9 @@ internal sealed class StoreKey
         return end;
     }
 
+    /// <summary>The shortest key above one key and not above the next. As a cursor, it fits a URL even if the keys do not.</summary>
+    public static byte[] Between(ReadOnlySpan<byte> last, ReadOnlySpan<byte> next) => next[..(next.CommonPrefixLength(last) + 1)].ToArray();
+
     /// <summary>Begins the next key in the same buffer.</summary>
     public StoreKey Clear()
     {

@@ -37,6 +37,9 @@ public sealed class Grants
     /// <summary>Whether the user may compact, manage topics and groups, and take backups.</summary>
     internal bool IsAdministrator => IsRoot || AdministersSpace;
 
+    /// <summary>The ranges that the user's permissions allow reading, in order. Root needs none.</summary>
+    internal IReadOnlyList<KeyRange> Readable => _readable;
+
     internal bool NamesSpaces => Touch(OfSpaces);
 
     /// <summary>Whether the access is allowed to every key that the range can hold.</summary>

@@ -8,13 +8,13 @@ using static ActorCluster.Server.Cli.Events.EventOptions;
 
 namespace ActorCluster.Server.Cli.Events;
 
-/// <summary><c>actorcluster topic create|update|list|show|delete|batch</c>.</summary>
+/// <summary><c>actorcluster topic create|update|list|show|search|delete|batch</c>.</summary>
 internal static class TopicCommand
 {
     private static readonly string[] Fields = ["topic", "firstOffset", "lastOffset", "events", "bytes", "groups"];
     private static readonly Option<string?> Prefix = Text("--prefix", "Only topics whose names begin with this");
 
-    public static Command Create() => new("topic", "Creates, shows and deletes topics, and sets what they keep")
+    public static Command Create() => new("topic", "Creates, searches and deletes topics, and sets what they keep")
     {
         Configure("create", "Creates a topic, or replaces all its options", replaces: true),
         Configure("update", "Changes the given options of a topic, and keeps the others", replaces: false),
@@ -24,6 +24,7 @@ internal static class TopicCommand
         new Command("show", "Shows a topic and its options") { Topic }.Reading(
             (client, parsed, stop) => client.ResponseOfAsync(cluster => cluster.Topics.GetAsync(parsed.NameOf(Topic), stop)),
             answer => PrintFields(answer, [.. Fields, "delayed"])),
+        SearchCommand.Create(),
         new Command("delete", "Deletes a topic with its events and groups") { Topic }
             .Calling((cluster, parsed) => cluster.Topics.DeleteAsync(parsed.NameOf(Topic)), "deleted"),
         new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")

@@ -1,6 +1,7 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Search;
 
 namespace ActorCluster.Events;
 
@@ -13,7 +14,8 @@ internal static class EventJson
     /// <param name="each">The event.</param>
     /// <param name="delivery">How often its group was handed it; 0 without a group.</param>
     /// <param name="version">Its place in its key's stream; 0 if that is not known.</param>
-    public static void Write(Utf8JsonWriter writer, Event each, int delivery = 0, long version = 0)
+    /// <param name="kafka">Its place for Kafka's clients; null if that is not known.</param>
+    public static void Write(Utf8JsonWriter writer, Event each, int delivery = 0, long version = 0, KafkaPlace? kafka = null)
     {
         writer.WriteStartObject();
         writer.WriteNumber("offset"u8, each.Offset.Value);
@@ -51,6 +53,12 @@ internal static class EventJson
         if (version > 0)
         {
             writer.WriteNumber("version", version);
+        }
+
+        if (kafka is not null)
+        {
+            writer.WritePropertyName("kafka");
+            JsonSerializer.Serialize(writer, kafka, JsonSerializerOptions.Web);
         }
 
         WriteUnlessEmpty(writer, "traceparent", each.Trace?.Parent);

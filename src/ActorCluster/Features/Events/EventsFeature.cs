@@ -40,6 +40,7 @@ internal sealed class EventsFeature : ServedFeature
         EventRoutes.Declare(routes.Http(RouteScope.Space, TopicsOf), routes.Http(RouteScope.Space, ReadsOf));
         EventRoutes.Declare(routes.Http(RouteScope.Space, GroupsOf));
         EventRoutes.Declare(routes.Grpc(RouteScope.Space, TopicMethods.Service, ServiceOf, () => TopicsReflection.Descriptor.Services[0]));
+        SearchApi.Declare(routes.Http(RouteScope.Space, SearchOf));
         StreamsApi.Declare(routes.Http(RouteScope.Space, StreamsOf));
     }
 
@@ -61,6 +62,8 @@ internal sealed class EventsFeature : ServedFeature
 
     private static EventReadsApi ReadsOf(Replica replica) =>
         new(replica, replica.TopicService, replica.View, replica.Node.Subscribers, replica.Settings.Events);
+
+    private static SearchApi SearchOf(Replica replica) => new(replica, replica.TopicService, replica.PollingTime);
 
     private static GroupsApi GroupsOf(Replica replica) =>
         new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time);

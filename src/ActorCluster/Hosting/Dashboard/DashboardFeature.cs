@@ -3,6 +3,7 @@ using ActorCluster.Breakers;
 using ActorCluster.Core.Auth;
 using ActorCluster.Events;
 using ActorCluster.Events.Routes;
+using ActorCluster.Hosting.Dashboard.Finding;
 using ActorCluster.Keys;
 using ActorCluster.Oidc;
 using ActorCluster.Routing;
@@ -39,6 +40,8 @@ internal sealed class DashboardFeature : ServedFeature
         routes.Http(RouteScope.NodeUnlessNamed, OverviewOf)
             .Unlisted("GET", "/ui/api/overview", overview => overview.ReadAsync, Local(AnyUser) with { IsDiagnosis = true }, Audited.No);
         (web with { Scope = RouteScope.Space }).Unlisted("GET", "/ui/api/topics", api => api.TopicsAsync, EventRoutes.OfPrefix, Audited.No);
+        routes.Http(RouteScope.Space, replica => new FindApi(replica, replica.Gate))
+            .Unlisted("GET", "/ui/api/find", api => api.FindAsync, AnyUser, Audited.No);
         var readsKeys = Request((caller, context) => caller.Require(KeyAccess.Read, PageKeys.RangeOf(context)));
         routes.Http(RouteScope.Space, replica => new PageKeys(replica, replica.Leases))
             .Unlisted("GET", "/ui/api/keys", keys => keys.ReadAsync, readsKeys, Audited.No);

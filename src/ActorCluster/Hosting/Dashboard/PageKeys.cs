@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text;
 using System.Text.Unicode;
 using ActorCluster.Core.Kv;
+using ActorCluster.Core.Storage;
 using ActorCluster.Http;
 using ActorCluster.Keys;
 using Microsoft.AspNetCore.Http;
@@ -14,7 +15,7 @@ namespace ActorCluster.Hosting.Dashboard;
 /// </summary>
 internal sealed class PageKeys(IReplica replica, KeyLeases leases)
 {
-    private const int ListedBytes = 160;
+    public const int ListedBytes = 160;
 
     /// <summary>The keys that a request reads, and so needs the permission for.</summary>
     public static KeyRange RangeOf(HttpContext context)
@@ -67,9 +68,8 @@ internal sealed class PageKeys(IReplica replica, KeyLeases leases)
         return length < bytes.Length ? text + "…" : text;
     }
 
-    /// <summary>The shortest key above the last one shown and not above the next: a long key would not fit into an address.</summary>
     private static string Between(ReadOnlySpan<byte> last, ReadOnlySpan<byte> next) =>
-        Base64Url.EncodeToString(next[..(next.CommonPrefixLength(last) + 1)]);
+        Base64Url.EncodeToString(StoreKey.Between(last, next));
 
     private static byte[] BytesOf(HttpContext context, string name)
     {

@@ -23,7 +23,7 @@ public sealed class DeferredReadTests
     };
 
     private readonly EventBus _bus = new();
-    private readonly CountedFile _file = new();
+    private readonly MemoryEventFile _file = new();
 
     public DeferredReadTests()
     {
@@ -129,24 +129,5 @@ public sealed class DeferredReadTests
     {
         public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context) =>
             (new Found<Event>(context.Topic("t").Log[1]), null);
-    }
-
-    private sealed class CountedFile : IEventFile
-    {
-        private readonly MemoryEventFile _content = new();
-
-        public int Reads { get; private set; }
-
-        public long Length => _content.Length;
-
-        public ChunkPlace Append(EventChunk chunk) => _content.Append(chunk) with { File = this };
-
-        public ReadOnlyMemory<byte> Read(long position, int length)
-        {
-            Reads++;
-            return _content.Read(position, length);
-        }
-
-        public IDisposable Hold() => Stream.Null;
     }
 }

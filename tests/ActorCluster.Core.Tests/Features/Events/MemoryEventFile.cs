@@ -11,6 +11,8 @@ internal sealed class MemoryEventFile : IBatchFile
 
     public bool IsDamaged { get; set; }
 
+    public int Reads { get; private set; }
+
     public Unpacker Unpack => null!;
 
     public ChunkPlace Append(EventChunk chunk)
@@ -20,8 +22,11 @@ internal sealed class MemoryEventFile : IBatchFile
         return new ChunkPlace(this, position, _bytes.Count - position);
     }
 
-    public ReadOnlyMemory<byte> Read(long position, int length) =>
-        IsDamaged ? throw new InvalidDataException() : _bytes.GetRange((int)position, length).ToArray();
+    public ReadOnlyMemory<byte> Read(long position, int length)
+    {
+        Reads++;
+        return IsDamaged ? throw new InvalidDataException() : _bytes.GetRange((int)position, length).ToArray();
+    }
 
     public ReadOnlyMemory<byte> Read(long position, int length, uint checksum) => Read(position, length);
 

@@ -1,7 +1,13 @@
 namespace ActorCluster.Core.Events.Chunks;
 
 /// <summary>Consecutive offsets, with both ends.</summary>
-internal readonly record struct OffsetRange(long First, long Last);
+internal readonly record struct OffsetRange(long First, long Last)
+{
+    /// <summary>0 if it ends before it begins.</summary>
+    public long Length => Math.Max(0, Last - First + 1);
+
+    public OffsetRange Within(OffsetRange other) => new(Math.Max(First, other.First), Math.Min(Last, other.Last));
+}
 
 /// <summary>A number of events, and the sum of their <see cref="EventChunk.SizeOf"/>.</summary>
 internal readonly record struct EventTally(long Count, long Bytes)

@@ -77,6 +77,14 @@ internal sealed class TimeMarks(Topic topic)
             .FirstOrDefault(log.Last + 1);
     }
 
+    /// <summary>An upper bound of the timestamps at those of some log offsets that are marked. Any thread may ask.</summary>
+    public long HighestIn(IStoreReader rows, OffsetRange offsets)
+    {
+        var from = KeyOf(offsets.First / BlockEvents).Span.ToArray();
+        var to = KeyOf((offsets.Last / BlockEvents) + 1).Span.ToArray();
+        return rows.Rows(PartitionTables.TimeMarks, from, to).Select(row => new CompactReader(row.Value).Number()).Append(-1).Max();
+    }
+
     public void Trimmed(long firstBefore)
     {
         for (var block = Math.Max(firstBefore, MarkedFrom) / BlockEvents; MarkedFrom > 0 && block < topic.Log.First / BlockEvents; block++)

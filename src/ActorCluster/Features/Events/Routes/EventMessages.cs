@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Search;
 using ActorCluster.Routing;
 
 namespace ActorCluster.Events.Routes;
@@ -98,7 +99,7 @@ internal sealed record GroupReply(
 /// <summary>An event on its way out; as a CloudEvent if its topic is given.</summary>
 [JsonConverter(typeof(Converter))]
 [DescribedAs(typeof(RouteShapes.Event))]
-internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEventOf = null, long Version = 0)
+internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEventOf = null, long Version = 0, KafkaPlace? Kafka = null)
 {
     public void WriteTo(Utf8JsonWriter writer)
     {
@@ -108,7 +109,7 @@ internal sealed record EventReply(Event Event, int Delivery = 0, string? CloudEv
         }
         else
         {
-            EventJson.Write(writer, Event, Delivery, Version);
+            EventJson.Write(writer, Event, Delivery, Version, Kafka);
         }
     }
 

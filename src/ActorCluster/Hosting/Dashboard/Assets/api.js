@@ -22,8 +22,10 @@ export function path(texts, ...names) {
   return String.raw(texts, ...names.map(encodeURIComponent));
 }
 
+/** An array becomes a repeated parameter. */
 export function queryString(values = {}) {
-  const query = new URLSearchParams(Object.entries(values).filter(([, value]) => (value ?? '') !== '')).toString();
+  const pairs = Object.entries(values).flatMap(([name, value]) => [value].flat().map(each => [name, each]));
+  const query = new URLSearchParams(pairs.filter(([, value]) => (value ?? '') !== '')).toString();
   return query && `?${query}`;
 }
 
@@ -31,7 +33,7 @@ export function queryString(values = {}) {
 export const parse = text => JSON.parse(text, (_, value, context) =>
   typeof value === 'number' && context && String(value) !== context.source ? JSON.rawJSON(context.source) : value);
 
-async function send(method, route, query, { body, level = 'local', withinMs = 30_000 }) {
+async function send(method, route, query, { body, level = 'local', withinMs = 30_000, signal: stop }) {
   // X-Requested-With keeps the browser's own password dialog away. Authorization is left to a proxy or an application.
   const headers = { 'Accept': 'application/json', 'X-Requested-With': 'page', 'actorcluster-consistency': level };
   if (hasToken() && !route.startsWith('ui/api/provider') && route !== 'ui/api/login') {
@@ -43,7 +45,7 @@ async function send(method, route, query, { body, level = 'local', withinMs = 30
   }
   let response, text;
   try {
-    const signal = AbortSignal.timeout(withinMs);
+    const signal = AbortSignal.any([AbortSignal.timeout(withinMs), stop].filter(Boolean));
     response = await fetch(new URL(route + queryString(query), root), { method, headers, body, signal, cache: 'no-store' });
     text = await response.text();
   } catch (cause) {

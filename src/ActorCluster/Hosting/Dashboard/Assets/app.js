@@ -3,10 +3,12 @@
 import { hasToken, logOut, space } from './api.js';
 import { askCluster, cluster, concerns, isInUse, watchCluster } from './cluster.js';
 import { h, patch } from './dom.js';
+import { findBox } from './find.js';
 import { time } from './format.js';
 import { finishProviderLogin, isBackFromProvider, loginCard } from './login.js';
 import { overview } from './overview.js';
 import { address, badge, empty, heading } from './parts.js';
+import { discardScans } from './scan.js';
 import { tabs, views } from './views.js';
 
 const unknown = { tab: 'Not found', head: () => heading('Not found'), body: () => empty('This page has no such view.') };
@@ -26,7 +28,9 @@ function navigate() {
   const focused = document.activeElement.name;
   shown = { view, values: Object.fromEntries(new URLSearchParams(search)) };
   document.querySelector('dialog')?.close();
+  discardScans();
   main.replaceChildren();
+  document.querySelector('#find form')?.reset();
   draw();
   if (before) {
     const input = [...main.querySelectorAll('input, textarea')].find(each => before.view === view && each.name === focused);
@@ -103,6 +107,7 @@ function drawFrame() {
     h('button', { class: isPaused && 'primary', onclick: togglePause }, isPaused ? 'Resume' : 'Pause'),
     hasToken() && h('button', { onclick: logOut }, 'Log out'),
   ]);
+  patch(document.getElementById('find'), !needsLogin() && findBox(shown.values.q));
   patch(document.getElementById('notice'), !needsLogin() && notice(seen));
 }
 
@@ -124,9 +129,11 @@ function togglePause() {
 }
 
 addEventListener('hashchange', navigate);
+addEventListener('refresh', discardScans);
 addEventListener('refresh', () => shown.view.load ? load() : askCluster().then(draw));
+addEventListener('redraw', draw);
 addEventListener('keydown', event => {
-  const input = main.querySelector('input, textarea');
+  const input = main.querySelector('input, textarea') ?? document.querySelector('#find input');
   if (event.key === '/' && input && !event.target.closest('input, textarea, dialog')) {
     event.preventDefault();
     input.focus();

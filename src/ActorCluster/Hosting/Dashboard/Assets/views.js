@@ -7,6 +7,7 @@ import { audit } from './audit.js';
 import { breakers } from './breakers.js';
 import { entities, entity } from './entities.js';
 import { explain } from './explain.js';
+import { find } from './find.js';
 import { groups } from './groups.js';
 import { key, keys } from './keys.js';
 import { models } from './models.js';
@@ -22,6 +23,7 @@ import { workers, workflows } from './workflows.js';
 
 export const views = new Map(Object.entries({
   '': overview,
+  find,
   keys, key,
   topics, topic, stream, groups,
   workflows, workflow, workers, entities, entity,
