@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using ActorCluster.Core.Events.Transfer;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.StateMachine;
+using Akka.Event;
 
 namespace ActorCluster.Snapshots;
 
@@ -31,6 +32,8 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
 
     /// <summary>Is told the files to keep, and the bytes to write, before the first batch is received. It throws to refuse.</summary>
     public Action<IReadOnlyList<EventFile>, long>? OnPlanned { get; init; }
+
+    public ILoggingAdapter Log { get; init; } = NoLogger.Instance;
 
     private SnapshotInfo OwnFile => info with { Size = info.Size - _sentFileBytes };
 
@@ -73,6 +76,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
             return null;
         }
 
+        Log.Info("The transfer of {0} has carried {1} of its {2} bytes", info.Id, ReceivedBytes, Length);
         if (_batches is null)
         {
             _part.Publish();
