@@ -39,20 +39,6 @@ internal static class BatchIndexReader
     }
 
     /// <summary>Null if an earlier release wrote the snapshot.</summary>
-    private static long? LastErasureIn(ReadOnlyMemory<byte> end)
-    {
-        var reader = new CompactReader(end[BlockHeaderSize..]);
-        reader.Number();
-        while (!reader.IsAtEnd)
-        {
-            var kind = (Addition)reader.Octet();
-            var content = new CompactReader(reader.Bytes());
-            if (kind == Addition.LastErasure)
-            {
-                return content.Number();
-            }
-        }
-
-        return null;
-    }
+    private static long? LastErasureIn(ReadOnlyMemory<byte> end) =>
+        AdditionIn(end, Addition.LastErasure) is { IsEmpty: false } content ? new CompactReader(content).Number() : null;
 }

@@ -162,6 +162,9 @@ public sealed partial class ReplicatedState
     /// <summary>Whether the last entry may have been applied before, with events that are lost now.</summary>
     internal bool IsReplayingOverLoss => Applied.Index.Value <= EventArchive.Losses.ReplaysThrough && !EventArchive.Losses.IsEmpty;
 
+    /// <summary>Whether all members can take single rows from a snapshot.</summary>
+    internal bool MayOfferRows => !_events.Earlier.CopiesWholeStore;
+
     /// <summary>The size of the caches of keys, events and sagas.</summary>
     internal long CacheBytes => _kv.CacheBytes + _sagas.Table.CacheBytes + _events.Archive.CacheBytes;
 

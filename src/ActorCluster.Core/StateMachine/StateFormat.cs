@@ -49,6 +49,24 @@ internal static class StateFormat
     /// <summary>The kind of a block as <see cref="StateCursor.Next"/> returns it. The first one includes the preamble.</summary>
     public static Block KindOf(ReadOnlyMemory<byte> block) => block.Span.StartsWith(Magic) ? Block.Head : (Block)block.Span[0];
 
+    /// <summary>The content of an addition to the last block; empty if it has none of this kind.</summary>
+    public static ReadOnlyMemory<byte> AdditionIn(ReadOnlyMemory<byte> end, Addition wanted)
+    {
+        var reader = new CompactReader(end[BlockHeaderSize..]);
+        reader.Number();
+        while (!reader.IsAtEnd)
+        {
+            var kind = (Addition)reader.Octet();
+            var content = reader.Bytes();
+            if (kind == wanted)
+            {
+                return content;
+            }
+        }
+
+        return default;
+    }
+
     internal enum Block : byte
     {
         None = 0,

@@ -37,6 +37,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>Commits are not linked with their causes and effects.</summary>
     public bool OmitsLinks => agreedFormat < LogFormat.Archives;
 
+    /// <summary>Transfers carry all of the store's files, and backups all of its rows.</summary>
+    public bool CopiesWholeStore => agreedFormat < LogFormat.Archives;
+
     /// <summary>Workflows follow <see cref="Format7Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat7Workflows => agreedFormat < LogFormat.Archives;
 

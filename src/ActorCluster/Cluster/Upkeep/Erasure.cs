@@ -83,7 +83,7 @@ internal sealed class Erasure(
 
         try
         {
-            if (await ContinueAsync(round) is not { } obstacle)
+            if (await ContinueAsync(round, isLate) is not { } obstacle)
             {
                 await FinishAsync(round);
             }
@@ -111,7 +111,7 @@ internal sealed class Erasure(
     }
 
     /// <returns>What the round waits for; null once no file has the events.</returns>
-    private async Task<string?> ContinueAsync(Round round)
+    private async Task<string?> ContinueAsync(Round round, bool isLate)
     {
         if (!await CompactStoreAsync(round))
         {
@@ -147,7 +147,7 @@ internal sealed class Erasure(
 
         if (!round.OldTables.Any(DiskPath.Exists) && !HasOldSnapshotFiles(round))
         {
-            return null;
+            return HasLentStores(round, isLate) ? "a transfer to another member still uses them" : null;
         }
 
         // Deletions follow their snapshot by a moment. If one has failed, only a further snapshot repeats it.
@@ -164,6 +164,18 @@ internal sealed class Erasure(
         }
 
         throw new IOException(undeleted);
+    }
+
+    /// <summary>A transfer's store has its own links to old tables. A late round closes it, and the transfer sends whole files.</summary>
+    private bool HasLentStores(Round round, bool isLate)
+    {
+        round.LentStores ??= [.. folder.Stores?.Lent ?? []];
+        if (isLate)
+        {
+            round.LentStores.ForEach(store => store.Dispose());
+        }
+
+        return round.LentStores.Intersect(folder.Stores?.Lent ?? []).Any();
     }
 
     private async Task FinishAsync(Round round)
@@ -317,6 +329,9 @@ internal sealed class Erasure(
 
         /// <summary>Whether the round's snapshots are written, and nothing has outdated them since.</summary>
         public bool IsRewritten { get; set; }
+
+        /// <summary>The stores that transfers had open when the old snapshots were gone.</summary>
+        public List<RocksStore>? LentStores { get; set; }
 
         public bool HasAwaitedDeletions { get; set; }
     }

@@ -11,6 +11,7 @@ internal sealed class BatchReceiver(ISnapshotFolder folder, string purpose, Batc
 {
     private readonly List<(ListedBatch Batch, long Position)> _unfiled = [];
     private EventFilePart? _part;
+    private Dictionary<BatchId, EventChunk[]>? _chunks;
 
     public TransferPlan Plan { get; } = new(offer, held.Batches());
 
@@ -52,22 +53,14 @@ internal sealed class BatchReceiver(ISnapshotFolder folder, string purpose, Batc
         ReceivedBatches.Write(folder, file, filed);
     }
 
-    /// <summary>Writes this member's form of the sender's snapshot, once all batches are flushed.</summary>
-    /// <returns>The files that it refers to.</returns>
-    public List<EventFile> Rewrite(Stream received, SnapshotPart target)
+    /// <summary>This member's form of the sender's blocks, and the event files that they refer to, once all batches are flushed.</summary>
+    public (IEnumerable<ReadOnlyMemory<byte>> Blocks, EventFile[] Files) Rewrite(IEnumerable<ReadOnlyMemory<byte>> blocks, EventFile[] sent)
     {
-        var sent = EventManifest.Read(received, folder)!.ToLookup(file => file.StoreName is null);
-        var chunks = OwnChunks();
-        var files = chunks.Values.SelectMany(own => own).Select(chunk => chunk.Place?.File).OfType<EventFile>().Distinct().ToList();
+        var chunks = _chunks ??= OwnChunks();
+        var files = chunks.Values.SelectMany(own => own).Select(chunk => chunk.Place?.File).OfType<EventFile>().Distinct().ToArray();
         var numbers = files.Index().ToDictionary(file => (IEventFile)file.Item, file => file.Index);
-        files.AddRange(sent[false]);
-        target.Append(EventManifest.Encode(files));
-        foreach (var block in BatchBlocks.Rewrite(StateBlocks.Read(received), new([.. sent[true]]), Write))
-        {
-            target.Append(block.Span);
-        }
-
-        return files;
+        Files.AddRange([.. files.Except(Files)]);
+        return (BatchBlocks.Rewrite(blocks, new(sent), Write), files);
 
         void Write(RecordWriter block, string topic, EventChunk offered)
         {

@@ -53,6 +53,16 @@ internal static class CheckpointFiles
         return store;
     }
 
+    /// <inheritdoc cref="StoreFolder.OpenLent"/>
+    public static RocksStore OpenLentStore(this ISnapshotFolder folder, IReadOnlyList<EventFile> files) =>
+        folder.Stores!.OpenLent(target => files.Sum(file => Place(folder, file, target)));
+
+    /// <summary>The files of a snapshot that belong to its store.</summary>
+    public static EventFile[] Tables(this IEnumerable<EventFile> files) => [.. files.Where(file => file.StoreName is not null)];
+
+    /// <summary>The files of a snapshot that hold events.</summary>
+    public static EventFile[] Events(this IEnumerable<EventFile> files) => [.. files.Where(file => file.StoreName is null)];
+
     private static long Place(ISnapshotFolder folder, EventFile file, string target)
     {
         var (source, name) = (Path.Combine(folder.Path, file.Name), file.StoreName!);

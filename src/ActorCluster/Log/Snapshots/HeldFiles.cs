@@ -26,6 +26,18 @@ internal sealed class HeldFiles(ISnapshotFolder folder, IEnumerable<SnapshotId> 
         return [Usable(ReceivedBatches.ReadAll(folder)), Usable(own?.Held ?? [])];
     }
 
+    /// <summary>The newest snapshot and the size of its store; null if it cannot be read.</summary>
+    public (SnapshotId Id, long Bytes)? NewestCheckpoint()
+    {
+        if (new SnapshotFiles(folder).List().Except(unconfirmed).ToList() is not [var id, ..] || IndexOf(id) is null)
+        {
+            return null;
+        }
+
+        using var snapshot = new SnapshotFiles(folder).Open(id);
+        return (id, EventManifest.Read(snapshot, folder)!.Tables().Sum(file => file.Length));
+    }
+
     private HeldBatches Usable(IEnumerable<HeldBatch> batches) => new(batches
         .GroupBy(batch => batch.Chunk.Place?.File)
         .Where(same => same.Key is not EventFile file || Has(file, IsSuspect))
@@ -37,7 +49,7 @@ internal sealed class HeldFiles(ISnapshotFolder folder, IEnumerable<SnapshotId> 
         {
             using var snapshot = new SnapshotFiles(folder).Open(id);
             return SnapshotFiles.ChecksumOf(snapshot) is not null && EventManifest.Read(snapshot, folder) is { } files
-                ? BatchIndexReader.Read(StateBlocks.Read(snapshot), [.. files.Where(file => file.StoreName is null)])
+                ? BatchIndexReader.Read(StateBlocks.Read(snapshot), files.Events())
                 : null;
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException or FormatException)

@@ -23,6 +23,9 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
     private const int Kept = 2;
     private const long UnloadEveryBytes = 16 << 20;
 
+    /// <summary>A smaller store is sent whole.</summary>
+    private const long MinComparedBytes = 1 << 20;
+
     /// <summary>Where they are, for messages.</summary>
     public string Path => folder.Path;
 
@@ -83,7 +86,7 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
             };
             var state = Read(file, loader, unload);
             return state.Applied == id.Last && storedIndex == id.Last.Index.Value
-                ? (new SnapshotInfo(id, state.Configuration, file.Length + eventFiles.Sum(each => each.Length), checksum), state)
+                ? (WithFiles(new(id, state.Configuration, file.Length, checksum), eventFiles, state.MayOfferRows), state)
                 : throw new FormatException($"it goes through {state.Applied} (its store: {storedIndex}), which is not what its name says");
         }
         catch
@@ -116,6 +119,13 @@ internal sealed class SnapshotFiles(ISnapshotFolder folder)
 
         return loader.State;
     }
+
+    /// <summary>Describes a snapshot's own file together with the files that it refers to.</summary>
+    public static SnapshotInfo WithFiles(SnapshotInfo own, IReadOnlyList<EventFile> files, bool mayOfferRows) => own with
+    {
+        Size = own.Size + files.Sum(file => file.Length),
+        OffersRows = mayOfferRows && files.Tables().Sum(file => file.Length) >= MinComparedBytes,
+    };
 
     /// <summary>The checksum at a file's end; null if the bytes before it have another.</summary>
     public static uint? ChecksumOf(Stream file)

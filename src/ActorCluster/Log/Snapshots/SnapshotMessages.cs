@@ -47,6 +47,9 @@ internal abstract record SnapshotMessage : INoSerializationVerificationNeeded
         /// <summary>The store's files, which the receiver releases; null if the blocks hold the rows.</summary>
         public StoreCheckpoint? Checkpoint { get; init; }
 
+        /// <inheritdoc cref="ReplicatedState.MayOfferRows"/>
+        public bool MayOfferRows { get; init; }
+
         /// <summary>Why the store has no checkpoint, so that the snapshot fails.</summary>
         public IOException? Failure { get; init; }
     }

@@ -51,12 +51,17 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
                 Close();
                 open = (chunk.Snapshot, new SnapshotSource(folder, chunk.Snapshot.Id, LogDamage));
                 _open = open;
+                if (chunk.Snapshot.HasRowWindow)
+                {
+                    open.File.OfferRows(_log);
+                }
             }
 
             if (open.File.Length != chunk.Snapshot.Size)
             {
                 // It is cut off, or another file of the same name has taken its place.
-                throw new IOException($"it has {open.File.Length} bytes instead of {chunk.Snapshot.Size}");
+                var found = chunk.Snapshot with { Size = open.File.Length };
+                throw new IOException($"it has {found.FileBytes} bytes instead of {chunk.Snapshot.FileBytes}");
             }
 
             if (chunk.Offset == 0 && _hasSentEnd && !open.File.HasRightChecksum())

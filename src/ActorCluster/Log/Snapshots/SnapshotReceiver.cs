@@ -1,14 +1,16 @@
 using System.Buffers.Binary;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Transfer;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.StateMachine;
+using ActorCluster.Snapshots.Rows;
 using Akka.Event;
 
 namespace ActorCluster.Snapshots;
 
 /// <summary>
 /// Takes another member's <see cref="SnapshotSource"/>. The snapshot's own file comes first, and says where each batch is in the rest. The
-/// receiver then skips to the batches and tables that it lacks. The snapshot gets its name last, when all are on the disk.
+/// receiver then skips to the batches that it lacks, and to either rows or tables. The snapshot gets its name when all are on the disk.
 /// </summary>
 internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info, HeldFiles held, string purpose = "received") : IDisposable
 {
@@ -20,6 +22,8 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
     private BatchReceiver? _batches;
     private EventFilePart? _file;
     private EventFile? _damaged;
+    private StoreUpdate? _update;
+    private IReadOnlyList<EventFile>? _updatedTables;
 
     /// <summary>Bytes received or skipped.</summary>
     public long Length { get; private set; }
@@ -28,14 +32,16 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
     public long ReceivedBytes { get; private set; }
 
     /// <summary>The files that must not be deleted meanwhile.</summary>
-    public IReadOnlyList<EventFile> EventFiles => [.. _sentFiles ?? [], .. _batches?.Files ?? []];
+    public IReadOnlyList<EventFile> EventFiles => [.. _sentFiles ?? [], .. _batches?.Files ?? [], .. _updatedTables ?? []];
 
-    /// <summary>Is told the files to keep, and the bytes to write, before the first batch is received. It throws to refuse.</summary>
+    /// <summary>Is told the files to keep, and the bytes to write, before it receives batches or tables. It throws to refuse.</summary>
     public Action<IReadOnlyList<EventFile>, long>? OnPlanned { get; init; }
 
     public ILoggingAdapter Log { get; init; } = NoLogger.Instance;
 
-    private SnapshotInfo OwnFile => info with { Size = info.Size - _sentFileBytes };
+    private SnapshotInfo OwnFile => info with { Size = info.FileBytes - _sentFileBytes };
+
+    private long RowsStart => OwnFile.Size + _sentFiles!.Events().Sum(file => file.Length);
 
     /// <summary>Stores what is needed of a piece, and skips to the next needed byte. It ignores a piece after a gap.</summary>
     /// <exception cref="IOException">The disk fails, or the bytes are damaged.</exception>
@@ -58,9 +64,13 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
             {
                 TakeOwnFile(next);
             }
+            else if (_wanted.TryPeek(out var wanted))
+            {
+                TakeWanted(wanted, next);
+            }
             else
             {
-                TakeWanted(_wanted.Peek(), next);
+                TakeRows(_update!, next);
             }
         }
     }
@@ -71,29 +81,36 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
     /// <summary>The snapshot as it is on this member's disk now; null if a part of it has not arrived.</summary>
     public SnapshotInfo? Complete()
     {
-        if (_wanted is not { Count: 0 })
+        if (_wanted is not { Count: 0 } || _update is not null)
         {
             return null;
         }
 
-        Log.Info("The transfer of {0} has carried {1} of its {2} bytes", info.Id, ReceivedBytes, Length);
-        if (_batches is null)
+        Log.Info("The transfer of {0} has carried {1} of its {2} bytes", info.Id, ReceivedBytes, info.FileBytes);
+        if (_batches is null && _updatedTables is null)
         {
             _part.Publish();
-            return info;
+            return SnapshotFiles.WithFiles(OwnFile, _sentFiles!, info.HasRowWindow);
         }
 
         using var received = _part.Open();
         using var own = new SnapshotFiles(folder).Receive(info.Id, "rewritten");
-        var files = _batches.Rewrite(received, own);
-        var stored = own.Complete(info.Id, info.At);
-        return stored with { Size = stored.Size + files.Sum(file => file.Length) };
+        var (blocks, events) = OwnForm(received);
+        EventFile[] files = [.. events, .. _updatedTables ?? _sentFiles!.Tables()];
+        own.Append(EventManifest.Encode(files));
+        foreach (var block in blocks)
+        {
+            own.Append(block.Span);
+        }
+
+        return SnapshotFiles.WithFiles(own.Complete(info.Id, info.At), files, info.HasRowWindow);
     }
 
     public void Dispose()
     {
         using (_part)
         using (_batches)
+        using (_update)
         {
             _file?.Dispose();
         }
@@ -142,16 +159,61 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
         }
 
         _batches = ReadIndex() is { } offer ? new(folder, purpose, offer, held) : null;
-        _wanted = new(ListWanted());
+        var tableBytes = MissingTables().Sum(each => each.File.Length);
+        _update = info.HasRowWindow && tableBytes > 0 ? StoreUpdate.Find(folder, held, tableBytes) : null;
+        _wanted = new(MissingEvents().Concat(_update is null ? MissingTables() : []));
         var fileBytes = _wanted.Where(each => each.Batch is null).Sum(each => each.File.Length);
-        OnPlanned?.Invoke(EventFiles, fileBytes + (_batches is null ? 0 : _batches.Plan.NewBytes + OwnFile.Size));
+        var batchBytes = _batches is null ? 0 : _batches.Plan.NewBytes + OwnFile.Size;
+        var indexBytes = _update is null ? 0 : Math.Min(batchBytes, tableBytes);
+        OnPlanned?.Invoke(EventFiles, fileBytes + batchBytes + indexBytes);
         SkipToWanted();
+    }
+
+    private (IEnumerable<ReadOnlyMemory<byte>> Blocks, EventFile[] Files) OwnForm(Stream received)
+    {
+        var events = EventManifest.Read(received, folder)!.Events();
+        return _batches?.Rewrite(StateBlocks.Read(received), events) ?? (StateBlocks.Read(received), events);
+    }
+
+    private EventStore ReadTopics()
+    {
+        using var received = _part.Open();
+        var (blocks, events) = OwnForm(received);
+        return TopicReader.Read(blocks, events);
+    }
+
+    private void TakeRows(StoreUpdate update, ReadOnlySpan<byte> bytes)
+    {
+        try
+        {
+            update.Take(bytes, ReadTopics);
+            if (update.IsComplete)
+            {
+                _updatedTables = update.Keep(info.Last.Index);
+                EndUpdate();
+            }
+        }
+        catch (Exception cause) when (SnapshotDisk.IsFailure(cause) || cause is FormatException)
+        {
+            Log.Info("This member takes the whole store of {0}: {1}", info.Id, cause.Message);
+            EndUpdate();
+            _wanted = new(MissingTables());
+            OnPlanned?.Invoke(EventFiles, _wanted.Sum(each => each.File.Length));
+        }
+
+        SkipToWanted();
+    }
+
+    private void EndUpdate()
+    {
+        _update?.Dispose();
+        _update = null;
     }
 
     /// <summary>Null if all files are taken whole.</summary>
     private BatchIndex? ReadIndex()
     {
-        EventFile[] events = [.. _sentFiles!.Where(file => file.StoreName is null)];
+        var events = _sentFiles!.Events();
         using var received = _part.Open();
         EventManifest.Read(received, folder);
         try
@@ -164,13 +226,27 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
         }
     }
 
-    private IEnumerable<Wanted> ListWanted()
+    private IEnumerable<Wanted> MissingTables()
+    {
+        var fileStart = RowsStart + (info.Size - info.FileBytes);
+        foreach (var file in _sentFiles!.Tables())
+        {
+            if (!held.HasIntact(file))
+            {
+                yield return new(file, fileStart, Batch: null);
+            }
+
+            fileStart += file.Length;
+        }
+    }
+
+    private IEnumerable<Wanted> MissingEvents()
     {
         var missing = (_batches?.Plan.Missing ?? []).ToLookup(batch => batch.Chunk.Place!.Value.File);
         var fileStart = OwnFile.Size;
-        foreach (var file in _sentFiles!)
+        foreach (var file in _sentFiles!.Events())
         {
-            if ((_batches is null || file.StoreName is not null) && !held.HasIntact(file))
+            if (_batches is null && !held.HasIntact(file))
             {
                 yield return new(file, fileStart, Batch: null);
             }
@@ -242,7 +318,9 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
 
     private void SkipToWanted()
     {
-        Length = _wanted!.TryPeek(out var next) ? next.Start : info.Size;
+        Length = _wanted!.TryPeek(out var next) ? next.Start
+            : _update is not null ? RowsStart + _update.Offset
+            : info.Size;
         if (next?.Batch is null)
         {
             Flush();

@@ -1,4 +1,6 @@
 using ActorCluster.Core.Raft;
+using ActorCluster.Snapshots.Rows;
+using Akka.Event;
 
 namespace ActorCluster.Snapshots;
 
@@ -7,6 +9,8 @@ internal sealed class SnapshotSource : IDisposable
 {
     private readonly List<(Stream File, long Start, long End, EventFile? Events)> _files = [];
     private readonly Action<EventFile> _damaged;
+    private readonly ISnapshotFolder _folder;
+    private (RowSource Source, long Start)? _rows;
 
     /// <param name="folder">Where the files are.</param>
     /// <param name="id">The snapshot.</param>
@@ -14,6 +18,7 @@ internal sealed class SnapshotSource : IDisposable
     public SnapshotSource(ISnapshotFolder folder, SnapshotId id, Action<EventFile> damaged)
     {
         _damaged = damaged;
+        _folder = folder;
         try
         {
             Add(new SnapshotFiles(folder).Open(id), null);
@@ -38,9 +43,23 @@ internal sealed class SnapshotSource : IDisposable
     /// <summary>Reads all of the snapshot's own file.</summary>
     public bool HasRightChecksum() => SnapshotFiles.ChecksumOf(_files[0].File) is not null;
 
+    /// <summary>Inserts the window of rows before the store's files, which come last.</summary>
+    public void OfferRows(ILoggingAdapter log)
+    {
+        var tables = _files.Select(each => each.Events).OfType<EventFile>().Tables();
+        var first = _files.Count - tables.Length;
+        _rows = (new RowSource(_folder, tables, log), _files[first - 1].End);
+        for (var i = first; i < _files.Count; i++)
+        {
+            var (file, start, end, table) = _files[i];
+            _files[i] = (file, start + SnapshotInfo.RowWindowBytes, end + SnapshotInfo.RowWindowBytes, table);
+        }
+    }
+
     public byte[] Read(long offset, int length)
     {
         var bytes = new byte[length];
+        _rows?.Source.Read(offset - _rows.Value.Start, bytes);
         foreach (var (file, start, end, events) in _files)
         {
             var (from, to) = (Math.Max(start, offset), Math.Min(end, offset + length));
@@ -58,7 +77,11 @@ internal sealed class SnapshotSource : IDisposable
         return bytes;
     }
 
-    public void Dispose() => _files.ForEach(each => each.File.Dispose());
+    public void Dispose()
+    {
+        _rows?.Source.Dispose();
+        _files.ForEach(each => each.File.Dispose());
+    }
 
     private void Add(Stream file, EventFile? events) => _files.Add((file, Length, Length + file.Length, events));
 }

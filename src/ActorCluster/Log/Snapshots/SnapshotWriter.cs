@@ -30,7 +30,7 @@ internal sealed class SnapshotWriter(ISnapshotFolder folder, EventFiles events, 
         }
 
         _draft = null;
-        return written! with { Size = written.Size + files.Sum(file => file.Length) };
+        return SnapshotFiles.WithFiles(written!, files, begin.MayOfferRows);
     }
 
     public void GiveUp()

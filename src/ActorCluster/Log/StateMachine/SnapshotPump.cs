@@ -223,7 +223,11 @@ internal sealed class SnapshotPump(SnapshotSettings settings, ITimeProvider cloc
         var store = state.Context.Store as RocksStore;
         _cursor = state.BeginSnapshot(StateFormat.BlockSize, eventFiles, isCheckpoint: store is not null);
         (_isLastPortable, _lastBegun) = (store is null, state.Applied.Index);
-        var begin = new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration) { EventFiles = eventFiles };
+        var begin = new SnapshotMessage.Begin(new SnapshotId(_cursor.Applied), _cursor.Configuration)
+        {
+            EventFiles = eventFiles,
+            MayOfferRows = state.MayOfferRows,
+        };
         state.Commit();
         try
         {

@@ -30,6 +30,9 @@ internal sealed unsafe class RocksStore(RocksDatabase database) : IStore, IDispo
     /// <summary>The size of the checkpoint that this store was opened from; 0 if it began empty.</summary>
     public long OpenedBytes { get; init; }
 
+    /// <summary>Whether this is a checkpoint that is read for another member.</summary>
+    public bool IsLent { get; init; }
+
     /// <summary>How many deletions have reached RocksDB since the store was opened.</summary>
     public long Deletions { get; private set; }
 

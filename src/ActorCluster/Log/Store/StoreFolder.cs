@@ -6,7 +6,7 @@ using Akka.Event;
 namespace ActorCluster.Store;
 
 /// <summary>
-/// A scratch folder with a subfolder for each open store. A node has two for a moment, when a snapshot replaces its state. Nothing in it is
+/// A scratch folder with a subfolder for each open store. A node has several while it sends or receives a snapshot. Nothing in it is
 /// needed after a restart.
 /// </summary>
 /// <param name="path">The folder.</param>
@@ -31,8 +31,11 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
     /// <summary>RocksDB cannot write where folders cannot be flushed. Stores then only read checkpoints into memory.</summary>
     public bool IsReadOnly => _isReadOnly ??= cacheOwner?.IsReadOnly ?? RefusesFolderFlush();
 
-    public long FileBytes =>
-        _open.Values.Select(store => store.Database).Where(each => !each.IsClosed).Sum(each => each.Sum(RocksDatabase.FileBytes));
+    /// <summary>The stores of <see cref="OpenLent"/> whose files still exist.</summary>
+    public IReadOnlyList<RocksStore> Lent => [.. _open.Values.Where(store => store.IsLent)];
+
+    public long FileBytes => _open.Values.Where(store => !store.IsLent)
+        .Select(store => store.Database).Where(each => !each.IsClosed).Sum(each => each.Sum(RocksDatabase.FileBytes));
 
     /// <summary>Empties the folder of the node's stores. Returns null if the node does not use RocksDB.</summary>
     /// <param name="settings">Those of the node, or of a replica.</param>
@@ -73,9 +76,15 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
     /// <param name="fill">Puts a checkpoint's files into the new store's folder, and returns their size; null for an empty store.</param>
     public RocksStore Open(Func<string, long>? fill = null)
     {
-        // A store opens a quarter of its tables at once, and a few other files.
-        ConnectionBudget.OfProcess.MakeRoom((MaxOpenFiles / 4) + 16);
+        MakeRoomForFiles();
         return OpenInNewFolder(fill, IsReadOnly);
+    }
+
+    /// <summary>Opens a checkpoint to read its rows for another member. An overdue erasure may close it at any time.</summary>
+    public RocksStore OpenLent(Func<string, long> fill)
+    {
+        MakeRoomForFiles();
+        return OpenInNewFolder(fill, isReadOnly: true, isLent: true);
     }
 
     /// <summary>Closes the stores. A read or a compaction on another thread keeps its store open, so this waits for those.</summary>
@@ -124,7 +133,10 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
             error => message.EndsWith($": a directory: {Marshal.GetPInvokeErrorMessage(error)}", StringComparison.Ordinal));
     }
 
-    private RocksStore OpenInNewFolder(Func<string, long>? fill, bool isReadOnly)
+    /// <summary>A store opens a quarter of its tables at once, and a few other files.</summary>
+    private void MakeRoomForFiles() => ConnectionBudget.OfProcess.MakeRoom((MaxOpenFiles / 4) + 16);
+
+    private RocksStore OpenInNewFolder(Func<string, long>? fill, bool isReadOnly, bool isLent = false)
     {
         OwnerOnly.CreateFolder(path);
         var folder = OwnerOnly.CreateFolder(Path.Combine(path, Path.GetRandomFileName()[..8])).FullName;
@@ -132,7 +144,7 @@ internal sealed class StoreFolder(string path, long memoryBytes, Action<string> 
         {
             var bytes = fill?.Invoke(folder) ?? 0;
             var database = new RocksDatabase(folder, memoryBytes, _cache.Value, MaxOpenFiles, isReadOnly) { Closed = () => Delete(folder) };
-            var store = _open[folder] = new RocksStore(database) { OpenedBytes = bytes };
+            var store = _open[folder] = new RocksStore(database) { OpenedBytes = bytes, IsLent = isLent };
             if (IsMeasured)
             {
                 store.BeginMeasuring();

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Snapshots;
 using ActorCluster.Store;
 using ActorCluster.Upkeep;
 using Akka.Actor.Dsl;
@@ -127,6 +128,30 @@ public sealed class ErasureTests
 
         bool Warns() =>
             node.Replica.Status().Warnings.Any(warning => warning.StartsWith("erased events are still", StringComparison.Ordinal));
+    }
+
+    [FactNeeding("unix")]
+    [Long]
+    public async Task An_erasure_closes_the_store_of_a_stalled_transfer_before_it_is_reported_as_done()
+    {
+        await using var served = await ServedNode.AloneAsync();
+        await using var client = new ActorClusterClient(served.Client, ServedNode.Patience);
+        await client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("small", "", "secret")]);
+        Assert.True(await served.Node.Replica.Maintenance.SnapshotAsync());
+        var folder = served.Node.Replica.Log.Snapshots;
+        using var transfer = new SnapshotSource(folder, new SnapshotFiles(folder).List()[0], file => Assert.Fail(file.Name));
+        transfer.OfferRows(NoLogger.Instance);
+        transfer.Read(0, 1);
+        Assert.Single(folder.Stores!.Lent);
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var listener = served.Node.System.ActorOf(dsl => dsl.Receive<Info>(
+            line => $"{line.Message}".Contains("have left this node's files"), (_, _) => done.TrySetResult()));
+        served.Node.System.EventStream.Subscribe(listener, typeof(Info));
+
+        await client.Streams.EraseAsync("people", "ann");
+
+        await done.Task.WaitAsync(3 * ServedNode.Patience);
+        Assert.Empty(folder.Stores.Lent);
     }
 
     [Fact]

@@ -44,6 +44,23 @@ internal sealed class EventHistory
         Publish(new Publish(topic, [.. events]), isBatch);
     }
 
+    /// <summary>Adds incompressible events with message IDs to random streams.</summary>
+    public void Append(int count, int bytes = 500, string topic = "streams")
+    {
+        var events = new NewEvent[count];
+        for (var i = 0; i < count; i++)
+        {
+            var data = new byte[bytes];
+            _random.NextBytes(data);
+            events[i] = new("", $"k{_random.Next(1000)}", data) { MessageId = _random.GetHexString(32) };
+        }
+
+        foreach (var batch in events.Chunk(100))
+        {
+            Add(new Publish(topic, batch));
+        }
+    }
+
     public void ProduceCompressed(string topic, int count)
     {
         var records = _batches.Records(count);

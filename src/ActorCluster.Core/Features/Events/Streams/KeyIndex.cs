@@ -37,10 +37,7 @@ internal sealed class KeyIndex(Topic topic)
             $"topic '{topic.Name}' is not indexed by key: set indexByKey, as with 'actorcluster topic update {topic.Name} --index-by-key'");
 
     /// <summary>Counts a key's events and erasures. No version is used twice, so a writer cannot miss an erasure.</summary>
-    public long VersionOf(string key) =>
-        (Store.Get(EventTables.Versions, KeyOf(key)) ?? Store.Get(EventTables.ErasedVersions, HashOf(key))) is { } row
-            ? new CompactReader(row).Number()
-            : 0;
+    public long VersionOf(string key) => VersionIn(Store, key);
 
     /// <summary>Describes the first key that has another version; null if there is none. 0 also fits an erased key.</summary>
     public string? Mismatch(IReadOnlyList<KeyVersionCheck> checks)
@@ -74,6 +71,15 @@ internal sealed class KeyIndex(Topic topic)
         {
             IndexedThrough = Math.Max(IndexedThrough, topic.Log.First - 1);
             topic.Log.Slice(IndexedThrough + 1, MaxIndexedAtOnce, MaxIndexedBytesAtOnce, countsTexts: true).ForEach(Add);
+        }
+    }
+
+    /// <summary>Adds the events after an offset to an earlier copy of this index. That copy misses any erasures since.</summary>
+    public void Extend(IStore earlier, long after)
+    {
+        foreach (var each in topic.Log.Between(Math.Max(after + 1, topic.Log.First), IndexedThrough))
+        {
+            AddTo(earlier, each);
         }
     }
 
@@ -187,12 +193,25 @@ internal sealed class KeyIndex(Topic topic)
     private void Add(Event added)
     {
         IndexedThrough = added.Offset.Value;
+        AddTo(Store, added);
+    }
+
+    private void AddTo(IStore rows, Event added)
+    {
         if (added.Key.Length == 0)
         {
             return;
         }
 
-        var (version, row) = (VersionOf(added.Key) + 1, new RecordWriter());
+        var version = VersionIn(rows, added.Key) + 1;
+        var key = KeyOf(added.Key);
+        rows.PutNumbers(EventTables.Versions, key, version);
+        rows.Put(EventTables.Entries, key.Number(version), RowOf(added));
+    }
+
+    private static ReadOnlySpan<byte> RowOf(Event added)
+    {
+        var row = new RecordWriter();
         row.Number(added.Offset.Value);
         if (EventChunk.SizeOf(added) <= MaxCopiedBytes)
         {
@@ -200,10 +219,13 @@ internal sealed class KeyIndex(Topic topic)
             EventChunk.Write(row, added);
         }
 
-        var key = KeyOf(added.Key);
-        Store.PutNumbers(EventTables.Versions, key, version);
-        Store.Put(EventTables.Entries, key.Number(version), row.Written.Span);
+        return row.Written.Span;
     }
+
+    private long VersionIn(IStoreReader rows, string key) =>
+        (rows.Get(EventTables.Versions, KeyOf(key)) ?? rows.Get(EventTables.ErasedVersions, HashOf(key))) is { } row
+            ? new CompactReader(row).Number()
+            : 0;
 
     private StoreKey HashOf(string key) => new StoreKey().Text(topic.Name).Number((long)GroupMembers.HashOf(key));
 

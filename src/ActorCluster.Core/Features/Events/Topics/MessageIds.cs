@@ -16,7 +16,8 @@ internal sealed class MessageIds(IStore store, string topic)
 {
     private const int PageSize = 32;
 
-    private static readonly Table ById = new(32);
+    public static readonly Table ById = new(32);
+
     private static readonly Table Pages = new(33);
     private static readonly Table Ends = new(34);
 
@@ -60,10 +61,7 @@ internal sealed class MessageIds(IStore store, string topic)
 
     public void Add(SeenId seen)
     {
-        var row = new RecordWriter();
-        row.Begin(40, 0);
-        Write(row, seen);
-        store.Put(ById, KeyOf(seen.Id), row.Written.Span);
+        Index(seen);
         (_newestUnixMs, _isChanged) = (seen.AtUnixMs, true);
         _longestId = Math.Max(_longestId, seen.Id.Length);
         (_oldest.Count == 0 ? _oldest : _newest).Enqueue(seen);
@@ -119,6 +117,46 @@ internal sealed class MessageIds(IStore store, string topic)
 
     /// <summary>The topic leaves the heap, so no later checkpoint will correct its row.</summary>
     public void DeleteEnds() => store.Delete(Ends, _prefix);
+
+    /// <summary>Updates the rows by ID in a checkpoint whose queue was replaced with that of a later checkpoint.</summary>
+    /// <param name="before">The rows with the earlier queue.</param>
+    public void FollowQueue(IStoreReader before)
+    {
+        var earlier = QueueIn(before);
+        var later = QueueIn(store);
+        foreach (var seen in IdsOfPages(before, earlier.FirstPage, Math.Min(earlier.NextPage, later.FirstPage)).Concat(earlier.Ends))
+        {
+            store.Delete(ById, KeyOf(seen.Id));
+        }
+
+        foreach (var seen in IdsOfPages(store, Math.Max(earlier.NextPage, later.FirstPage), later.NextPage).Concat(later.Ends))
+        {
+            Index(seen);
+        }
+    }
+
+    private (long FirstPage, long NextPage, IEnumerable<SeenId> Ends) QueueIn(IStoreReader rows)
+    {
+        if (rows.Get(Ends, _prefix) is not { } row)
+        {
+            return (0, 0, []);
+        }
+
+        var reader = new CompactReader(row);
+        var (firstPage, nextPage, _, _) = (reader.Number(), reader.Number(), reader.Number(), reader.Number());
+        return (firstPage, nextPage, Decode(reader));
+    }
+
+    private IEnumerable<SeenId> IdsOfPages(IStoreReader rows, long from, long to) =>
+        rows.Rows(Pages, KeyOf(from).Span.ToArray(), KeyOf(to).Span.ToArray()).SelectMany(page => Decode(new(page.Value)));
+
+    private void Index(SeenId seen)
+    {
+        var row = new RecordWriter();
+        row.Begin(40, 0);
+        Write(row, seen);
+        store.Put(ById, KeyOf(seen.Id), row.Written.Span);
+    }
 
     private static void Write(RecordWriter row, SeenId seen) =>
         row.Numbers(seen.Offset, seen.AtUnixMs, (long)seen.Digest.Content, (long)seen.Digest.Command);
