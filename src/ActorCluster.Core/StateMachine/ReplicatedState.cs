@@ -7,6 +7,7 @@ using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Partitions;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Core.Keys.Portable;
 using ActorCluster.Core.Kv;
@@ -152,7 +153,7 @@ public sealed partial class ReplicatedState
     /// <param name="detach">If set, it takes the batches, and the stream only names them.</param>
     internal StateCursor BeginBackup(Action<DetachedBatch>? detach = null)
     {
-        var cursor = BeginSnapshot();
+        var cursor = BeginSnapshot(StateFormat.BlockSize, omitsCopies: !_events.Earlier.CopiesWholeStore);
         cursor.Events!.Copier = detach is null
             ? (block, _, chunk) => ChunkRecords.WriteStored(block, chunk)
             : (block, topic, chunk) => ChunkRecords.WriteDetached(block, topic, chunk, detach);
@@ -181,7 +182,9 @@ public sealed partial class ReplicatedState
     /// <param name="blockSize">The size at which a block ends.</param>
     /// <param name="eventFiles">The files that the stream refers to; null if it copies their events.</param>
     /// <param name="isCheckpoint">Whether the stream leaves out the store's rows, because it is loaded over a copy of the store.</param>
-    internal StateCursor BeginSnapshot(int blockSize, IReadOnlyList<IEventFile>? eventFiles = null, bool isCheckpoint = false)
+    /// <param name="omitsCopies">Whether the index of streams is written as <see cref="IndexRecords"/>.</param>
+    internal StateCursor BeginSnapshot(
+        int blockSize, IReadOnlyList<IEventFile>? eventFiles = null, bool isCheckpoint = false, bool omitsCopies = false)
     {
         long? lastErasure = eventFiles is [_, ..] ? Erasures.LastIndex(Context.Store) : null;
         var traces = new TraceRecords();
@@ -200,7 +203,8 @@ public sealed partial class ReplicatedState
             (StateFormat.Block.Auth, new AuthCursor(Auth)),
             (StateFormat.Block.Actors, _actors.BeginSnapshot(isCheckpoint)),
             (StateFormat.Block.Format, new FormatCursor(_events.Format)),
-            (StateFormat.Block.Rows, isCheckpoint ? null : new PortableRows(Context.Store)))
+            (StateFormat.Block.Rows, isCheckpoint ? null : new PortableRows(Context.Store, omitsCopies ? EventTables.Entries : null)),
+            (StateFormat.Block.Index, omitsCopies ? new IndexRecords(Context.Store, eventCursor) : null))
         {
             ChangeOrder = keyCursor?.Order,
             Events = eventCursor,

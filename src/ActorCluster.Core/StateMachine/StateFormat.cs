@@ -19,6 +19,7 @@ namespace ActorCluster.Core.StateMachine;
 /// 14 Actors records in the format of <see cref="ActorStores.ActorCursor"/>
 /// 15 Format the log format of <see cref="AgreeOnFormat"/>
 /// 16 Rows   records in the format of <see cref="Storage.PortableRows"/>
+/// 17 Index  in a backup: records in the format of <see cref="Events.Streams.IndexRecords"/>
 /// 5 End     the last block: number-of-preceding-blocks addition…
 /// addition := kind-octet content
 /// 1 Traces  records in the format of <see cref="TraceRecords"/>
@@ -80,6 +81,7 @@ internal static class StateFormat
         Actors = 14,
         Format = 15,
         Rows = 16,
+        Index = 17,
     }
 
     internal enum Addition : byte

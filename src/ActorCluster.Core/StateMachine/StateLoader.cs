@@ -6,6 +6,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Batches;
 using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Keys.Portable;
 using ActorCluster.Core.Sagas;
@@ -32,6 +33,7 @@ public sealed class StateLoader
     private StateHead? _head;
     private ActorLoader? _actors;
     private KvLoader? _keys;
+    private IndexRecords.Loader? _index;
     private Topic? _lastTopic;
     private Block _blockKind = Block.None;
     private AuthState _auth = AuthState.Empty;
@@ -215,6 +217,9 @@ public sealed class StateLoader
             case Block.Rows:
                 PortableRows.Read(ref reader, _store);
                 break;
+            case Block.Index:
+                (_index ??= new(_events)).Read(ref reader);
+                break;
             case Block.Keys:
                 _keys!.ReadVersion(ref reader);
                 break;
@@ -250,6 +255,7 @@ public sealed class StateLoader
         }
 
         Needed = 0;
+        _index?.Complete();
         var kv = _keys!.Complete(_changeOrder);
         State = new ReplicatedState(_store, _head!, kv, _events, _sagas, _actors?.State) { Auth = _auth };
     }

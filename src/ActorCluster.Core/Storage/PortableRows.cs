@@ -6,11 +6,13 @@ namespace ActorCluster.Core.Storage;
 internal sealed class PortableRows : IRecordSource
 {
     private readonly IStoreSnapshot _rows;
+    private readonly Table? _omitted;
     private int _table = Table.FirstPortable - 1;
     private IStoreCursor? _cursor;
 
-    public PortableRows(IStore store)
+    public PortableRows(IStore store, Table? omitted = null)
     {
+        _omitted = omitted;
         _rows = store.Snapshot();
         IsUnused = !MoveNext();
     }
@@ -44,7 +46,8 @@ internal sealed class PortableRows : IRecordSource
         while (_cursor?.MoveNext() != true)
         {
             _cursor?.Dispose();
-            _cursor = ++_table < byte.MaxValue ? _rows.Scan(new Table((byte)_table), [], []) : null;
+            _table += _table + 1 == _omitted?.Number ? 2 : 1;
+            _cursor = _table < byte.MaxValue ? _rows.Scan(new Table((byte)_table), [], []) : null;
             if (_cursor is null)
             {
                 return false;

@@ -29,6 +29,9 @@ internal sealed class EventCursor : IRecordSource
     private readonly Dictionary<string, ImmutableList<EventChunk>> _chunks = [];
     private readonly List<IDisposable> _holds = [];
     private readonly Queue<(int Count, Action<RecordWriter, int> Write)> _runs = [];
+
+    /// <summary>The first offsets of the indexed topics that have neither gaps nor lost events.</summary>
+    private readonly Dictionary<string, long> _wholeFrom = [];
     private readonly bool _keepsBatches;
     private Dictionary<IEventFile, int>? _fileNumbers;
     private int _written;
@@ -71,6 +74,9 @@ internal sealed class EventCursor : IRecordSource
 
     /// <summary>Writes the chunks of a backup. If it is null, their events are encoded anew.</summary>
     public ChunkWriter? Copier { get; set; }
+
+    /// <summary>Whether the finished records surely have an event. Otherwise the index of streams may have its last copy.</summary>
+    public bool HasWritten(string topic, long offset) => offset >= _wholeFrom.GetValueOrDefault(topic, long.MaxValue);
 
     /// <summary>Makes it refer to the places that chunks have got since it was made. Nothing may be written yet.</summary>
     /// <param name="places">The chunks that were planned just before it was made.</param>
@@ -232,6 +238,11 @@ internal sealed class EventCursor : IRecordSource
             _runs.Enqueue((1, (block, _) => block.Numbers(cleanup)));
         }
 
+        if (options.IndexByKey && log.Gaps == 0)
+        {
+            _wholeFrom[topic.Name] = log.First;
+        }
+
         _runs.Enqueue((chunks.Count, (block, i) => WriteChunk(block, log, i)));
         _runs.Enqueue((tail.Length, (block, i) => WriteEvent(block, topic.Name, tail[i], beginsTopic: isPlain && i == 0)));
     }
@@ -272,6 +283,7 @@ internal sealed class EventCursor : IRecordSource
         else if (log.IsStillLost(chunk) || !TryCopy(block, log, chunk))
         {
             ChunkRecords.WriteLost(block, chunk);
+            _wholeFrom.Remove(log.Topic);
         }
     }
 

@@ -1,9 +1,13 @@
 using ActorCluster.Backups;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Chunks;
+using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
+using ActorCluster.Core.Formats;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.StateMachine;
+using ActorCluster.Core.Storage;
 using ActorCluster.Snapshots;
 using ActorCluster.Tests.Snapshots;
 using Xunit;
@@ -151,6 +155,42 @@ public sealed class BatchBackupTests : IDisposable
                 state, async piece => pieces.Add(piece), detach: batch => Task.FromResult(stored.TryAdd(batch.Id, batch.Read())));
             return pieces[..^2];
         }
+    }
+
+    [Fact]
+    public async Task A_backup_holds_the_events_of_streams_once()
+    {
+        _history.Add(new AgreeOnFormat(LogFormat.Archives));
+        _history.Append(2000);
+        _history.Log.Add(new(1_000_000, [new MaintainTopic("streams")]));
+        _member.Snapshot();
+
+        Assert.InRange((await SaveAsync()).Bytes, 1_000_000, _member.State.EventArchive.UsedBytes * 1.1);
+    }
+
+    [Theory]
+    [InlineData("nothing")]
+    [InlineData("file")]
+    [InlineData("accepted")]
+    public async Task A_restored_index_has_all_its_rows_and_also_the_last_copies_of_lost_events(string lost)
+    {
+        _history.Add(new AgreeOnFormat(LogFormat.Archives));
+        _history.Append(3, bytes: 2000);
+        _history.Append(20);
+        Fill();
+        _history.Add(lost == "accepted" ? new AcceptLoss("streams", 2, 20) : new MaintainTopic("streams"));
+        _member.Apply();
+        if (lost == "file")
+        {
+            _member.State.EventArchive.Losses.IsOnlyCopy = true;
+            var first = _member.State.Context.Get<EventStore>().TopicOf("streams").Log.Chunks[0];
+            _member.Folder.Create(((EventFile)first.Place!.Value.File).Name).Dispose();
+        }
+
+        var loader = new StateLoader { Unpack = Decompression.Unpack };
+        (await SaveAsync()).Blocks().ToList().ForEach(loader.TakeBlock);
+
+        Assert.Equal(StoringMember.RowsOf(_member.State, Table.FirstPortable), StoringMember.RowsOf(loader.State!, Table.FirstPortable));
     }
 
     /// <summary>Leaves events in files and in memory, and edits that no file has yet.</summary>

@@ -83,6 +83,20 @@ internal sealed class KeyIndex(Topic topic)
         }
     }
 
+    /// <summary>Writes a row that a backup has left out.</summary>
+    public void Restore(long offset, long version)
+    {
+        if (topic.Log.Find(offset) is not { IsGap: false, IsLost: false } indexed)
+        {
+            throw new FormatException($"the index of topic '{topic.Name}' names the missing event {offset}");
+        }
+
+        if (!indexed.IsErased)
+        {
+            Store.Put(EventTables.Entries, KeyOf(indexed.Key).Number(version), RowOf(indexed));
+        }
+    }
+
     /// <summary>Remembers a dead letter, so that it is erased with its key.</summary>
     public void NoteCopy(string key, string deadLetterTopic, long offset)
     {
