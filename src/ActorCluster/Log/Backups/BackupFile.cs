@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.IO.Hashing;
 using System.Security.Cryptography;
 using ActorCluster.Backups.Etcd;
 using ActorCluster.Core.Machine;
@@ -24,6 +25,9 @@ public sealed class BackupFile
     private const int ChecksumBytes = SHA256.HashSizeInBytes;
 
     private readonly string _path;
+
+    /// <summary>Verifies later reads. On processors without SHA instructions, another SHA-256 would take seconds per gigabyte.</summary>
+    private readonly XxHash128 _quickHash = new();
     private readonly Lazy<SideRecord?> _unpacked;
 
     /// <summary>Reads and checks a whole file.</summary>
@@ -63,6 +67,7 @@ public sealed class BackupFile
         foreach (var piece in Read(0, Bytes - ChecksumBytes))
         {
             hash.AppendData(piece.Span);
+            _quickHash.Append(piece.Span);
             checkedBytes += piece.Length;
             progress?.Invoke(checkedBytes, Bytes);
         }
@@ -130,30 +135,30 @@ public sealed class BackupFile
     internal IReadOnlyList<EventFile> EventFilesIn(ISnapshotFolder folder) =>
         _unpacked.Value is { } record ? EventManifest.Read(new MemoryStream(record.Data.ToArray()), folder)! : [];
 
-    /// <summary>The state's blocks, and then the side records. The checksum is verified again at the end.</summary>
+    /// <summary>The state's blocks, and then the side records. They are verified again at the end.</summary>
     /// <exception cref="FormatException">The file has changed since it was checked.</exception>
     internal IEnumerable<ReadOnlyMemory<byte>> Blocks()
     {
         using var file = File.OpenRead(_path);
-        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var hash = new XxHash128();
         for (var length = Beginning.Length; length > 0 && length <= StateBytes - file.Position; length = PeekBlockLength(file))
         {
             var block = new byte[length];
             file.ReadExactly(block);
-            hash.AppendData(block);
+            hash.Append(block);
             yield return block;
         }
 
         var contentBytes = StateBytes;
         foreach (var block in SideBlocks())
         {
-            hash.AppendData(block.Span);
+            hash.Append(block.Span);
             contentBytes += block.Length;
             yield return block;
         }
 
-        hash.AppendData(EndAfter(StateBytes, contentBytes));
-        if (Convert.ToHexStringLower(hash.GetCurrentHash()) != Checksum)
+        hash.Append(EndAfter(StateBytes, contentBytes));
+        if (hash.GetCurrentHashAsUInt128() != _quickHash.GetCurrentHashAsUInt128())
         {
             throw new FormatException($"{_path} is damaged, or has changed while it was read");
         }
