@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Server.Nodes;
+using ActorCluster.Snapshots;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
@@ -21,7 +22,7 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
     private const string Steady = "\nactorcluster { raft.tick = 100ms, requests.timeout = 30s }\n";
     private const string HeapVariable = "DOTNET_GCHeapHardLimit";
     private const string HeapLimit = "0x18000000";
-    private const int EventsOfMegabyte = 128;
+    private const int EventsOfStream = 10;
 
     private readonly NamespaceNetwork _network = new(3);
     private readonly List<SmallDisk> _disks = [];
@@ -29,6 +30,11 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
     private int _published;
 
     public required int DiskMegabytes { get; init; }
+
+    /// <summary>Whether the events are small, incompressible, and spread over streams. Their index more than doubles their space.</summary>
+    public bool HasStreams { get; init; }
+
+    private int EventsOfMegabyte => HasStreams ? 1024 : 128;
 
     public async Task FillAsync(string settings)
     {
@@ -41,7 +47,14 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
         }
 
         await StartAllAsync();
+        if (HasStreams)
+        {
+            using var client = new ActorClusterClient(_cluster.Calls(await _cluster.LeaderAsync()));
+            await client.Topics.ConfigureAsync("orders", new() { IndexByKey = true });
+        }
+
         await PublishAsync(storedMegabytes);
+        report($"filled: {UsedMegabytes(_cluster.Nodes[0])} of {DiskMegabytes} MiB used");
     }
 
     public async Task RestartWithAsync(string settings)
@@ -104,9 +117,18 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
         {
             node.LoseFolder();
             Assert.Matches(@"restored \d+ of \d+ MiB", (await RunAsync("snapshot", "restore", backup, "--data", node.DataDirectory)).Error);
+            report($"restore: unpacked for node {node.Number}");
         }
 
-        await StartAllAsync();
+        // A first start builds the index of streams, which can take longer than the usual wait for a node.
+        _cluster.Nodes.ToList().ForEach(node => node.Start());
+        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(30));
+        while (_cluster.Nodes.All(node => node.IsRunning) && !_cluster.Nodes.All(HasSnapshot))
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(200), timeout.Token);
+        }
+
+        await _cluster.WhenServingAsync();
         report($"restore: {UsedMegabytes(first)} of {DiskMegabytes} MiB used; {clock.Elapsed.TotalSeconds:F1} s for three nodes in turn");
         await PublishAsync(1);
         await AssertEventsAsync(first);
@@ -119,7 +141,25 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
         await _cluster.DisposeAsync();
     }
 
-    private static string DataOf(int number) => $"{number}".PadRight((1 << 20) / EventsOfMegabyte, 'x');
+    /// <summary>With its key and its frame, an event of a stream takes 1 KiB.</summary>
+    private string DataOf(int number)
+    {
+        if (!HasStreams)
+        {
+            return $"{number}".PadRight((1 << 20) / EventsOfMegabyte, 'x');
+        }
+
+        var bytes = new byte[498];
+        new Random(number).NextBytes(bytes);
+        return Convert.ToHexString(bytes);
+    }
+
+    /// <summary>The prime scatters consecutive events over all streams.</summary>
+    private string KeyOf(int number) =>
+        HasStreams ? $"order-{number * 104_729L % (storedMegabytes * EventsOfMegabyte / EventsOfStream)}" : "";
+
+    private static bool HasSnapshot(FaultNode node) =>
+        new SnapshotFiles(new DiskFolder(Path.Combine(node.DataFolder, "snapshots"))).List().Count > 0;
 
     private static int ErasuresOf(FaultNode node) => node.Output.Count(line => line.Contains("have left this node's files"));
 
@@ -136,7 +176,7 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
         using var client = new ActorClusterClient(_cluster.Calls(await _cluster.LeaderAsync()));
         foreach (var numbers in Enumerable.Range(_published, megabytes * EventsOfMegabyte).Chunk(EventsOfMegabyte / 2))
         {
-            await client.Topics.PublishAsync("orders", [.. numbers.Select(number => NewEvent.Of("", "", DataOf(number)))]);
+            await client.Topics.PublishAsync("orders", [.. numbers.Select(number => NewEvent.Of("", KeyOf(number), DataOf(number)))]);
             _published += numbers.Length;
         }
     }
@@ -149,6 +189,13 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
         for (var number = 0; number < _published; number++)
         {
             Assert.True(await events.MoveNextAsync() && events.Current.DataAs<string>() == DataOf(number), $"event {number} is wrong");
+        }
+
+        if (HasStreams)
+        {
+            var key = KeyOf(_published - 1);
+            var expected = Enumerable.Range(0, _published).Where(number => KeyOf(number) == key).Select(DataOf);
+            Assert.Equal(expected, await client.Streams.ReadAsync("orders", key).Select(each => each.DataAs<string>()).ToListAsync());
         }
     }
 
