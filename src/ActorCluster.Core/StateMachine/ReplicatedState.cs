@@ -161,7 +161,7 @@ public sealed partial class ReplicatedState
     }
 
     /// <summary>Whether the last entry may have been applied before, with events that are lost now.</summary>
-    internal bool IsReplayingOverLoss => Applied.Index.Value <= EventArchive.Losses.ReplaysThrough && !EventArchive.Losses.IsEmpty;
+    internal bool IsReplayingOverLoss => Applied.Index.Value <= EventArchive.Losses.ReplaysThrough && EventArchive.Losses.HasMetDamage;
 
     /// <summary>Whether all members can take single rows from a snapshot.</summary>
     internal bool MayOfferRows => !_events.Earlier.CopiesWholeStore;

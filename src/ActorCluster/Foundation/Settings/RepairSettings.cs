@@ -9,6 +9,9 @@ internal sealed record RepairSettings(bool IsAutomatic, long ScrubBytesPerSecond
     /// <summary>Whether a node with an empty folder has the cluster admit it as a new member.</summary>
     public bool JoinsWhenEmpty { get; init; }
 
+    /// <summary>Whether a lone replica starts although lost events may have cost it acknowledged writes.</summary>
+    public bool AcceptsLostWrites { get; private init; }
+
     public TimeSpan JoinTimeout { get; private init; }
 
     public static RepairSettings Read(SettingsReader reader, JournalSettings journal)
@@ -19,6 +22,7 @@ internal sealed record RepairSettings(bool IsAutomatic, long ScrubBytesPerSecond
             reader.Duration("compare-every", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30)))
         {
             JoinsWhenEmpty = reader.Switch("join-when-empty"),
+            AcceptsLostWrites = reader.Switch("accept-lost-writes"),
             JoinTimeout = reader.Duration("join-timeout", TimeSpan.FromSeconds(1), TimeSpan.FromDays(1)),
         };
         if (settings.JoinsWhenEmpty && !(settings.IsAutomatic && journal.IsFile))

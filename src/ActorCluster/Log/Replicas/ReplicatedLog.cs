@@ -197,6 +197,9 @@ internal sealed class ReplicatedLog : IReplica
             new JournalActor(Bootstrap, start, settings, _fault, isReread, View.Writes) { Files = entries, Hold = Hold });
 
         Props StateMachine(IActorRef files) => ActorProps.Of(() =>
-            new StateMachineActor(replica.Node.Operations, View, Requests, _fault, settings.Snapshot, files, this, disk.ReadersOf));
+            new StateMachineActor(replica.Node.Operations, View, Requests, _fault, settings.Snapshot, files, this, disk.ReadersOf)
+            {
+                AcceptsLostWrites = settings.Repair.AcceptsLostWrites,
+            });
     }
 }

@@ -1,5 +1,7 @@
+using ActorCluster.Core;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Machine;
 using ActorCluster.Replication;
 using ActorCluster.Replication.Requests;
@@ -50,6 +52,9 @@ internal sealed class StateMachineActor(
 
     /// <summary>The last entry that was taken from the mailbox. After damage, it may not be applied.</summary>
     private LogIndex _taken;
+
+    /// <inheritdoc cref="RepairSettings.AcceptsLostWrites"/>
+    public bool AcceptsLostWrites { get; init; }
 
     protected override void OnReceive(object message)
     {
@@ -293,6 +298,26 @@ internal sealed class StateMachineActor(
     private Command? Decode(Entry entry) =>
         requests.FindDecoded(entry.Payload.Span) ?? (operations.TryDecode(entry.Payload, out var command, out _) ? command : null);
 
+    /// <summary>Stops the replica before a snapshot can replace the journal, which still has the write.</summary>
+    private bool TryPassRejection(Entry entry, Command command, Rejection rejection)
+    {
+        var losses = _state.EventArchive.Losses;
+        var problem = $"entry {entry.Id} may have been acknowledged, but is rejected in a replay without lost events ({rejection.Message})";
+        if (AcceptsLostWrites || !ReplayRejections.MayBeOfLoss(command, rejection))
+        {
+            losses.RejectedReplays++;
+            LogScope.Of(Context).Log.Error("A write may be missing: {0}", problem);
+            return true;
+        }
+
+        var damaged = losses.Chunks().Select(each => each.Chunk.Place?.File).OfType<EventFile>().Select(file => file.Name).Distinct();
+        var advice = $"Put back a good copy of {string.Join(", ", damaged.DefaultIfEmpty("the event file"))}, restore a backup, "
+            + "or go on without such writes: actorcluster.repair.accept-lost-writes = on";
+        _hasState = false;
+        fault.Report($"{problem}. {advice}", null, NodeFailureKind.NotAdmitted);
+        return false;
+    }
+
     private void Apply(Entry entry)
     {
         if (entry.Id.Term > _term)
@@ -307,13 +332,9 @@ internal sealed class StateMachineActor(
             case EntryKind.Command when Decode(entry) is { } command:
                 var maxAnswerBytes = requests.Awaits(command.Request) ? requests.MaxAnswerBytes : 0;
                 var result = _state.Apply(entry.Id, command, maxAnswerBytes, out var isWhole);
-                if (result.Rejection is { } rejection && _state.IsReplayingOverLoss)
+                if (result.Rejection is { } rejection && _state.IsReplayingOverLoss && !TryPassRejection(entry, command, rejection))
                 {
-                    _state.EventArchive.Losses.RejectedReplays++;
-                    LogScope.Of(Context).Log.Error(
-                        "Entry {0} is rejected in a replay without the lost events, and may have been applied before: {1}",
-                        entry.Id,
-                        rejection.Message);
+                    break;
                 }
 
                 view.Auth.Show(_state.Auth);

@@ -122,6 +122,39 @@ public sealed class LoneLossTests
         Assert.Equal(18 - lastLost, await client.Topics.ReadAsync("t").CountAsync());
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_node_does_not_start_without_an_acknowledged_write_until_its_file_is_back_or_the_loss_is_accepted(bool isPutBack)
+    {
+        await using var cluster = await StartAsync(1);
+        var node = cluster.Nodes[0];
+        var file = Files(node, "events")[0];
+        await using var client = new ActorClusterClient(node.Client, ServedNode.Patience);
+        await client.Topics.UpdateAsync("t", new() { IndexByKey = true });
+        await client.Streams.AppendAsync("t", "ann", 0, [NewEvent.Of("opened", "ann", 1)]);
+        await node.StopAsync();
+        FileDamage.FlippedBit.Inflict(file, position: 1000);
+
+        await node.StartAsync();
+
+        await node.Node.WhenTerminated.WaitAsync(ServedNode.Patience);
+        Assert.Contains($"Put back a good copy of {Path.GetFileName(file)}", node.Node.Failed!.What);
+        await node.StopAsync();
+        if (isPutBack)
+        {
+            FileDamage.FlippedBit.Inflict(file, position: 1000);
+            await node.StartAsync();
+            Assert.Equal(1, await client.Streams.ReadAsync("t", "ann").CountAsync());
+        }
+        else
+        {
+            await node.StartAsync("actorcluster.repair.accept-lost-writes = on");
+            await node.WarnsAsync("writes may be missing");
+            await client.Keys.PutAsync("k", "v");
+        }
+    }
+
     [Fact]
     public async Task No_snapshot_replaces_a_journal_that_has_the_last_copy_of_a_deleted_file()
     {

@@ -29,7 +29,8 @@ internal sealed class EventLosses
     /// <summary>How many of those entries were rejected. The log does not record whether they were rejected the first time too.</summary>
     public int RejectedReplays { get; set; }
 
-    public bool IsEmpty => _unreadable.IsEmpty;
+    /// <summary>Whether a file has failed since the state was loaded, even if its events have left their topic since.</summary>
+    public bool HasMetDamage { get; private set; }
 
     /// <summary>Whether a file has failed. A chunk that came lost from a backup is lost in each copy of the state alike.</summary>
     public bool HasDamage => Chunks().Exists(each => !each.Chunk.IsLost);
@@ -57,6 +58,7 @@ internal sealed class EventLosses
         if (_unreadable.TryAdd(chunk.Original, log))
         {
             _isFoundSinceAsked |= !chunk.IsLost;
+            HasMetDamage |= !chunk.IsLost;
             Found?.Invoke();
         }
     }
