@@ -4,6 +4,7 @@ using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Records;
+using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events;
 
@@ -32,6 +33,7 @@ internal sealed class EventCursor : IRecordSource
 
     /// <summary>The first offsets of the indexed topics that have neither gaps nor lost events.</summary>
     private readonly Dictionary<string, long> _wholeFrom = [];
+    private readonly IStoreSnapshot _rows;
     private readonly bool _keepsBatches;
     private Dictionary<IEventFile, int>? _fileNumbers;
     private int _written;
@@ -43,8 +45,8 @@ internal sealed class EventCursor : IRecordSource
         _keepsBatches = store.Archive.KeepsBatches;
         _fileNumbers = files?.Index().ToDictionary(file => file.Item, file => file.Index);
         _holds.Add(new FileHolds(files is null ? store.Archive.Files : []));
-        var rows = store.Rows.Snapshot();
-        _holds.Add(rows);
+        _rows = store.Rows.Snapshot();
+        _holds.Add(_rows);
         foreach (var topic in topics)
         {
             Capture(topic);
@@ -54,7 +56,7 @@ internal sealed class EventCursor : IRecordSource
             }
             else
             {
-                var ids = topic.Ids.Capture(rows).GetEnumerator();
+                var ids = topic.Ids.Capture(_rows).GetEnumerator();
                 _runs.Enqueue((topic.Ids.Count, (block, _) => WriteNextId(block, ids)));
             }
         }
@@ -293,7 +295,7 @@ internal sealed class EventCursor : IRecordSource
         var length = block.Length;
         try
         {
-            if (Copier is not null && (_keepsBatches || chunk.Batch is null))
+            if (Copier is not null && (_keepsBatches || chunk.Batch is null) && !HasUnshortenedErasure(log.Topic, chunk))
             {
                 Copier(block, log.Topic, chunk);
             }
@@ -309,6 +311,13 @@ internal sealed class EventCursor : IRecordSource
             block.Truncate(length);
             return false;
         }
+    }
+
+    private bool HasUnshortenedErasure(string topic, EventChunk chunk)
+    {
+        var from = new StoreKey().Text(topic).Number(chunk.First);
+        using var listed = _rows.Scan(EventTables.Unshortened, from, new StoreKey().Text(topic).Number(chunk.Last + 1));
+        return listed.MoveNext();
     }
 
     private void WriteEvent(RecordWriter block, string topic, Event each, bool beginsTopic)

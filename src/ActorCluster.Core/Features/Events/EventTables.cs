@@ -38,4 +38,7 @@ internal static class EventTables
 
     /// <summary>Topic, hash of a key, due time, number → nothing. A row with the topic alone says that the topic has this index.</summary>
     public static readonly Table DelayedByKey = new(138);
+
+    /// <summary>Topic, offset → nothing. These events had only a key of one byte, so their erasure has not shortened them.</summary>
+    public static readonly Table Unshortened = new(251);
 }

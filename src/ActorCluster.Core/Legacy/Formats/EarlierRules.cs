@@ -40,6 +40,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>Transfers carry all of the store's files, and backups all of its rows.</summary>
     public bool CopiesWholeStore => agreedFormat < LogFormat.Archives;
 
+    /// <summary>An erasure does not list the events that it leaves as long as they were.</summary>
+    public bool OmitsUnshortenedEvents => agreedFormat < LogFormat.Archives;
+
     /// <summary>Workflows follow <see cref="Format7Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat7Workflows => agreedFormat < LogFormat.Archives;
 

@@ -3,10 +3,13 @@ using ActorCluster.Archive.Restoring;
 using ActorCluster.Archive.Standby;
 using ActorCluster.Archive.Writing;
 using ActorCluster.Backups;
+using ActorCluster.Core.Events;
 using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.StateMachine.Archiving;
 using ActorCluster.ObjectStores;
 using ActorCluster.Operations;
+using ActorCluster.Snapshots;
+using ActorCluster.Tests.Snapshots;
 using Xunit;
 using static ActorCluster.Tests.Archive.ArchivedLog;
 
@@ -242,6 +245,23 @@ public sealed class ArchiveRestoreTests : IDisposable
 
         Assert.InRange(restored.State.EventArchive.InMemory().Count, 0, 5);
         Assert.Equal(_log.Hash, StateDigest.OfContent(restored.State));
+    }
+
+    [Fact]
+    public async Task An_erased_event_that_had_only_a_key_of_one_byte_does_not_return()
+    {
+        _log.Commit(Index("t"));
+        _log.Commit(Publish("t", "k", data: "", type: ""));
+        await PublishSecretAsync();
+        _log.Commit(Erase("t", "k"));
+        Dictionary<EventChunk, ChunkPlace> places = [];
+        new EventFiles(new SeededFolder("live")).Write(_log.Live.State.EventArchive.InMemory(), places);
+        _log.Live.State.EventArchive.Moved(places);
+        await _log.WriteBaseAsync();
+
+        using var restored = await _log.RestoreAsync(new());
+
+        Assert.True(restored.State.Context.Get<EventStore>().TopicOf("t").Log[1].IsErased);
     }
 
     public void Dispose() => File.Delete(_keyFile);

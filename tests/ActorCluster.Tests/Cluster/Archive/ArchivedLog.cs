@@ -50,8 +50,8 @@ internal sealed class ArchivedLog
     public static WireOperation Put(string key, string value) =>
         new() { Put = new() { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(value) } };
 
-    public static WireOperation Publish(string topic, string key, string data) =>
-        new() { Publish = EventsTranslation.ToWire(new Publish(topic, [new("type", key, Encoding.UTF8.GetBytes(data))])) };
+    public static WireOperation Publish(string topic, string key, string data, string type = "type") =>
+        new() { Publish = EventsTranslation.ToWire(new Publish(topic, [new(type, key, Encoding.UTF8.GetBytes(data))])) };
 
     public static WireOperation Index(string topic) => Change(new ConfigureTopic(topic, new() { IndexByKey = true }));
 

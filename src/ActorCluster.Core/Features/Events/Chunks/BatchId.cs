@@ -4,7 +4,7 @@ namespace ActorCluster.Core.Events.Chunks;
 
 /// <summary>
 /// Names the stored bytes of a chunk on every member, within one history of a space. No offset is used twice, and stored events change in
-/// only two ways: compaction leaves fewer, and erasure shortens them (unless a key of one byte is all that an event has).
+/// only two ways: compaction leaves fewer, and erasure shortens them (but see <see cref="EventTables.Unshortened"/>).
 /// </summary>
 /// <param name="Topic">The topic.</param>
 /// <param name="First">The first offset.</param>

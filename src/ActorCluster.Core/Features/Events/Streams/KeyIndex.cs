@@ -164,6 +164,7 @@ internal sealed class KeyIndex(Topic topic)
             Store.PutNumbers(EventTables.ErasedVersions, HashOf(key), VersionOf(key) + 1);
         }
 
+        NoteUnshortened(key);
         topic.Erase(offsets);
         foreach (var copies in Store.RowsWithPrefix(EventTables.Copies, KeyOf(key)).Select(CopyOf).GroupBy(copy => copy.Topic).ToList())
         {
@@ -178,7 +179,8 @@ internal sealed class KeyIndex(Topic topic)
     {
         if (topic.Options.IndexByKey)
         {
-            Array.ForEach([.. Tables, EventTables.ErasedVersions], table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
+            Table[] all = [.. Tables, EventTables.ErasedVersions, EventTables.Unshortened];
+            Array.ForEach(all, table => Store.DeletePrefix(table, new StoreKey().Text(topic.Name)));
             IndexedThrough = 0;
         }
     }
@@ -188,6 +190,25 @@ internal sealed class KeyIndex(Topic topic)
         var parts = new StoreKeyReader(row.Key);
         _ = (parts.Text(), parts.Text());
         return (parts.Text(), parts.Number());
+    }
+
+    /// <summary>Such an erasure keeps the <see cref="BatchId"/>, so a backup must not take the batch from an earlier one.</summary>
+    private void NoteUnshortened(string key)
+    {
+        if (key.Length > 1 || topic.Store.Earlier.OmitsUnshortenedEvents)
+        {
+            return;
+        }
+
+        foreach (var row in Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)))
+        {
+            var reader = new CompactReader(row.Value);
+            var offset = reader.Number();
+            if (!reader.IsAtEnd && EventChunk.SizeOf(EventChunk.Read(ref reader, new(offset))) == 1)
+            {
+                Store.Put(EventTables.Unshortened, new StoreKey().Text(topic.Name).Number(offset), []);
+            }
+        }
     }
 
     /// <summary>A dead-letter topic that is indexed has the copies in its rows too.</summary>
