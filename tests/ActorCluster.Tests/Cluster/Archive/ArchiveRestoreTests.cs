@@ -264,6 +264,21 @@ public sealed class ArchiveRestoreTests : IDisposable
         Assert.True(restored.State.Context.Get<EventStore>().TopicOf("t").Log[1].IsErased);
     }
 
+    [Theory]
+    [InlineData(-1, false)]
+    [InlineData(0, false)]
+    [InlineData(1, true)]
+    public async Task A_time_after_the_last_archived_write_is_warned_of(int laterMs, bool isWarned)
+    {
+        await _log.WriteBaseAsync();
+        _log.Commit(Put("a", "1"));
+        await _log.UploadAsync();
+
+        using var restored = await _log.RestoreAsync(new(UnixMs: _log.NowUnixMs + laterMs));
+
+        Assert.Equal(isWarned, _log.Warnings.Exists(warning => warning.Contains("later writes are missing")));
+    }
+
     public void Dispose() => File.Delete(_keyFile);
 
     private static bool HasSecret(ReplayedState restored) =>

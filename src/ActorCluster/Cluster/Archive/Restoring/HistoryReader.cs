@@ -92,6 +92,7 @@ internal sealed record HistoryReader(HistoryStore Store, List<BaseName> Bases, L
         WarnOfLoss(state, tools);
         if (obstacle is null)
         {
+            WarnIfBeyondEnd(state, point, tools);
             return state;
         }
 
@@ -121,6 +122,16 @@ internal sealed record HistoryReader(HistoryStore Store, List<BaseName> Bases, L
         }
 
         return null;
+    }
+
+    /// <summary>This is no error, because the archive of an idle space ends with its last write too.</summary>
+    private void WarnIfBeyondEnd(ReplayedState replayed, RestorePoint point, ReplayTools tools)
+    {
+        if (replayed.Index >= End.Last && point.UnixMs > replayed.State.NowUnixMs)
+        {
+            tools.Warn($"the archive of space '{Space}' ends at {RestorePoint.TimeText(replayed.State.NowUnixMs)}, before {point}: "
+                + "unless the space was idle, its later writes are missing");
+        }
     }
 
     private void WarnOfLoss(ReplayedState replayed, ReplayTools tools)
