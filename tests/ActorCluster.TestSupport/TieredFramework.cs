@@ -32,9 +32,6 @@ public sealed class TieredFramework(IMessageSink diagnostics) : XunitTestFramewo
         {
             ForeignProgram.HideUndeclared();
 
-            // The machine's other files must not make nodes warn, in this process or in its children.
-            Environment.SetEnvironmentVariable("ACTORCLUSTER_SHARED_DISK", "true");
-
             // Child processes live for seconds, so they optimize only their hottest methods.
             Environment.SetEnvironmentVariable("DOTNET_TieredPGO", "0");
             Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "0x1000");

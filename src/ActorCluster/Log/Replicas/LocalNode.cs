@@ -33,7 +33,6 @@ internal sealed class LocalNode
         {
             OtherWarnings = () => Default.Check(),
             HasLog = () => Default.View.Member.Last.Value > 0,
-            IsDiskShared = Environment.GetEnvironmentVariable("ACTORCLUSTER_SHARED_DISK") == "true",
         };
         Fence = new(settings.DataDirectory);
         Heap = new(settings.Memory.StateBytes);

@@ -1,3 +1,4 @@
+using System.IO.Enumeration;
 using ActorCluster.Admission;
 using ActorCluster.Replication.Persistence;
 using ActorCluster.Settings;
@@ -26,8 +27,8 @@ internal sealed class NodeCheckup(NodeSettings settings, Func<DiskSpace?> measur
     /// <summary>The node warns if the disk has less free space than this.</summary>
     public long LowDiskMiB { get; init; } = 256;
 
-    /// <summary>Whether other programs fill the disk, as on a build machine, so that only its free space matters.</summary>
-    public bool IsDiskShared { get; init; }
+    /// <summary>A disk that other programs have filled causes no warning while it has this much free space.</summary>
+    public long AmpleDiskMiB { get; init; } = 2048;
 
     /// <summary>
     /// Watches the heap; null if the node is embedded in an application, because the heap then belongs to the application.
@@ -103,13 +104,33 @@ internal sealed class NodeCheckup(NodeSettings settings, Func<DiskSpace?> measur
             warnings.Add($"less than {LowDiskMiB} MiB are free on the disk of the data directory");
         }
 
-        if (!IsDiskShared && disk is { } space && FillLevel.IsHigh(space.UsedBytes, space.UsedBytes + space.FreeBytes))
+        if (disk is { } space && FillLevel.IsHigh(space.UsedBytes, space.UsedBytes + space.FreeBytes) && !IsAmple(space.FreeBytes))
         {
             warnings.Add($"the disk of the data directory is more than {FillLevel.WarningPercent} % full: enlarge it, or delete data");
         }
 
         string[] putAside = [.. PutAsideData.Of(settings.DataDirectory).Select(PutAsideData.WarningOf)];
         return new([.. warnings, .. putAside], free, certificates) { PutAside = putAside, UsedBytes = disk?.UsedBytes };
+    }
+
+    /// <summary>Whether the node's files could double, as on a developer's machine. On a node's own full volume, they never can.</summary>
+    private bool IsAmple(long freeBytes)
+    {
+        if (freeBytes < AmpleDiskMiB << 20)
+        {
+            return false;
+        }
+
+        try
+        {
+            var options = new EnumerationOptions { RecurseSubdirectories = true };
+            return new FileSystemEnumerable<long>(settings.DataDirectory, (ref entry) => entry.Length, options).Sum() <= freeBytes;
+        }
+        catch (IOException cause)
+        {
+            // A missing folder has no files. Any other failure leaves the warning on.
+            return cause is DirectoryNotFoundException;
+        }
     }
 
     /// <summary>

@@ -77,14 +77,16 @@ public sealed class DataDirectorySpec : IDisposable
     }
 
     [Theory]
-    [InlineData(80, 20, false)]
-    [InlineData(81, 19, true)]
-    [InlineData(10, 10, false)]
-    [InlineData(81, 19, false, true)]
-    public void A_disk_is_warned_of_above_four_fifths_of_its_usable_size(long usedGiB, long freeGiB, bool isWarned, bool isShared = false)
+    [InlineData(4, 1, 0, false)]
+    [InlineData(5, 1, 0, true)]
+    [InlineData(97, 3, 2, false)]
+    [InlineData(97, 3, 4, true)]
+    public void A_disk_is_warned_of_above_four_fifths_unless_it_has_ample_room(long usedMiB, long freeMiB, int ownMiB, bool isWarned)
     {
-        var disk = new DiskSpace(100L << 30, freeGiB << 30) { UsedBytes = usedGiB << 30 };
-        var checkup = new NodeCheckup(Settings(), () => disk, TimeProvider.System, NoLogger.Instance) { IsDiskShared = isShared };
+        var snapshots = Directory.CreateDirectory(DataDirectory.SnapshotsFolder(Settings()));
+        File.WriteAllBytes(Path.Combine(snapshots.FullName, "own.events"), new byte[ownMiB << 20]);
+        var disk = new DiskSpace(100L << 20, freeMiB << 20) { UsedBytes = usedMiB << 20 };
+        var checkup = new NodeCheckup(Settings(), () => disk, TimeProvider.System, NoLogger.Instance) { AmpleDiskMiB = 2 };
 
         checkup.Run();
 
