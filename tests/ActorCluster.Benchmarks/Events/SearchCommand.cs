@@ -37,7 +37,7 @@ internal static class SearchCommand
         Console.WriteLine($"without a search: {await WriteDuringAsync(topics, Task.Delay(TimeSpan.FromSeconds(2)))}");
         await MeasureAsync(topics, "text", new() { Text = "customer-777@" }, expected: batches);
         await MeasureAsync(topics, "condition", new() { Filter = new() { Where = ["$.total = 777"] } }, expected: batches);
-        await MeasureAsync(topics, "text in every event", new() { Text = "customer" }, expected: count);
+        await MeasureAsync(topics, "text in a tenth of the events", new() { Text = "7@" }, expected: count / 10);
 
         var middle = await topics.ReadAsync(Topic, TopicStart.Offset(count / 2)).FirstAsync();
         var oneMillisecond = new EventSearch { Key = middle.Key, Since = middle.At, Until = middle.At.AddMilliseconds(1) };

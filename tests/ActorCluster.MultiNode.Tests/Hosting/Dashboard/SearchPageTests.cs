@@ -37,7 +37,7 @@ public sealed class SearchPageTests(PageHost host, Chromium browser) : IClassFix
         await page.ShowsAsync("Nothing was found.");
         await page.FollowAsync("Any part");
         await page.FollowAsync("shop #1");
-        await page.ShowsAsync("billing");
+        await Expect(page).ToHaveURLAsync($"{host.Own}/#/explain?topic=shop&offset=1");
     }
 
     [FactNeeding("chromium")]

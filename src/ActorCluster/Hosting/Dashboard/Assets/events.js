@@ -13,7 +13,7 @@ const tailRows = 100;
 const criteria = ['text', 'key', 'type', 'where', 'since', 'until', 'to', 'order'];
 const unitsMs = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
-const isSearch = values => criteria.some(name => values[name]);
+export const isSearch = values => criteria.some(name => values[name]);
 
 export const eventTable = (topic, events, { isIndexed, ifEmpty = 'There are no events here.' } = {}) => table([
   ...events.some(each => each.version) ? [['Version', each => number(each.version), 'number']] : [],
@@ -76,7 +76,7 @@ function planOf({ name, text, key, type, where, since, until, to, order, clock }
 const select = (label, name, chosen = '', options) => h('label', {}, label, h('select', { name },
   Object.entries(options).map(([value, text]) => h('option', { value, selected: value === chosen }, text))));
 
-const searchForm = values => h('div', { 'class': 'card criteria', 'data-key': 'criteria' }, search('topic', { name: values.name }, 'Search',
+export const searchForm = values => h('div', { class: 'card criteria' }, search('topic', { name: values.name }, 'Search',
   field('Contains', 'text', values.text, { placeholder: 'any text' }),
   field('Key', 'key', values.key),
   field('Type', 'type', values.type, { placeholder: 'order.*' }),
@@ -99,7 +99,7 @@ function progressText({ found, scanned, last, isDone, isRunning }, isLive) {
     : `${isRunning ? 'Searching' : 'Stopped'}: ${matches} in ${number(scanned)} of ${number(scanned + (last?.remaining ?? 0))} events.`;
 }
 
-function results(values, isIndexed) {
+export function searchResults(values, isIndexed) {
   const scan = scanOf('events', planOf(values));
   const isLive = values.order === 'live';
   const done = scan.last && scan.scanned / (scan.scanned + scan.last.remaining);
@@ -120,14 +120,11 @@ function results(values, isIndexed) {
 export const loadNewest = values => isSearch(values) ? null
   : get(path`v1/topics/${values.name}/search`, { backwards: true, max: pageSize });
 
-function newestEvents(name, page, status) {
+export function newestEvents(name, page, status) {
   const older = page.events.length > 0 ? page.events.at(-1).offset - 1 : status.lastOffset;
-  return [
+  return section('Live tail',
+    searchForm({ name }),
     scanNotes(page),
     eventTable(name, page.events, { isIndexed: status.options.indexByKey }),
-    pager(page.cursor && link('Older', 'topic', { name, to: older })),
-  ];
+    pager(page.cursor && link('Older', 'topic', { name, to: older })));
 }
-
-export const eventSection = (values, status, newest) => section(newest ? 'Live tail' : 'Events', searchForm(values),
-  newest ? newestEvents(values.name, newest, status) : results(values, status.options.indexByKey));

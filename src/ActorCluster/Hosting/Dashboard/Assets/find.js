@@ -27,6 +27,8 @@ const instanceColumns = linkTo => [
   ['Status', each => [badge(each.status), reasonOf(each)], 'text main'],
 ];
 
+const workflowColumns = [...instanceColumns(instanceLink), ['Timeline', each => link('Show', 'explain', { workflow: each.id })]];
+
 const hasFailed = event => Math.sign(event.failedIn.length);
 
 const failedThenNewest = (a, b) => hasFailed(b) - hasFailed(a) || b.atUnixMs - a.atUnixMs;
@@ -36,7 +38,7 @@ const onlyExact = 'Only the exact ID, because you may not list all.';
 
 const kinds = [
   { among: 'dead-letters', title: 'Dead letters', columns: eventColumns, order: failedThenNewest, ifRestricted: ofTopics },
-  { among: 'workflows', title: 'Workflows', columns: instanceColumns(instanceLink), ifRestricted: onlyExact },
+  { among: 'workflows', title: 'Workflows', columns: workflowColumns, ifRestricted: onlyExact },
   { among: 'sagas', title: 'Sagas', columns: instanceColumns(id => link(visible(id), 'saga', { id })), ifRestricted: onlyExact },
   { among: 'events', title: 'Events', columns: eventColumns, order: failedThenNewest, ifRestricted: ofTopics },
   {

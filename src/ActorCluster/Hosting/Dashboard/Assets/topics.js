@@ -1,7 +1,7 @@
 import { confirmed } from './actions.js';
 import { get, path, post, queryString, remove } from './api.js';
 import { h } from './dom.js';
-import { eventSection, eventTable, loadNewest } from './events.js';
+import { eventTable, isSearch, loadNewest, newestEvents, searchForm, searchResults } from './events.js';
 import { bytes, number, shorten, time } from './format.js';
 import { eventLink } from './links.js';
 import { badge, facts, field, folded, heading, link, pager, search, section, table } from './parts.js';
@@ -77,7 +77,7 @@ const groupTable = (name, groups) => table([
 
 export const topic = {
   tab: 'Topics',
-  head: ({ name }) => heading(name),
+  head: values => [heading(values.name), isSearch(values) && searchForm(values)],
   async load(values) {
     const { name, after } = values;
     const [status, { groups, next }] =
@@ -87,6 +87,7 @@ export const topic = {
     return { status, groups, next, newest };
   },
   body: ({ status, groups, next, newest }, values) => [
+    !newest && h('div', { class: 'results' }, searchResults(values, status.options.indexByKey)),
     h('div', { class: 'card' }, facts({
       'Events': number(status.events),
       'First offset': number(status.firstOffset),
@@ -98,7 +99,7 @@ export const topic = {
     section('Consumer groups', groupTable(values.name, groups), pager(
       values.after && link('First groups', 'topic', { ...values, after: null }),
       next && link('More groups', 'topic', { ...values, after: next }))),
-    eventSection(values, status, newest),
+    newest && newestEvents(values.name, newest, status),
   ],
 };
 
