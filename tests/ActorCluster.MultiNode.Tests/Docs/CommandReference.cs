@@ -15,8 +15,9 @@ internal static class CommandReference
         var common = OptionsOfMost(clients);
         var ofReads = OptionsOfMost(readers).Select(Describe).Except(common.Select(Describe)).ToList();
 
+        yield return string.Join(", ", sections.Select(section => $"[{section.Name}](#{section.Name})"));
         yield return "## Common options";
-        yield return $"These do not apply to {PathsOf(commands.Except(clients))}.";
+        yield return $"All commands take these, except {PathsOf(commands.Except(clients))}:";
         yield return Manual.List(common.Select(option => Describe(option) + ExceptionsTo(option, clients)));
         yield return $"For {PathsOf(readers)}:";
         yield return Manual.List(ofReads);
@@ -86,7 +87,8 @@ internal static class CommandReference
 
     private static string Describe(Entry entry, IEnumerable<string> shared)
     {
-        var synopsis = string.Join(' ', entry.Command.Arguments.Select(NameOf).Prepend(entry.Path));
+        var required = entry.Command.Options.Where(option => option.Required).Select(option => $"{option.Name} VALUE");
+        var synopsis = string.Join(' ', entry.Command.Arguments.Select(NameOf).Concat(required).Prepend(entry.Path));
         var own = entry.Parameters.Except(shared).Select(parameter => $"\n  - {parameter}");
         return $"**`{synopsis}`**: {Sentence(entry.Command)}{string.Concat(own)}";
     }
@@ -98,7 +100,7 @@ internal static class CommandReference
         var isFlag = option.ValueType == typeof(bool) || option.ValueType == typeof(bool?);
         var names = Manual.Code(option.Aliases.Order(StringComparer.Ordinal).Append(option.Name + (isFlag ? "" : " VALUE")));
         var meaning = isFlag ? Sentence(option) : Meaning(option, option.HasDefaultValue ? option.GetDefaultValue() : null);
-        return $"{names}: {meaning}{(option.Required ? " Required." : "")}";
+        return $"{names}: {meaning}";
     }
 
     private static string NameOf(Argument argument)
