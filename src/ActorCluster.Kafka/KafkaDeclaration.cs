@@ -20,7 +20,7 @@ internal static class KafkaDeclaration
     private static readonly Func<Replica, SpaceBroker> Broker = BrokerOf;
     private static readonly Func<Replica, SpacePartitions> Partitions = replica => new(LogOf(replica), replica.TopicService, replica.View);
     private static readonly Func<Replica, BrokerDirectory> Directory = replica =>
-        new(replica.Group, replica.View, replica.PeerCalls, replica.Settings.Self, replica.System.Log);
+        new(replica.Group, replica.View, replica.PeerCalls, replica.Settings.Members, replica.System.Log);
 
     public static KafkaListener ListenerOf(ClusterNode facade)
     {
@@ -65,7 +65,7 @@ internal static class KafkaDeclaration
         var directory = replica.Served.Get(Directory);
         var log = home.Log;
         var topicIds = new TopicIds(log, replica.Group, replica.View);
-        var topics = new TopicsApi(log, topicIds, new ReplicaAssignments(replica.Group, limits), limits, replica.Time);
+        var topics = new TopicsApi(log, replica.Formats, topicIds, new ReplicaAssignments(replica.Group, limits), limits, replica.Time);
         var groupChanges = new Signals();
         replica.Background.On<KafkaGroupChanged>(changed => groupChanges.Raise(changed.Group));
         return new(

@@ -130,6 +130,11 @@ public interface ITopicsClient
     /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>
     Task DeleteAsync(string topic, CancellationToken cancellationToken = default);
 
+    /// <summary>Aborts one of a topic's <see cref="TopicSummary.OpenTransactions"/> in all its topics, and fences its producer.</summary>
+    /// <exception cref="ActorClusterException">The ID has no open transaction in this topic.</exception>
+    Task AbortTransactionAsync(string topic, string transactionalId, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(AbortTransactionAsync)}");
+
     /// <summary>Changes the settings that are not null, and keeps the others. A missing group begins at <paramref name="from"/>.</summary>
     Task UpdateGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default);

@@ -147,7 +147,17 @@ public sealed record TopicSummary(
 {
     /// <summary>How many more events wait for their time.</summary>
     public long Delayed { get; init; }
+
+    /// <summary>Its open Kafka transactions, ordered by their first offsets. A list of topics leaves them out.</summary>
+    public IReadOnlyList<TransactionSummary> OpenTransactions { get; init; } = [];
 }
+
+/// <summary>A Kafka transaction that has records in a topic. The topic's own readers stop before the first of them.</summary>
+/// <param name="Id">The producer's <c>transactional.id</c>.</param>
+/// <param name="FirstOffset">Its first record, in the topic's own offsets.</param>
+/// <param name="Since">When it began.</param>
+/// <param name="TimesOutAt">When the cluster aborts it.</param>
+public sealed record TransactionSummary(string Id, long FirstOffset, DateTimeOffset Since, DateTimeOffset TimesOutAt);
 
 /// <summary>Where a consumer group stands.</summary>
 /// <param name="Group">Its name.</param>

@@ -85,6 +85,10 @@ public sealed partial class TopicsClient
         _calls.SendAsync(new ApiRequest(HttpMethod.Delete, PathOf(topic)), Repetition.OnlyIfNotDone, cancellationToken);
 
     /// <inheritdoc />
+    public Task AbortTransactionAsync(string topic, string transactionalId, CancellationToken cancellationToken = default) => SendAsync(
+        HttpMethod.Post, $"{PathOf(topic)}/transactions/abort", new { id = transactionalId }, Repetition.OnlyIfNotDone, cancellationToken);
+
+    /// <inheritdoc />
     public Task ConfigureGroupAsync(
         string topic, string group, GroupSettings settings, TopicStart from = default, CancellationToken cancellationToken = default) =>
         SetAsync(HttpMethod.Put, $"{PathOf(topic, group)}?from={from.InQuery}", WithEnumNumbers(settings), cancellationToken);

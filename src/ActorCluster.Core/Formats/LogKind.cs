@@ -75,4 +75,7 @@ internal static class LogKind
     public const int AuditChanges = 1910;
     public const int StoreAudit = 1911;
     public const int ExpireAudit = 1912;
+    public const int KafkaSettings = 1930; // shapes a topic, and keeps its settings as they were given
+    public const int AbortTransaction = 1931;
+    public const int ReserveTopic = 1932;
 }

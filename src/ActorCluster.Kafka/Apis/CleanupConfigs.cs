@@ -35,12 +35,22 @@ internal static class CleanupConfigs
             _ => throw new KafkaException(KafkaError.InvalidConfig, $"{Policy}={value}: give compact, delete or both"),
         });
 
+    /// <summary>Whether the options agree with a valid setting; null for a setting that is not about compaction.</summary>
+    public static bool? Holds(Config config, TopicOptions options) => config.Name switch
+    {
+        Policy => PolicyOf(config.Value) == CleanupChange.PolicyOf(options),
+        MinLag => TimeOf(config, defaultMs: 0) == options.MinCompactionLagMs,
+        MaxLag => TimeOf(config, long.MaxValue) == options.MaxCompactionLagMs,
+        Tombstones => TimeOf(config, Compactor.DefaultTombstoneRetentionMs) == options.TombstoneRetentionMs,
+        _ => null,
+    };
+
     public static IEnumerable<DescribedConfig> Describe(TopicOptions options) =>
     [
         CleanupChange.PolicyOf(options) switch
         {
-            CleanupPolicy.Both => Given(Policy, "compact,delete"),
-            CleanupPolicy.Compact => Given(Policy, "compact"),
+            CleanupPolicy.Both => TopicConfigs.Own(Policy, "compact,delete"),
+            CleanupPolicy.Compact => TopicConfigs.Own(Policy, "compact"),
             _ => TopicConfigs.Default(Policy, "delete"),
         },
         Time(MinLag, options.MinCompactionLagMs, defaultMs: 0),
@@ -48,11 +58,8 @@ internal static class CleanupConfigs
         Time(Tombstones, options.TombstoneRetentionMs, Compactor.DefaultTombstoneRetentionMs),
     ];
 
-    private static DescribedConfig Given(string name, string value) =>
-        TopicConfigs.Default(name, value) with { IsDefault = false, Source = 1 };
-
     private static DescribedConfig Time(string name, long ms, long defaultMs) =>
-        ms == 0 ? TopicConfigs.Default(name, $"{defaultMs}") : Given(name, $"{ms}");
+        ms == 0 ? TopicConfigs.Default(name, $"{defaultMs}") : TopicConfigs.Own(name, $"{ms}");
 
     /// <summary>A topic's options say 0 for the default, so Kafka's 0 becomes a millisecond.</summary>
     private static long TimeOf(Config config, long defaultMs)

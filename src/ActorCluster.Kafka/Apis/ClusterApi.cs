@@ -40,9 +40,10 @@ internal sealed class ClusterApi(KafkaLog log, BrokerDirectory directory, string
     {
         var brokers = await FindBrokersAsync(session);
         var only = Find(request.Key);
-        if (request.Type == CoordinatorType.Transaction && only.Error == KafkaError.None)
+        var isOfProducer = request.Type == CoordinatorType.Transaction && only.Error == KafkaError.None;
+        if (isOfProducer && await session.Offsets.WithholdsCoordinatorAsync(request.Key))
         {
-            await session.Offsets.ResumeAsync(request.Key);
+            only = new(request.Key, -1, "", -1, KafkaError.CoordinatorNotAvailable, "the transaction is being resumed: ask again");
         }
 
         return new(only.Error, only.Message, only.Id, only.Host, only.Port, Array.ConvertAll(request.Keys, Find));

@@ -11,7 +11,8 @@ internal sealed class ConfigsApi(KafkaLog log, TopicsApi topics, KafkaLimits lim
 
     public async Task<DescribeConfigsResponse> DescribeAsync(Session session, DescribeConfigsRequest request)
     {
-        var shapes = await log.ReadAsync(new ShapesQuery([.. request.Resources.Select(each => each.Name)]), session.Closed);
+        var query = new ShapesQuery([.. request.Resources.Select(each => each.Name)]) { WithSettings = true };
+        var shapes = await log.ReadAsync(query, session.Closed);
         return new([.. request.Resources.Zip(shapes, (wanted, topic) =>
         {
             var (error, message) = wanted.Type != TopicType ? new()
@@ -32,12 +33,18 @@ internal sealed class ConfigsApi(KafkaLog log, TopicsApi topics, KafkaLimits lim
         session,
         request,
         topic => TopicConfigs.Apply(
-            new(topic.Name, IsNew: false, null, 0, 0) { Cleanup = CleanupChange.Reset }, topic.Configs, limits));
+            new(topic.Name, IsNew: false, null, 0, 0) { Cleanup = CleanupChange.Reset, Given = TopicConfigs.AsGiven(topic.Configs) },
+            topic.Configs,
+            limits));
 
     public Task<AlterConfigsResponse> ChangeAsync(Session session, AlterConfigsRequest<ConfigChange> request) => AlterAsync(
         session,
         request,
-        topic => topic.Configs.Aggregate(new ShapeTopic(topic.Name, IsNew: false), (shape, each) => Change(shape, each)));
+        topic => topic.Configs.Aggregate(new ShapeTopic(topic.Name, IsNew: false) { Given = AsGiven(topic.Configs) }, Change));
+
+    /// <summary>Only "set" gives a whole value. After the other operations, the topic's options are described.</summary>
+    private static SettingsChange AsGiven(ConfigChange[] changes) =>
+        new(ReplacesAll: false, [.. changes.Select(each => (each.Name, each.Operation == 0 ? each.Value : null))]);
 
     private DescribedConfig[] OfBroker() =>
     [
@@ -65,7 +72,7 @@ internal sealed class ConfigsApi(KafkaLog log, TopicsApi topics, KafkaLimits lim
         new(await request.Resources.InTurnAsync(async resource =>
         {
             var (error, message) = resource.Type == TopicType
-                ? await topics.ShapeAsync(session, () => plan(resource), request.ValidatesOnly)
+                ? await topics.ShapeAsync(session, resource.Name, () => plan(resource), request.ValidatesOnly)
                 : new(KafkaError.InvalidRequest, "only the settings of topics can be altered");
             return new ResourceError(error, message, resource.Type, resource.Name);
         }));

@@ -1,4 +1,5 @@
 using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Offsets;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Kafka.Serving;
 
@@ -12,13 +13,9 @@ internal sealed class GroupsApi(KafkaLog log, BrokerDirectory directory)
     /// <summary>Clients ask every broker and join the lists, so only the controller names the groups.</summary>
     public async Task<ListGroupsResponse> ListAsync(Session session, ListGroupsRequest request)
     {
-        if (!session.MayReadAllTopics())
-        {
-            return new(KafkaError.GroupAuthorizationFailed, []);
-        }
-
         var groups = await log.ReadAsync(new KafkaGroupsQuery(log.NowUnixMs), session.Closed);
-        var listed = groups.Select(each => new ListedGroup(each.Group, each.ProtocolType, $"{each.State}", Type))
+        var listed = groups.Where(each => session.MayReadAllTopics() || session.MayManage(each.Group))
+            .Select(each => new ListedGroup(each.Group, each.ProtocolType, $"{each.State}", Type))
             .Where(each => Passes(request.States, each.State) && Passes(request.Types, each.Type));
         return new(KafkaError.None, await directory.IsControllerAsync() ? [.. listed] : []);
 
@@ -31,7 +28,7 @@ internal sealed class GroupsApi(KafkaLog log, BrokerDirectory directory)
             var view = await log.ReadAsync(new KafkaGroupQuery(name), session.Closed);
             var group = view.Group.Advance(Math.Max(view.NowUnixMs, log.NowUnixMs));
             var topics = group.Members.Values.Select(ConsumerSubscription.TopicsOf);
-            if (!session.MayReadAllTopics() && topics.Any(some => some?.All(session.MayRead) != true))
+            if (!session.MayReadAllTopics() && !session.MayManage(name) && topics.Any(some => some?.All(session.MayRead) != true))
             {
                 return new DescribedGroup(KafkaError.GroupAuthorizationFailed, name, "", "", "", []);
             }
@@ -44,7 +41,19 @@ internal sealed class GroupsApi(KafkaLog log, BrokerDirectory directory)
     public async Task<DeleteGroupsResponse> DeleteAsync(Session session, DeleteGroupsRequest request) =>
         new(await request.Names.InTurnAsync(async name => new NameError(
             name,
-            session.IsRoot
+            await MayDeleteAsync(session, name)
                 ? (await log.ExecuteAsync<GroupOutcome>(new DeleteKafkaGroup(name), session.Closed)).Error
                 : KafkaError.GroupAuthorizationFailed)));
+
+    /// <summary>The group's offsets go with it, and a topic may be keeping its records only for them.</summary>
+    private async Task<bool> MayDeleteAsync(Session session, string group)
+    {
+        if (!session.MayManage(group))
+        {
+            return false;
+        }
+
+        var offsets = await log.ReadAsync(new CommitsQuery(group), session.Closed);
+        return offsets.Commits.All(each => session.MayManage(each.Topic) || session.MayConsume(each.Topic, group));
+    }
 }

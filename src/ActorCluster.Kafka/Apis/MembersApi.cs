@@ -42,7 +42,7 @@ internal sealed class MembersApi(KafkaLog log, Signals groupChanges, TimeProvide
         }
 
         await ReadAsync(session, request.Group);
-        session.RequireMembership(request.Group, [member]);
+        session.RequireMembership(request.Group, request.ProtocolType, [member]);
         if (request.Member == "" && member.Instance is null && session.Request.Version >= 4)
         {
             // The client learns its ID first, so that a repeated request adds no second member.
@@ -140,7 +140,7 @@ internal sealed class MembersApi(KafkaLog log, Signals groupChanges, TimeProvide
     {
         RequireName(group);
         var view = await log.ReadAsync(new KafkaGroupQuery(group), session.Closed);
-        session.RequireMembership(group, view.Group.Members.Values);
+        session.RequireMembership(group, view.Group.ProtocolType, view.Group.Members.Values);
         return view;
     }
 

@@ -40,7 +40,7 @@ internal sealed class MetadataApi(KafkaLog log, BrokerDirectory directory, Space
         return new(error, shape.Topic, topicIds.IdOf(shape), IsInternal: false, [.. partitions]);
 
         int[] ReplicasOf(int index) => home.PlaceOf(shape.Topic, index).Space is { } space
-            ? session.Parts.BrokersOf(space, brokers.All)
+            ? session.Parts.BrokersOf(space, brokers.Live)
             : brokers.ReplicasOf(shape.Topic, index);
     }
 
@@ -58,6 +58,11 @@ internal sealed class MetadataApi(KafkaLog log, BrokerDirectory directory, Space
         if (error != KafkaError.UnknownTopicOrPartition || !createsTopics || !session.MayWrite(shape.Topic))
         {
             return error;
+        }
+
+        if (await log.ReadAsync(new IsReservedQuery(shape.Topic, log.NowUnixMs), Consistency.Local, session.Closed))
+        {
+            return KafkaError.TopicAuthorizationFailed;
         }
 
         var create = new ShapeTopic(shape.Topic, IsNew: true, limits.DefaultPartitions);

@@ -50,19 +50,38 @@ internal static class TopicConfigs
                 : throw Invalid(config, "ActorCluster has no such setting"),
         });
 
-    public static IEnumerable<DescribedConfig> Describe(TopicShape topic, KafkaLimits limits) =>
-    [
-        Limit(Age, CleanupChange.WithSuspendedLimits(topic.Options).MaxAgeMs),
-        Limit(Size, CleanupChange.WithSuspendedLimits(topic.Options).MaxBytes / topic.Partitions),
-        Default(BatchSize, $"{limits.MaxRequestBytes}"),
-        .. CleanupConfigs.Describe(topic.Options),
-        .. Fixed.Select(each => Default(each.Key, each.Value)),
-    ];
+    public static SettingsChange AsGiven(Config[] configs) => new(ReplacesAll: true, [.. configs.Select(each => (each.Name, each.Value))]);
+
+    /// <summary>Each setting comes back as it was given, unless another protocol has changed its option since.</summary>
+    public static IEnumerable<DescribedConfig> Describe(TopicShape topic, KafkaLimits limits)
+    {
+        var retention = CleanupChange.WithSuspendedLimits(topic.Options);
+        var partitionBytes = retention.MaxBytes / topic.Partitions;
+        var given = (topic.Given ?? []).Where(each => Holds(new(each.Key, each.Value)));
+        DescribedConfig[] all =
+        [
+            .. given.Select(each => Own(each.Key, each.Value)),
+            Limit(Age, retention.MaxAgeMs),
+            Limit(Size, partitionBytes),
+            Default(BatchSize, $"{limits.MaxRequestBytes}"),
+            .. CleanupConfigs.Describe(topic.Options),
+            .. Fixed.Select(each => Default(each.Key, each.Value)),
+        ];
+        return all.DistinctBy(each => each.Name);
+
+        bool Holds(Config config) => config.Name switch
+        {
+            Age => LimitOf(config) == retention.MaxAgeMs,
+            Size => Math.Min(LimitOf(config), long.MaxValue / topic.Partitions) == partitionBytes,
+            _ => CleanupConfigs.Holds(config, topic.Options) ?? true,
+        };
+    }
 
     public static DescribedConfig Default(string name, string value) => new(name, value, false, IsDefault: true, Source: 5, false, []);
 
-    private static DescribedConfig Limit(string name, long value) =>
-        value == 0 ? Default(name, "-1") : new(name, $"{value}", false, IsDefault: false, Source: 1, false, []);
+    public static DescribedConfig Own(string name, string value) => new(name, value, false, IsDefault: false, Source: 1, false, []);
+
+    private static DescribedConfig Limit(string name, long value) => value == 0 ? Default(name, "-1") : Own(name, $"{value}");
 
     /// <summary>Kafka says -1 for no limit, and a topic's options say 0.</summary>
     private static long LimitOf(Config config) =>

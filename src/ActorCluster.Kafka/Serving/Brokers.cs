@@ -8,11 +8,12 @@ namespace ActorCluster.Kafka.Serving;
 /// Deals partitions, groups and transactions out to the brokers. Every node serves every request, so this is only advice. It does not
 /// depend on the Raft leader: when a node hangs or dies, only the clients of its own share have to move.
 /// </summary>
-/// <param name="All">The brokers that have responded lately, ordered by ID; at least one.</param>
+/// <param name="All">The listed brokers, ordered by ID. Some may have just gone down.</param>
+/// <param name="Live">The brokers that respond, ordered by ID; at least one.</param>
 /// <param name="Voters">The IDs of all voters in order, including those that are down.</param>
 /// <param name="Healthy">The brokers that can have a share, ordered by ID; at least one.</param>
 /// <param name="Controller">The broker for administration.</param>
-internal sealed record Brokers(BrokerAddress[] All, int[] Voters, BrokerAddress[] Healthy, int Controller)
+internal sealed record Brokers(BrokerAddress[] All, BrokerAddress[] Live, int[] Voters, BrokerAddress[] Healthy, int Controller)
 {
     /// <summary>A topic's partitions go to the voters in turn. Those of a failed voter go to the healthy brokers in turn.</summary>
     public BrokerAddress For(string name, int partition = 0)
@@ -22,5 +23,5 @@ internal sealed record Brokers(BrokerAddress[] All, int[] Voters, BrokerAddress[
     }
 
     /// <summary>The partition's leader comes first.</summary>
-    public int[] ReplicasOf(string topic, int partition) => [.. All.Prepend(For(topic, partition)).Select(each => each.Id).Distinct()];
+    public int[] ReplicasOf(string topic, int partition) => [.. Live.Prepend(For(topic, partition)).Select(each => each.Id).Distinct()];
 }

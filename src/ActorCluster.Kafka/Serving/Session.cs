@@ -143,7 +143,12 @@ internal sealed class Session(
 
     public bool MayWrite(string topic) => May(KeyAccess.Write, NamedPermissions.Named($"+topics/{topic}"));
 
-    public bool MaySee(string topic) => MayRead(topic) || MayWrite(topic);
+    public bool MaySee(string topic) => MayRead(topic) || MayWrite(topic) || MayManage(topic);
+
+    public bool MayManage(string topicOrGroup) => IsRoot || _grants!.AllowManaging(NamedPermissions.ManagementOf(topicOrGroup));
+
+    /// <summary>The part of managing that destroys nothing, and that a permission for all keys therefore includes.</summary>
+    public bool MayCreate(string topicOrGroup) => May(KeyAccess.Write, NamedPermissions.ManagementOf(topicOrGroup));
 
     public bool MayTransact(string id) => May(KeyAccess.Write, NamedPermissions.Named($"+transactions/{id}"));
 
@@ -152,20 +157,27 @@ internal sealed class Session(
     public bool MayConsume(string topic, string group) =>
         MayRead(topic) && May(KeyAccess.Write, NamedPermissions.Named($"+groups/{topic}/{group}"));
 
-    /// <summary>Any member can assign the others' partitions, so it needs permission for the topics of all of them.</summary>
-    public void RequireMembership(string group, IEnumerable<KafkaMember> members)
+    /// <summary>
+    /// Any member can assign the others' partitions, so it needs permission for the topics of all of them. Members that are not
+    /// consumers, such as Kafka Connect's workers, name no topics, so their group needs a permission of its own.
+    /// </summary>
+    public void RequireMembership(string group, string protocolType, IEnumerable<KafkaMember> members)
     {
-        if (!IsRoot && members.Any(member => ConsumerSubscription.TopicsOf(member)?.All(topic => MayConsume(topic, group)) != true))
+        if (!IsRoot && !members.All(MayJoin))
         {
-            throw new KafkaException(KafkaError.GroupAuthorizationFailed, $"the user may not consume all topics of group '{group}'");
+            throw new KafkaException(KafkaError.GroupAuthorizationFailed, $"the user may not be a member of group '{group}'");
         }
+
+        bool MayJoin(KafkaMember member) => protocolType == "consumer"
+            ? ConsumerSubscription.TopicsOf(member)?.All(topic => MayConsume(topic, group)) == true
+            : MayCreate(group);
     }
 
-    public void RequireRoot()
+    public void RequireManager(string topic, bool isNew)
     {
-        if (!IsRoot)
+        if (isNew ? !MayCreate(topic) : !MayManage(topic))
         {
-            throw new KafkaException(KafkaError.TopicAuthorizationFailed, $"{Credentials?.User} needs the role root");
+            throw new KafkaException(KafkaError.TopicAuthorizationFailed, $"it needs write permission for +manage/{topic}");
         }
     }
 

@@ -9,8 +9,10 @@ namespace ActorCluster.MultiNode.Tests.Kafka;
 internal static class CountingApplication
 {
     public const string Command = "count-with-streamiz";
-    public const string Input = "words";
-    public const string Output = "counts";
+    public const string User = "counter";
+    public const string Password = "secret";
+    public const string Input = "counter-words";
+    public const string Output = "counter-counts";
     public const string Changelog = "counter-store-changelog";
 
     /// <summary>Runs until its standard input is closed, or a stream thread has failed.</summary>
@@ -20,6 +22,10 @@ internal static class CountingApplication
         {
             ApplicationId = "counter",
             BootstrapServers = brokers,
+            SecurityProtocol = SecurityProtocol.SaslPlaintext,
+            SaslMechanism = SaslMechanism.Plain,
+            SaslUsername = User,
+            SaslPassword = Password,
             Guarantee = ProcessingGuarantee.EXACTLY_ONCE,
             AutoOffsetReset = AutoOffsetReset.Earliest,
             SessionTimeoutMs = 6000,

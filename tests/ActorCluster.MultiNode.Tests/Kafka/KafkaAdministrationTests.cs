@@ -25,6 +25,38 @@ public sealed class KafkaAdministrationTests(KafkaNode node)
     }
 
     [Fact]
+    public async Task Settings_come_back_as_they_were_given_while_they_hold()
+    {
+        Dictionary<string, string> given = new()
+        {
+            ["min.insync.replicas"] = "2",
+            ["segment.ms"] = "3600000",
+            ["compression.type"] = "lz4",
+            ["max.message.bytes"] = "1000000",
+            ["cleanup.policy"] = "delete,compact",
+            ["retention.ms"] = "-1",
+            ["delete.retention.ms"] = "0",
+        };
+        var topic = new ConfigResource { Type = ResourceType.Topic, Name = "as-given" };
+        await node.Admin.CreateTopicsAsync([new() { Name = topic.Name, Configs = given }]);
+        Assert.Equal(given, await OwnSettingsAsync());
+
+        var reset = new ConfigEntry { Name = "segment.ms", IncrementalOperation = AlterConfigOpType.Delete };
+        await node.Admin.IncrementalAlterConfigsAsync(new() { [topic] = [reset, new() { Name = "cleanup.policy", Value = "delete" }] });
+        await node.Own.Topics.UpdateAsync(topic.Name, new() { MaxAgeMs = 5000 });
+        given.Remove("segment.ms");
+        given["cleanup.policy"] = "delete";
+        given["retention.ms"] = "5000";
+        Assert.Equal(given, await OwnSettingsAsync());
+
+        await node.Admin.AlterConfigsAsync(new() { [topic] = [new() { Name = "flush.ms", Value = "1" }] });
+        Assert.Equal(["flush.ms"], (await OwnSettingsAsync()).Keys);
+
+        async Task<Dictionary<string, string>> OwnSettingsAsync() => (await node.Admin.DescribeConfigsAsync([topic]))[0].Entries.Values
+            .Where(each => each.Source == ConfigSource.DynamicTopicConfig).ToDictionary(each => each.Name, each => each.Value);
+    }
+
+    [Fact]
     public async Task Each_topic_that_cannot_be_created_gets_its_error()
     {
         TopicSpecification[] topics =

@@ -45,6 +45,15 @@ public sealed class KafkaNode : IAsyncLifetime
         await Served.DisposeAsync();
     }
 
+    /// <summary><see cref="Own"/> stays with the stopped node.</summary>
+    public async Task RestartAsync()
+    {
+        await _listener.DisposeAsync();
+        await Served.StopAsync();
+        await Served.StartAsync();
+        _listener = await KafkaListener.StartAsync(Served.Node);
+    }
+
     /// <returns>The new topic's name.</returns>
     public async Task<string> CreateAsync(int partitions = 1)
     {

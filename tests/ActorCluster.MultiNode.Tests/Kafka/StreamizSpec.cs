@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Client;
+using ActorCluster.Client.Administration;
 using ActorCluster.MultiNode.Tests.Faults;
 using Confluent.Kafka;
 using Confluent.Kafka.Admin;
@@ -20,6 +21,8 @@ public sealed class StreamizSpec : IAsyncLifetime
     private Process? _application;
     private int _sent;
 
+    private string Endpoints => string.Join(',', _cluster.Nodes.Select(node => node.Client));
+
     private long Counted => _counts.Values.Sum();
 
     public async Task InitializeAsync() => _cluster = await FaultCluster.StartAsync(settings: FaultCluster.FewEntries, servesKafka: true);
@@ -29,6 +32,27 @@ public sealed class StreamizSpec : IAsyncLifetime
         await KillApplicationAsync();
         await _cluster.DisposeAsync();
         Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_user_with_one_prefix_counts_exactly_through_a_kill_of_the_application()
+    {
+        await AddUserAsync();
+        using var admin = new AdminClientBuilder(Login()).Build();
+        await admin.CreateTopicsAsync([new() { Name = CountingApplication.Input }, new() { Name = CountingApplication.Output }]);
+        await Assert.ThrowsAsync<CreateTopicsException>(() => admin.CreateTopicsAsync([new() { Name = "outside" }]));
+        using var producer = new ProducerBuilder<string, string>(new ProducerConfig(Login()) { EnableIdempotence = true }).Build();
+        using var consumer = new ConsumerBuilder<string, string>(new ConsumerConfig(Login()) { GroupId = "g" }).Build();
+        consumer.Assign(new TopicPartitionOffset(CountingApplication.Output, 0, 0));
+        await CountMoreAsync(producer, consumer);
+        await KillApplicationAsync();
+        await CountMoreAsync(producer, consumer);
+
+        await Eventually.HoldsAsync("all words are counted", () => Follow(consumer) >= _sent);
+        Assert.Equal(Enumerable.Repeat<long>(_sent / Keys, Keys), _counts.Values);
+        var changelog = new ConfigResource { Type = ResourceType.Topic, Name = CountingApplication.Changelog };
+        Assert.Equal("compact", (await admin.DescribeConfigsAsync([changelog]))[0].Entries["cleanup.policy"].Value);
     }
 
     [Fact]
@@ -66,6 +90,34 @@ public sealed class StreamizSpec : IAsyncLifetime
             await topics.ReadAsync(CountingApplication.Output).CountAsync() == _sent
             && await topics.ReadAsync(CountingApplication.Changelog).CountAsync() == Keys);
     }
+
+    private async Task AddUserAsync()
+    {
+        const string user = CountingApplication.User;
+        await using var client = new ActorClusterClient(new ActorClusterClientOptions { Endpoints = Endpoints });
+        var auth = client.Auth;
+        foreach (var name in new[] { "root", user })
+        {
+            await auth.AddUserAsync(name, CountingApplication.Password);
+            await auth.AddRoleAsync(name);
+            await auth.GrantRoleAsync(name, name);
+        }
+
+        foreach (var kind in new[] { "manage", "topics", "groups", "transactions" })
+        {
+            await auth.GrantPermissionAsync(user, RolePermission.ForPrefix(PermittedAccess.ReadWrite, $"+{kind}/counter-"));
+        }
+
+        await auth.EnableAsync();
+    }
+
+    private Dictionary<string, string> Login() => new(KafkaLoad.Common(_cluster))
+    {
+        ["security.protocol"] = "sasl_plaintext",
+        ["sasl.mechanism"] = "PLAIN",
+        ["sasl.username"] = CountingApplication.User,
+        ["sasl.password"] = CountingApplication.Password,
+    };
 
     /// <summary>Sends words until some new ones are counted. The application is then still at work on the last ones.</summary>
     private async Task CountMoreAsync(IProducer<string, string> producer, IConsumer<string, string> consumer)

@@ -10,6 +10,7 @@ internal static class AuditCases
         PUT /v1/topics/{topic} | topic.configure other
         PATCH /v1/topics/{topic} | topic.configure other
         DELETE /v1/topics/{topic} | topic.delete other
+        POST /v1/topics/{topic}/transactions/abort | topic.abort-transaction topic/x
         DELETE /v1/topics/{topic}/stream | stream.erase topic
         PUT /v1/topics/{topic}/groups/{group} | group.configure topic/other
         PATCH /v1/topics/{topic}/groups/{group} | group.configure topic/other
@@ -130,6 +131,7 @@ internal static class AuditCases
         EraseStream | stream.erase none
         ShapeTopic | topic.c*
         DeleteRecords | topic.delete-records none/0 before -1
+        AbortTransaction | topic.abort-transaction none/none
         DeleteOffsets | group.delete-offsets g
         DeleteKafkaGroup | group.delete g
         AdvanceSaga | saga.advance none

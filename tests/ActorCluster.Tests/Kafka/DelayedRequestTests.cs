@@ -70,12 +70,15 @@ public sealed class DelayedRequestTests : IAsyncLifetime
     }
 
     [Fact, Long]
-    public async Task A_producer_that_sends_no_offsets_loses_its_connections_but_not_its_transaction()
+    public async Task A_producer_that_sends_no_offsets_loses_only_the_connection_to_its_coordinator()
     {
         using var asking = new KafkaSocket(_port);
-        await asking.CallAsync<FindCoordinatorResponse>(10, 2, new FindCoordinatorRequest("a", CoordinatorType.Transaction, []));
+        var find = new FindCoordinatorRequest("a", CoordinatorType.Transaction, []);
+        Assert.Equal(CoordinatorNotAvailable, (await asking.CallAsync<FindCoordinatorResponse>(10, 2, find)).Error);
 
-        await Task.WhenAll(Current.WhenClosedAsync(), asking.WhenClosedAsync());
+        await Current.WhenClosedAsync();
+        await Eventually.HoldsAsync(
+            "the coordinator is named", async () => (await asking.CallAsync<FindCoordinatorResponse>(10, 2, find)).Error == None);
 
         using var next = new KafkaSocket(_port);
         await next.CallAsync<ApiVersionsResponse>(18, 0, new ApiVersionsRequest());

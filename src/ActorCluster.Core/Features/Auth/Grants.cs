@@ -13,6 +13,9 @@ public sealed class Grants
     /// <summary>A permission within this range is meant for named spaces, and not for keys with such names.</summary>
     private static readonly KeyRange OfSpaces = KeyRange.Prefix("+spaces/"u8.ToArray());
 
+    private static readonly KeyRange OfManagement = KeyRange.Prefix("+manage/"u8.ToArray());
+
+    private readonly List<KeyRange> _managed;
     private readonly List<KeyRange> _named;
     private readonly List<KeyRange> _readable;
     private readonly List<KeyRange> _writable;
@@ -25,6 +28,7 @@ public sealed class Grants
         permissions.RemoveAll(permission => LiesWithin(permission.Keys, OfSpaces));
         _readable = Merge(permissions.Where(permission => permission.Access != KeyAccess.Write));
         _writable = Merge(permissions.Where(permission => permission.Access != KeyAccess.Read));
+        _managed = Merge(permissions.Where(permission => permission.Access != KeyAccess.Read && LiesWithin(permission.Keys, OfManagement)));
     }
 
     public bool IsRoot { get; }
@@ -49,6 +53,9 @@ public sealed class Grants
     /// <summary>Whether these allow everything that the others do.</summary>
     public bool Include(Grants others) => IsRoot || (!others.IsRoot && (AdministersSpace || !others.AdministersSpace)
         && others._readable.All(keys => Cover(_readable, keys)) && others._writable.All(keys => Cover(_writable, keys)));
+
+    /// <summary>A permission that is wider than <c>+manage/</c> does not count: one for all keys must not delete topics.</summary>
+    internal bool AllowManaging(KeyRange name) => IsAdministrator || Cover(_managed, name);
 
     internal static bool LiesWithin(KeyRange inner, KeyRange outer) =>
         outer.Contains(inner.Key.Span) && (inner.IsSingle || EndsWithin(inner, outer));

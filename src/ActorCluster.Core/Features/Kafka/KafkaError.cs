@@ -14,6 +14,7 @@ internal enum KafkaError : short
     MessageTooLarge = 10,
     OffsetMetadataTooLarge = 12,
     CoordinatorLoadInProgress = 14,
+    CoordinatorNotAvailable = 15,
     NotCoordinator = 16,
     InvalidTopic = 17,
     NotEnoughReplicas = 19,

@@ -15,6 +15,9 @@ internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = n
 {
     public CleanupChange Cleanup { get; init; }
 
+    /// <summary>Null: unchanged.</summary>
+    public SettingsChange? Given { get; init; }
+
     public override OperationResult Apply(RuleContext context)
     {
         var (problem, configure) = Plan(context);
@@ -23,6 +26,7 @@ internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = n
             Nested(context, configure);
             context.Topic(Topic).Partitions.Grow((int)(Partitions ?? 1));
             context.Topic(Topic).Reweigh();
+            Given?.Apply(context.Store, Topic);
         }
 
         return problem;
@@ -46,6 +50,8 @@ internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = n
                 ? new(KafkaError.InvalidPartitions, $"topic '{Topic}' can get {lowest} to {TopicPartitions.MaxCount} partitions")
             : policy == CleanupPolicy.None ? new(KafkaError.InvalidConfig, "cleanup.policy needs compact, delete or both")
             : TopicChangeRules.Check(configure) is { } wrong ? new(KafkaError.InvalidConfig, wrong.Message)
+            : Given?.IsTooLong(context.Store, Topic) == true
+                ? new(KafkaError.InvalidConfig, $"a topic's settings have at most {SettingsChange.MaxLength} characters")
             : new();
         return (problem, configure);
     }
@@ -87,17 +93,23 @@ internal sealed record TopicShape(string Topic, int Partitions, TopicOptions Opt
 {
     /// <inheritdoc cref="TopicPartitions.Incarnation"/>
     public long Incarnation { get; init; }
+
+    /// <summary>Its <see cref="GivenSettings"/>; null unless the query has asked for them.</summary>
+    public Dictionary<string, string>? Given { get; init; }
 }
 
 /// <param name="Topics">Null: all that exist.</param>
 internal sealed record ShapesQuery(IReadOnlyList<string>? Topics) : KafkaQuery<TopicShape[]>
 {
+    public bool WithSettings { get; init; }
+
     protected override QueryResult Find(RuleContext context) => Now(
     [
         .. from topic in Topics?.Select(context.Topic) ?? context.Get<EventStore>().AllTopics.Where(topic => topic.Exists)
            select new TopicShape(topic.Name, topic.Exists ? topic.Partitions.Count : 0, topic.Options)
            {
                Incarnation = topic.Partitions.Incarnation,
+               Given = WithSettings && topic.Exists ? GivenSettings.Read(context.Store, topic.Name) : null,
            },
     ]);
 }

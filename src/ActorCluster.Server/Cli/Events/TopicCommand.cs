@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Client;
@@ -8,11 +9,12 @@ using static ActorCluster.Server.Cli.Events.EventOptions;
 
 namespace ActorCluster.Server.Cli.Events;
 
-/// <summary><c>actorcluster topic create|update|list|show|search|delete|batch</c>.</summary>
+/// <summary><c>actorcluster topic create|update|list|show|search|abort|delete|batch</c>.</summary>
 internal static class TopicCommand
 {
     private static readonly string[] Fields = ["topic", "firstOffset", "lastOffset", "events", "bytes", "groups"];
     private static readonly Option<string?> Prefix = Text("--prefix", "Only topics whose names begin with this");
+    private static readonly Argument<string> Transaction = new("transaction") { Description = "The ID that 'topic show' lists" };
 
     public static Command Create() => new("topic", "Creates, searches and deletes topics, and sets what they keep")
     {
@@ -23,14 +25,28 @@ internal static class TopicCommand
             answer => PrintTable(answer.GetProperty("topics"), Fields)),
         new Command("show", "Shows a topic and its options") { Topic }.Reading(
             (client, parsed, stop) => client.ResponseOfAsync(cluster => cluster.Topics.GetAsync(parsed.NameOf(Topic), stop)),
-            answer => PrintFields(answer, [.. Fields, "delayed"])),
+            PrintTopic),
         SearchCommand.Create(),
+        new Command("abort", "Aborts an open Kafka transaction in all its topics, and fences its producer") { Topic, Transaction }.Calling(
+            (cluster, parsed) => cluster.Topics.AbortTransactionAsync(parsed.NameOf(Topic), parsed.GetRequiredValue(Transaction)),
+            "aborted"),
         new Command("delete", "Deletes a topic with its events and groups") { Topic }
             .Calling((cluster, parsed) => cluster.Topics.DeleteAsync(parsed.NameOf(Topic)), "deleted"),
         new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")
             .Printing(PublishAsync),
         TopicSpaceCommands.Spread(),
     };
+
+    private static void PrintTopic(JsonElement topic)
+    {
+        PrintFields(topic, [.. Fields, "delayed"]);
+        if (topic.TryGetProperty("openTransactions", out var open))
+        {
+            Stdio.Out.WriteLine();
+            Stdio.Out.WriteLine("open Kafka transactions:");
+            PrintTable(open, "id", "firstOffset", "since", "timesOutAt");
+        }
+    }
 
     private static Command Configure(string name, string description, bool replaces)
     {

@@ -27,6 +27,7 @@ internal sealed class EventsFeature : ServedFeature
 
         var kafka = replica.Services.Add(new KafkaUpkeep(replica, topics.Calls, replica.View, settings.Kafka, replica.Time));
         kafka.Start(replica.Background);
+        replica.Services.Add(new BlockedTopics(topics.Calls, replica.View, replica.Time)).Start(replica.Background);
 
         var http = replica.Node.Services.Get<HttpClient>();
         var memory = new MemoryBudget(settings.Memory.TransferBytes, time);
@@ -44,7 +45,8 @@ internal sealed class EventsFeature : ServedFeature
         StreamsApi.Declare(routes.Http(RouteScope.Space, StreamsOf));
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => Concerns(replica).Select(warning => warning.Text);
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
+        Concerns(replica).Select(warning => warning.Text).Concat(replica.Services.Get<BlockedTopics>().Warnings(withCauses));
 
     public override IEnumerable<Concern> Concerns(Replica replica) =>
         replica.View.Member.LeaderRules is null ? [] : replica.Webhooks.Troubles.Warnings();
@@ -58,7 +60,7 @@ internal sealed class EventsFeature : ServedFeature
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         EventMonitoring.Metrics(replica.View, replica.Services.Get<KafkaUpkeep>());
 
-    private static EventsApi TopicsOf(Replica replica) => new(replica, replica.TopicService, replica.Settings.Requests);
+    private static EventsApi TopicsOf(Replica replica) => new(replica, replica.TopicService, replica.Settings.Requests, replica.Time);
 
     private static EventReadsApi ReadsOf(Replica replica) =>
         new(replica, replica.TopicService, replica.View, replica.Node.Subscribers, replica.Settings.Events);

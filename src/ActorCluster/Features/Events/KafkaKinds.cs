@@ -24,12 +24,16 @@ internal sealed class KafkaKinds : IOperationSet
         new HandCodedKind<KafkaOperation>(LogKind.KafkaChange, KafkaCoding.Decode, CostOf),
         new HandCodedKind<KafkaOperation>(LogKind.KafkaOffsets, OffsetCoding.Decode, CostOf),
         new HandCodedKind<KafkaOperation>(LogKind.KafkaTransaction, TransactionCoding.Decode, CostOf),
+        new HandCodedKind<ShapeTopic>(LogKind.KafkaSettings, SettingsChange.Decode, CostOf),
+        new HandCodedKind<AbortTransaction>(LogKind.AbortTransaction, AbortTransaction.Decode, _ => ContinuesWork),
+        new HandCodedKind<ReserveTopic>(LogKind.ReserveTopic, ReserveTopic.Decode, _ => SteersWork),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
     {
         ShapeTopic shape => new(shape.IsNew ? "topic.create" : "topic.configure", shape.Topic),
         DeleteRecords trim => new("topic.delete-records", $"{trim.Topic}/{trim.Partition} before {trim.Offset}"),
+        AbortTransaction abort => new("topic.abort-transaction", $"{abort.Topic}/{abort.Id}"),
         DeleteKafkaGroup group => new("group.delete", group.Group),
         DeleteOffsets group => new("group.delete-offsets", group.Group),
         CommitOffsets { Sender.Generation: < 0 } group => new("group.set-offsets", group.Group),

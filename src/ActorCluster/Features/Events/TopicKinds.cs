@@ -33,7 +33,10 @@ internal sealed class TopicKinds : IOperationSet
         {
             Permission = (caller, acknowledge) => CheckGroupAsync(caller, acknowledge.Topic, acknowledge.Group),
         },
-        new ProtobufKind<Proto.TopicChange, TopicChange>(LogKind.TopicChange, TopicChangeTranslation.ToCore, CostOf),
+        new ProtobufKind<Proto.TopicChange, TopicChange>(LogKind.TopicChange, TopicChangeTranslation.ToCore, CostOf)
+        {
+            Permission = ManagementPermissions.CheckCommandAsync,
+        },
         RetiredEventKinds.Receive(ReadReceive, CostOf),
         new ProtobufKind<Proto.TopicChange, ReceiveEvents>(LogKind.Receive, ReadReceive, CostOf),
         new ProtobufKind<Proto.TopicChange, ReceiveEvents>(

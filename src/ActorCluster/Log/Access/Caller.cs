@@ -49,6 +49,16 @@ internal sealed class Caller(Login login, AppliedAuth auth, IReplica replica, Op
         }
     }
 
+    public void RequireManager(string topic)
+    {
+        var name = NamedPermissions.ManagementOf(topic);
+        if (!Grants.AllowManaging(name))
+        {
+            var role = auth.SpaceName is { } space ? SpaceRoles.AdministratorOf(space) : AuthState.Root;
+            throw Lacks(KeyAccess.Write, $"{Named(name)} that begins with +manage/, or the role {role}");
+        }
+    }
+
     /// <summary>Keeps the tenants of named spaces out of the default space's data, such as its leases.</summary>
     public void RequireNoStranger()
     {

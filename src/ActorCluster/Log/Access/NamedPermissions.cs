@@ -9,6 +9,9 @@ internal static class NamedPermissions
 {
     public static KeyRange SagasOf(string? definition) => definition is null or "" ? AllUnder("+sagas/") : Named($"+sagas/{definition}");
 
+    /// <summary>Write permission for it manages the topic of this name with its groups, and the Kafka group of this name.</summary>
+    public static KeyRange ManagementOf(string name) => Named($"+manage/{name}");
+
     public static KeyRange Named(string name) => KeyRange.Single(Encoding.UTF8.GetBytes(name));
 
     public static KeyRange AllUnder(string prefix) => KeyRange.Prefix(Encoding.UTF8.GetBytes(prefix));

@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Hosting;
 using ActorCluster.Sagas;
 using ActorCluster.Server.Nodes;
 using Xunit;
@@ -57,6 +58,42 @@ public sealed class LeastPrivilegeTests : IDisposable
             var refusal = await Assert.ThrowsAnyAsync<ActorClusterException>(() => alice.QueryAsync(sql));
             Assert.Equal(ErrorCodes.PermissionDenied, refusal.Code);
         }
+    }
+
+    [Fact]
+    public async Task The_manager_of_a_prefix_reaches_nothing_outside_it()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        await using var root = node.Node.CreateClient();
+        var hook = new GroupSettings { Webhook = new($"http://{node.Http}/hook", "secret") };
+        await root.Topics.ConfigureGroupAsync("app-t", "hooked", hook);
+        await root.Topics.ConfigureGroupAsync("app-t", "leaking", new() { DeadLetterTopic = "orders" });
+        await root.WorkflowSubscriptions.PutAsync(new("app-t", "starting", "pay"));
+        await node.Node.EnableAuthAsync();
+        await node.Node.AddUserAsync("app", Permission("write +manage/app-*"), Permission("readwrite +topics/app-*"));
+        await using var app = ClientOf(node.Client, "app");
+
+        Func<Task>[] outside =
+        [
+            () => app.Topics.ConfigureAsync("orders", new()),
+            () => app.Topics.DeleteAsync("orders"),
+            () => app.Topics.ConfigureGroupAsync("orders", "app-g", new()),
+            () => app.Topics.ConfigureGroupAsync("app-t", "g", hook),
+            () => app.Topics.UpdateGroupAsync("app-t", "g", new() { DeadLetterTopic = "orders" }),
+            () => app.Topics.UpdateGroupAsync("app-t", "hooked", new() { MaxAttempts = 0 }),
+            () => app.Topics.UpdateGroupAsync("app-t", "leaking", new() { MaxAttempts = 1 }),
+            () => app.Topics.DeleteGroupAsync("app-t", "starting"),
+            () => app.WorkflowSubscriptions.PutAsync(new("app-t", "g", "pay")),
+            () => app.Topics.AbortTransactionAsync("app-t", "importer"),
+        ];
+        await Assert.AllAsync(outside, async call =>
+            Assert.Equal(ErrorCodes.PermissionDenied, (await Assert.ThrowsAnyAsync<ActorClusterException>(call)).Code));
+
+        await app.Topics.UpdateAsync("app-t", new() { MaxEvents = 5 });
+        await app.Topics.ConfigureGroupAsync("app-t", "g", new() { DeadLetterTopic = "app-dead" });
+        await app.Topics.DeleteGroupAsync("app-t", "g");
+        await app.Topics.DeleteAsync("app-t");
+        Assert.Null(await root.Topics.GetAsync("app-t"));
     }
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);

@@ -21,7 +21,7 @@ public sealed class EventServicesTests : PatientTestKit
         _bench = new ServiceBench(Sys);
         _bench.Applied += signals.RaiseAll;
         _topics = new(_bench, signals, _bench.Settings.Events, TimeProvider.System);
-        _events = new(_bench, _topics, _bench.Settings.Requests);
+        _events = new(_bench, _topics, _bench.Settings.Requests, TimeProvider.System);
     }
 
     [Fact]

@@ -230,6 +230,7 @@ internal sealed class TopicPartitions(Topic topic)
         }
 
         PartitionTail.Clear(Store, topic.Name);
+        GivenSettings.Clear(Store, topic.Name);
         Commits.Clear();
         Times.Reset(markedFrom: 0);
         _several = [];

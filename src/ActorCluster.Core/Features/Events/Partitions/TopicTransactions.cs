@@ -31,6 +31,9 @@ internal sealed class TopicTransactions(Topic topic)
 
     public bool HasOpen => _byProducer.Count > 0;
 
+    /// <summary>The producers with open records, and the log offset of the first of each.</summary>
+    public IEnumerable<(long Producer, long FirstOffset)> Open => _byProducer.Select(each => (each.Key, each.Value.FirstLogOffset));
+
     /// <summary>Whether <see cref="DropAborted"/> has work. An indexed topic keeps none, because an erasure would miss them.</summary>
     public bool HasExcess => Log.Aborted.Count > (topic.Options.IndexByKey ? 0 : KeptAborted);
 

@@ -48,7 +48,19 @@ public sealed record TopicStatus(
     /// <summary>How many partitions Kafka clients see; null for one.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int? Partitions { get; init; }
+
+    /// <summary>Ordered by their first offsets; null if there are none. Only the HTTP route for one topic sets it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<OpenTransaction>? OpenTransactions { get; init; }
 }
+
+/// <summary>A Kafka transaction that has records in a topic. The topic's own readers stop before the first of them.</summary>
+/// <param name="Id">The producer's <c>transactional.id</c>.</param>
+/// <param name="FirstOffset">Its first record, in the topic's own offsets.</param>
+/// <param name="Since">When it began.</param>
+/// <param name="TimesOutAt">When the cluster aborts it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public sealed record OpenTransaction(string Id, long FirstOffset, DateTimeOffset Since, DateTimeOffset TimesOutAt);
 
 /// <summary>Asks for <see cref="GroupStatuses"/>: of the group with this name, if there is one, or of all of a topic.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -51,6 +51,10 @@ internal sealed record OffsetReply(long Offset);
 internal sealed record ConfiguredReply(
     bool Created, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] string[]? Warnings = null);
 
+internal sealed record AbortBody(string Id);
+
+internal sealed record AbortedReply(bool Aborted = true);
+
 internal sealed record DeletedReply(bool Deleted = true);
 
 internal sealed record PositionReply(long Position);

@@ -59,12 +59,23 @@ internal static class EventRoutes
     public static AccessRule OfPrefix { get; } =
         Request((caller, context) => caller.Require(KeyAccess.Read, AllUnder($"+topics/{context.Request.Query["prefix"]}")));
 
-    /// <summary>A webhook makes the nodes call any address and read their environment, so only root may set one.</summary>
+    private static AccessRule OfManager { get; } = Request((caller, context) => caller.RequireManager(context.Topic()));
+
+    private static AccessRule OfGroupManager { get; } =
+        Request(ValueTask (caller, context) => ManagementPermissions.RequireGroupManagerAsync(caller, context.Topic(), context.Group()));
+
     private static AccessRule OfGroupSettings { get; } = Request(async ValueTask (caller, context) =>
     {
-        caller.RequireAdministrator();
+        await ManagementPermissions.RequireGroupManagerAsync(caller, context.Topic(), context.Group());
         var options = await PeekAsync(context, request => request.BodyAsync<GroupOptions>());
-        caller.RequireRoot(unless: options.Webhook is null);
+        ManagementPermissions.RequireOptions(caller, context.Topic(), options);
+    });
+
+    /// <summary>A transaction can span topics, so managing one of them is not enough to abort it.</summary>
+    private static AccessRule OfTransaction { get; } = Request(async ValueTask (caller, context) =>
+    {
+        var body = await PeekAsync(context, request => request.BodyAsync<AbortBody>());
+        caller.Require(KeyAccess.Write, Named($"+transactions/{body.Id}"));
     });
 
     public static void Declare(GrpcRoutes<TopicsService> topics)
@@ -86,12 +97,14 @@ internal static class EventRoutes
             new("listTopics", "Lists the topics", typeof(TopicsReply)) { Query = NamePage.Parameters, IsRead = true });
         web.Strict("GET", Topic, api => api.TopicAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("getTopic", "Shows a topic", typeof(TopicStatus)) { IsRead = true });
-        web.Strict("PUT", Topic, api => api.ConfigureAsync, Administrator, Audited.As("topic.configure"),
+        web.Strict("PUT", Topic, api => api.ConfigureAsync, OfManager, Audited.As("topic.configure"),
             Configuring("configureTopic", "Creates a topic or replaces its options", typeof(TopicOptions)));
-        web.Strict("PATCH", Topic, api => api.ConfigureAsync, Administrator, Audited.As("topic.configure"),
+        web.Strict("PATCH", Topic, api => api.ConfigureAsync, OfManager, Audited.As("topic.configure"),
             Configuring("updateTopic", "Creates a topic or changes some of its options", typeof(Client.TopicSettings)));
-        web.Strict("DELETE", Topic, api => api.DeleteAsync, Administrator, Audited.As("topic.delete"),
+        web.Strict("DELETE", Topic, api => api.DeleteAsync, OfManager, Audited.As("topic.delete"),
             new("deleteTopic", "Deletes a topic with its events and groups", typeof(DeletedReply)));
+        web.Strict("POST", Topic + "/transactions/abort", api => api.AbortAsync, OfTransaction, Audited.As("topic.abort-transaction"),
+            new("abortTransaction", "Aborts an open Kafka transaction in all its topics", typeof(AbortedReply), typeof(AbortBody)));
         web.Strict("GET", Topic + "/offset", api => api.OffsetAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("findOffset", "Finds the offset of a start", typeof(OffsetReply)) { Query = [From], IsRead = true });
         web.Route("POST", Topic + "/events", api => api.PublishAsync, Needs(KeyAccess.Write, "+topics/{topic}"), Audited.No,
@@ -138,7 +151,7 @@ internal static class EventRoutes
             Configuring("configureGroup", "Creates a group or replaces its options", typeof(GroupOptions), From));
         web.Strict("PATCH", Group, api => api.ConfigureAsync, OfGroupSettings, Audited.As("group.configure"),
             Configuring("updateGroup", "Creates a group or changes some of its options", typeof(Client.GroupSettings), From));
-        web.Strict("DELETE", Group, api => api.DeleteAsync, Administrator, Audited.As("group.delete"),
+        web.Strict("DELETE", Group, api => api.DeleteAsync, OfGroupManager, Audited.As("group.delete"),
             new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
         web.Strict("POST", Group + "/receive", api => api.ReceiveAsync, OfGroup with { MayWait = true }, Audited.No,
             new("receive", "Hands a member the next events of its keys", typeof(ReceivedReply), typeof(ReceiveBody)));

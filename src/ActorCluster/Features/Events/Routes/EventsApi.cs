@@ -1,12 +1,15 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Transactions;
 using ActorCluster.Http;
+using ActorCluster.Machine;
 using ActorCluster.Settings;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Events.Routes;
 
 /// <summary>Manages topics and publishes to them over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
-internal sealed class EventsApi(IReplica replica, TopicService topics, RequestSettings limits)
+internal sealed class EventsApi(IReplica replica, TopicService topics, RequestSettings limits, TimeProvider time)
 {
     public async Task TopicsAsync(HttpContext context)
     {
@@ -20,9 +23,24 @@ internal sealed class EventsApi(IReplica replica, TopicService topics, RequestSe
     public async Task TopicAsync(HttpContext context)
     {
         var answer = await replica.ReadAsync(context, new TopicStatusQuery(context.Topic()));
-        await (answer.Rejection is { } missing
-            ? HttpReplies.FailAsync(context, missing)
-            : HttpReads.WriteAsync(context, answer, ((TopicStatuses)answer.Result!).Topics[0]));
+        if (answer.Rejection is { } missing)
+        {
+            await HttpReplies.FailAsync(context, missing);
+            return;
+        }
+
+        var status = ((TopicStatuses)answer.Result!).Topics[0];
+        var query = new OpenTransactionsQuery(status.Topic);
+        var open = (await topics.Calls.AskAsync<Found<OpenTransaction[]>>(query, Consistency.Local, context.RequestAborted)).Value;
+        await HttpReads.WriteAsync(context, answer, status with { OpenTransactions = open is [] ? null : open });
+    }
+
+    public async Task AbortAsync(HttpContext context)
+    {
+        var abort = new AbortTransaction(context.Topic(), (await context.BodyAsync<AbortBody>()).Id);
+        var command = CommandBytes.Of(time.GetUtcNow(), WireOperations.Of(abort));
+        (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
+        await HttpReplies.WriteAsync(context, new AbortedReply());
     }
 
     public async Task ConfigureAsync(HttpContext context)

@@ -1,3 +1,4 @@
+using ActorCluster.Events;
 using ActorCluster.ReadModels.Projecting;
 using ActorCluster.ReadModels.Sources;
 using ActorCluster.ReadModels.Stores;
@@ -218,7 +219,13 @@ internal sealed class FreshQuery(ReadModelParts parts, SqlRequest request, ReadD
             }
         }
 
-        return record.At.Position >= head ? null : Behind(record, state, head, isRead);
+        var why = record.At.Position >= head ? null : Behind(record, state, head, isRead);
+        if (why is not null && source is TopicSource topic && await topic.FindBlockerAsync(head) is { } open)
+        {
+            return $"{why}: {BlockedTopics.Explain(record.Source.Name, open, showsId: rights.MayRead(record.Source))}";
+        }
+
+        return why;
     }
 
     private string? Behind(ModelRecord record, ModelState? state, long head, bool isRead)

@@ -1,5 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Cleanup;
+using ActorCluster.Core.Kafka;
+using ActorCluster.Core.Kafka.Transactions;
 
 namespace ActorCluster.ReadModels.Sources;
 
@@ -10,6 +12,13 @@ internal sealed class TopicSource(string topic, ReadModelParts parts) : ChangeSo
     {
         var found = await ReadAsync(long.MaxValue, 1);
         return Math.Max(found.Last.Value, found.Awaited);
+    }
+
+    /// <summary>The Kafka transaction that keeps readers from reaching an offset; null if there is none.</summary>
+    public async Task<OpenTransaction?> FindBlockerAsync(long offset)
+    {
+        var (open, _) = await Parts.ReadAsync<Found<OpenTransaction[]>>(new OpenTransactionsQuery(topic));
+        return open.Value.FirstOrDefault(each => each.FirstOffset <= offset);
     }
 
     /// <summary>The last offset that retention has removed.</summary>

@@ -55,6 +55,25 @@ public sealed partial class TransactionTests
     }
 
     [Fact]
+    public void An_operator_sees_the_blocking_transaction_and_its_abort_fences_the_producer()
+    {
+        Write(_a, "a1");
+        Write(_b, "b1");
+        _bus.Reload();
+        Assert.Equal([("a", 1L), ("b", 2L)], _bus.Find(new OpenTransactionsQuery("t")).Select(each => (each.Id, each.FirstOffset)));
+        Assert.Empty(_bus.Find(new BlockedTopicsQuery(10)));
+
+        End(_b, commits: true);
+        Assert.Equal("a", Assert.Single(_bus.Find(new BlockedTopicsQuery(10))).Transaction.Id);
+
+        _bus.Do(new AbortTransaction("t", "a"));
+        Assert.Equal("b1", Own);
+        Assert.Empty(_bus.Find(new OpenTransactionsQuery("t")));
+        Assert.Equal(KafkaError.InvalidProducerEpoch, Write(_a, "a2").Error);
+        Assert.Equal(KafkaError.ProducerFenced, End(_a, commits: true));
+    }
+
+    [Fact]
     public void A_timeout_aborts_and_fences_and_the_producer_can_recover_until_it_has_a_successor()
     {
         Write(_a, "late");
