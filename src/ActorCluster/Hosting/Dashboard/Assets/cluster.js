@@ -34,6 +34,7 @@ async function refreshPart(each) {
     each.value = await each.read();
     each.error = null;
   } catch (error) {
+    each.value = error.status < 500 ? null : each.value;
     each.error = error;
   }
   // A part that is costly for the node is asked for less often.
