@@ -7,6 +7,7 @@ import { binaryKeyLink, eventLink, topicLink } from './links.js';
 import { badge, code, heading, link, toneOf } from './parts.js';
 import { value } from './values.js';
 
+const effectsKeptInOrder = 8;
 const tones = { done: 'good', retrying: 'warn', dead: 'bad', lost: 'bad' };
 
 function titleOf({ kind, title, state, topic, offset, id }) {
@@ -44,6 +45,12 @@ function treeOf(items) {
   return levels[0];
 }
 
+const leadsToSubject = ({ item, effects }) => Boolean(item.isSubject) || effects.some(leadsToSubject);
+
+/** The other writes of a large commit would push the subject off the screen. */
+const subjectFirst = effects =>
+  effects.length > effectsKeptInOrder ? effects.toSorted((a, b) => leadsToSubject(b) - leadsToSubject(a)) : effects;
+
 /** A trace is named where it begins. */
 function branch({ item, effects }, traceAbove) {
   const tone = tones[item.state] ?? toneOf(item.state);
@@ -60,7 +67,7 @@ function branch({ item, effects }, traceAbove) {
       item.data && h('div', {}, value(item.data)),
       item.traceId && item.traceId !== traceAbove && h('div', {}, traceOf(item)),
       item.hasMore && h('small', {}, 'Further effects may be left out.')),
-    effects.length > 0 && h('ol', {}, effects.map(effect => branch(effect, item.traceId ?? traceAbove))));
+    effects.length > 0 && h('ol', {}, subjectFirst(effects).map(effect => branch(effect, item.traceId ?? traceAbove))));
 }
 
 /** The chain of causes that ends with an instance. Null if a node of an earlier release holds its space, and lacks the route. */

@@ -75,7 +75,7 @@ function timelineItem(saga, phase, end) {
   const state = isStuck ? 'stuck' : open ? (open.waiting ? 'waiting' : 'running') : entries.at(-1)?.outcome ?? 'not begun';
   const to = open ? end : entries.at(-1)?.atUnixMs;
   const share = at => 0.99 * (at - saga.startedUnixMs) / Math.max(1, end - saga.startedUnixMs);
-  const earlier = entries.slice(0, -1);
+  const earlier = entries.slice(0, -1).filter(entry => entry.outcome !== 'waiting');
   return h('li', { 'class': toneOf(state), 'data-key': key },
     h('div', { class: 'heading' }, h('h3', {}, compensating ? `undo ${step}` : step), badge(state),
       open?.waiting === 'signal' && signalButton(saga, open.subject),

@@ -96,7 +96,7 @@ export const topic = {
       ...status.partitions ? { 'Kafka partitions': number(status.partitions) } : {},
       ...status.delayed ? { 'Delayed events': number(status.delayed) } : {},
     })),
-    section('Consumer groups', groupTable(values.name, groups), pager(
+    (groups.length > 0 || values.after) && section('Consumer groups', groupTable(values.name, groups), pager(
       values.after && link('First groups', 'topic', { ...values, after: null }),
       next && link('More groups', 'topic', { ...values, after: next }))),
     newest && newestEvents(values.name, newest, status),
@@ -109,11 +109,11 @@ export const stream = {
   load: ({ name, key, from }) => get(path`v1/topics/${name}/stream`, { key, from, backwards: true, max: pageSize }),
   body: (page, { name, key, from }) => [
     h('div', { class: 'card' }, facts({ 'Topic': link(name, 'topic', { name }), 'Version': number(page.version) })),
-    page.events.length > 0 && confirmed('Erase', {
+    page.events.length > 0 && h('p', { class: 'buttons' }, confirmed('Erase', {
       question: `Erase all events of the key ${shorten(key)}?`,
       effect: 'They are removed for good, with their snapshots and dead letters. Read models and backups keep what they have.',
       done: 'The events are erased.',
-    }, () => remove(path`v1/topics/${name}/stream` + queryString({ key }))),
+    }, () => remove(path`v1/topics/${name}/stream` + queryString({ key })))),
     section('Events', eventTable(name, page.events), pager(
       from && link('Newest', 'stream', { name, key }),
       page.nextVersion && link('Older', 'stream', { name, key, from: page.nextVersion }))),
