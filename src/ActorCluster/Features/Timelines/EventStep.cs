@@ -46,7 +46,10 @@ internal sealed class EventStep : TimelineStep
             Data = Excerpts.Of(found.Data),
             Error = found.Headers.TryGetValue("dead-letter-reason", out var reason) ? Excerpts.Of(reason) : null,
         };
-        return new(source, source.WithTrace(item, found.Trace));
+
+        // An event from an outbox has its trace in a header.
+        var trace = TraceContext.Parse(found.Headers.GetValueOrDefault("traceparent"), null) ?? found.Trace;
+        return new(source, source.WithTrace(item, trace));
     }
 
     public override async Task<TimelineStep?> CauseAsync()
