@@ -61,6 +61,7 @@ internal sealed class ClientPipeline
 
         if (JsonGateway.PathOf(request) is { } path)
         {
+            GatewaySocket.AdoptToken(request);
             return _routes.Gateway.TryGetValue(path, out var route)
                 ? RouteAsync(context, route, target)
                 : JsonGateway.FailAsync(context.Response, new(GrpcStatusCode.NotFound, $"there is no route {request.Path}"));

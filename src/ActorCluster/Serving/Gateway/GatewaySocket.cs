@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.WebSockets;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Options;
+using Microsoft.Net.Http.Headers;
 
 namespace ActorCluster.Gateway;
 
@@ -23,6 +24,18 @@ internal static class GatewaySocket
     public static Task AnswerAsync(HttpContext context, GatewayCall call) =>
         new WebSocketMiddleware(_ => ServeAsync(context, call), Options.Create(new WebSocketOptions()), NullLoggerFactory.Instance)
             .Invoke(context);
+
+    /// <summary>Moves a browser's token to the usual header. This precedes the choice of the space, which depends on the user.</summary>
+    public static void AdoptToken(HttpRequest request)
+    {
+        if (OfferedToken(request) is { } token)
+        {
+            request.Headers.Authorization = token;
+        }
+    }
+
+    private static string? OfferedToken(HttpRequest request) =>
+        request.Headers.GetCommaSeparatedValues(HeaderNames.SecWebSocketProtocol) is [TokenProtocol, var token] ? token : null;
 
     private static async Task ServeAsync(HttpContext context, GatewayCall call)
     {
@@ -63,13 +76,7 @@ internal static class GatewaySocket
             throw new GrpcException(GrpcStatusCode.Unimplemented, "Method Not Allowed: send a POST");
         }
 
-        if (context.WebSockets.WebSocketRequestedProtocols is not [TokenProtocol, var token])
-        {
-            return context.WebSockets.AcceptWebSocketAsync();
-        }
-
-        context.Request.Headers.Authorization = token;
-        return context.WebSockets.AcceptWebSocketAsync(TokenProtocol);
+        return context.WebSockets.AcceptWebSocketAsync(OfferedToken(context.Request) is null ? null : TokenProtocol);
     }
 
     /// <summary>Reads until the client closes, also after the call: canceling a read would cut off the last answer.</summary>

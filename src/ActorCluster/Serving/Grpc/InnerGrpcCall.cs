@@ -26,6 +26,7 @@ internal sealed class InnerGrpcCall : IHttpResponseTrailersFeature
         _aborted = aborted;
         _context = new DefaultHttpContext { RequestAborted = aborted };
         BarredRequest.PassOn(outer, _context);
+        _context.Features.Set(outer.Features.Get<SpaceChoice>());
         _context.Features.Set(outer.Features.Get<ITlsConnectionFeature>());
         _context.Features.Set(outer.Features.Get<IHttpConnectionFeature>());
         _context.Features.Set<IHttpResponseTrailersFeature>(this);
