@@ -55,6 +55,13 @@ internal sealed class CodeFlow(DashboardClient client, ProviderMetadata metadata
 
     private static string NewSecret() => Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(32));
 
+    /// <summary>The reason goes to the audit trail, and some providers quote the code or the token that they refuse.</summary>
+    private static string ReasonOf(OpenIdConnectMessage refusal, OpenIdConnectMessage grant)
+    {
+        var secret = grant.RefreshToken ?? grant.Code;
+        return refusal.ErrorDescription is { } text && !text.Contains(secret, StringComparison.Ordinal) ? text : refusal.Error;
+    }
+
     /// <summary>Returns a response with an access token.</summary>
     /// <exception cref="AccessRefusedException">The provider refuses.</exception>
     /// <exception cref="ReadUnavailableException">The provider is down.</exception>
@@ -73,7 +80,7 @@ internal sealed class CodeFlow(DashboardClient client, ProviderMetadata metadata
 
         var response = await SendAsync(request, cancellation);
         return response.AccessToken is null
-            ? throw AccessRefusedException.InvalidProviderToken($"was not issued: {response.ErrorDescription ?? response.Error}")
+            ? throw AccessRefusedException.InvalidProviderToken($"was not issued: {ReasonOf(response, grant)}")
             : response;
     }
 

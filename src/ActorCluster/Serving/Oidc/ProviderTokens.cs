@@ -81,7 +81,7 @@ internal sealed class ProviderTokens(OidcSettings settings, ProviderMetadata met
         var keys = metadata.Current;
         if (keys is null || !await IsSignedByAsync(jwt, keys))
         {
-            keys = await metadata.RefreshAsync(cancellation);
+            keys = await RefreshForAsync(jwt, cancellation);
             if (!await IsSignedByAsync(jwt, keys))
             {
                 throw InvalidProviderToken("is not signed by a key of the provider");
@@ -91,6 +91,19 @@ internal sealed class ProviderTokens(OidcSettings settings, ProviderMetadata met
         var claims = new TokenClaims(JsonElement.Parse(Base64UrlEncoder.DecodeBytes(jwt.EncodedPayload)));
         var expires = new DateTimeOffset(jwt.ValidTo.Ticks, TimeSpan.Zero);
         return new(Login.OfProvider(claims.NameBy(settings.UserClaim), claims.RolesBy(settings.Mappings), expires), keys);
+    }
+
+    /// <summary>A provider may reuse a key's ID. While it is down, the known key of that ID decides, so a forgery is refused.</summary>
+    private async Task<OpenIdConnectConfiguration> RefreshForAsync(JsonWebToken jwt, CancellationToken cancellation)
+    {
+        try
+        {
+            return await metadata.RefreshAsync(cancellation);
+        }
+        catch (ReadUnavailableException) when (metadata.Current is { } known && known.SigningKeys.Any(key => key.KeyId == jwt.Kid))
+        {
+            return known;
+        }
     }
 
     private async Task<bool> IsSignedByAsync(JsonWebToken jwt, OpenIdConnectConfiguration keys)
