@@ -178,6 +178,7 @@ public sealed partial class ClusterNode : IReplica
     /// </summary>
     public async Task StepAsideAsync()
     {
+        await Replica.Node.FlushAuditAsync();
         await Replica.Node.FlushArchiveAsync();
         await Replica.Node.StepAsideAsync();
     }

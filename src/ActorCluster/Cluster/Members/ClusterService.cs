@@ -70,6 +70,7 @@ internal sealed class ClusterService(
     private async ValueTask<IMessage?> RemoveAsync(ReadOnlySequence<byte> bytes, HttpContext call)
     {
         var name = await NameOfAsync(MemberRemoveRequest.Parser.ParseFrom(bytes).ID, call.RequestAborted);
+        await AuditedCall.StoreTargetAsync();
         var members = await ChangeAsync(new Remove(name), call.RequestAborted);
         return new MemberRemoveResponse { Header = headers.Current(), Members = { Wire(members) } };
     }

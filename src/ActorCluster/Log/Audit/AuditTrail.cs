@@ -105,6 +105,17 @@ internal sealed class AuditTrail(NodeId node, string space, AuditSettings settin
         return null;
     }
 
+    public void EndWindowNow()
+    {
+        List<AuditRecord> sums;
+        lock (_gate)
+        {
+            sums = _throttle.EndWindow();
+        }
+
+        sums.ForEach(Add);
+    }
+
     /// <summary>The oldest first.</summary>
     public List<AuditRecord> Waiting(int limit = int.MaxValue)
     {

@@ -11,8 +11,8 @@ internal sealed class AuditWriter(AuditTrail trail, IReplica log, FormatGate for
 {
     private const int MaxRecordsPerCommand = 100;
 
-    /// <summary>An operator who repairs a cluster must not wait long for its majority.</summary>
-    private static readonly TimeSpan WriteAheadTimeout = TimeSpan.FromSeconds(2);
+    /// <summary>An operator who repairs or stops a cluster must not wait long for its majority.</summary>
+    private static readonly TimeSpan PromptTimeout = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(1);
 
@@ -42,13 +42,25 @@ internal sealed class AuditWriter(AuditTrail trail, IReplica log, FormatGate for
     /// <summary>Stores the record of an action before that begins. If it cannot, the record waits, and the action goes on.</summary>
     public async Task WriteAheadAsync(AuditRecord record)
     {
-        using var timeout = new CancellationTokenSource(WriteAheadTimeout, time);
-        var storing = TryStoreAsync([record], timeout.Token);
-        await ((Task)storing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
-        if (!storing.IsCompletedSuccessfully || !await storing)
+        if (!await TryStorePromptlyAsync([record]))
         {
             trail.Add(record);
         }
+    }
+
+    /// <summary>Stores the waiting records and the sums of a flood before a graceful stop. If it cannot, the node's log has them.</summary>
+    public Task FlushAsync()
+    {
+        trail.EndWindowNow();
+        return Task.WhenAll(trail.Waiting().Chunk(MaxRecordsPerCommand).Select(records => TryStorePromptlyAsync([.. records])));
+    }
+
+    private async Task<bool> TryStorePromptlyAsync(List<AuditRecord> records)
+    {
+        using var timeout = new CancellationTokenSource(PromptTimeout, time);
+        var storing = TryStoreAsync(records, timeout.Token);
+        await ((Task)storing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        return storing.IsCompletedSuccessfully && await storing;
     }
 
     private async Task<bool> TryStoreAsync(List<AuditRecord> records, CancellationToken cancellation)

@@ -18,6 +18,7 @@ internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller
     private HashSet<AuditId>? _settled;
     private HashSet<AuditId>? _unknown;
     private AuditRecord? _begun;
+    private Func<AuditRecord, Task>? _writeAhead;
     private volatile bool _hasEnded;
 
     public static AuditedCall? Current
@@ -42,8 +43,17 @@ internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller
         }
     }
 
-    /// <summary>Returns the record to store before an action that is no command.</summary>
-    public AuditRecord BeginBesideLog() => _begun = trail.Create(findCaller(), Declared!, AuditOutcome.Unknown);
+    /// <summary>Adds the named target to the record that was stored ahead. For an action that may stop this node.</summary>
+    public static Task StoreTargetAsync() =>
+        Current is { _writeAhead: { } writeAhead } call ? writeAhead(call.Revise(AuditOutcome.Unknown, "")) : Task.CompletedTask;
+
+    /// <summary>Stores a record before an action that is no command.</summary>
+    public Task BeginBesideLogAsync(Func<AuditRecord, Task> writeAhead)
+    {
+        _writeAhead = writeAhead;
+        _begun = trail.Create(findCaller(), Declared!, AuditOutcome.Unknown);
+        return writeAhead(_begun);
+    }
 
     /// <summary>Returns the record for an operation; null if it needs none.</summary>
     /// <param name="described">What the operation says of itself.</param>
@@ -93,7 +103,7 @@ internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller
     {
         if (_begun is not null)
         {
-            trail.Add(trail.Create(_begun.Caller, Declared!, outcome, reason) with { Id = _begun.Id });
+            trail.Add(Revise(outcome, reason));
         }
         else if (!_hasEnded && outcome != AuditOutcome.Succeeded)
         {
@@ -105,6 +115,9 @@ internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller
 
         _hasEnded = true;
     }
+
+    private AuditRecord Revise(AuditOutcome outcome, string reason) =>
+        trail.Create(_begun!.Caller, Declared!, outcome, reason) with { Id = _begun.Id };
 
     /// <summary>The route knows the action better: a saga's "retry" and "skip" are the same operation.</summary>
     private AuditedChange? AsDeclared(AuditedChange? described)

@@ -98,6 +98,9 @@ internal sealed class LocalNode
         return replica;
     }
 
+    /// <inheritdoc cref="Audit.AuditWriter.FlushAsync"/>
+    public Task FlushAuditAsync() => Task.WhenAll(Replicas.Select(replica => replica.AuditWriter.FlushAsync()));
+
     /// <summary>Archives the latest writes before an orderly stop, because no other node may be left to do it.</summary>
     public Task FlushArchiveAsync() => Task.WhenAll(
         from replica in Replicas

@@ -36,7 +36,8 @@ internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<Aud
     }
 
     /// <summary>Precedes the handler of an admitted request.</summary>
-    public Task BeginAsync(Route route) => route.Audit.IsBesideLog ? writeAhead(AuditedCall.Current!.BeginBesideLog()) : Task.CompletedTask;
+    public Task BeginAsync(Route route) =>
+        route.Audit.IsBesideLog ? AuditedCall.Current!.BeginBesideLogAsync(writeAhead) : Task.CompletedTask;
 
     public void NoteUse(HttpContext context, Login login) =>
         logins.NoteUse(login.User, context.Connection.RemoteIpAddress, ProtocolOf(context));

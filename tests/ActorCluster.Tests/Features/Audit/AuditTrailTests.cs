@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Audit;
 using ActorCluster.Client;
 using ActorCluster.Core.Audit;
+using ActorCluster.Core.Formats;
 using ActorCluster.Hosting;
 using ActorCluster.Kafka.Protocol;
 using ActorCluster.Tests.Duties;
@@ -92,6 +93,56 @@ public sealed class AuditTrailTests
         ];
         var records = (await served.ReplicaOf(null).AuditAsync()).Except(before).Where(each => each.Change.Action != "login");
         Assert.Equal(expected, records.Select(each => $"{each.Caller.User} {each.Outcome} {each.Change.Text()}"));
+    }
+
+    [Fact]
+    public async Task Only_the_user_who_has_ended_or_purged_a_workflow_is_recorded_for_that()
+    {
+        await using var served = await StartAsync();
+        await served.RequireAsync("POST /v1/workflows", "{id:'running',name:'order'}", Named);
+        await served.RequireAsync("POST /v1/workflows", "{id:'ended',name:'order'}", Named);
+        await served.RequireAsync("POST /v1/workflows/ended/terminate", space: Named);
+        await SendAsync(served, "ann", "/TaskHubSidecarService/TerminateInstance", "{instanceId:'ended'}", Named);
+        await served.RequireAsync("/TaskHubSidecarService/PurgeInstances", "{instanceBatch:{instanceIds:['running','ended','no']}}", Named);
+
+        var records = await SearchAsync(served, "outcome=succeeded", space: Named);
+        Assert.Equal(
+            ["root workflow.purge ended", "root workflow.terminate ended"],
+            records.Select(each => $"{each.User} {each.Action} {each.Target}").Order());
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_member_that_removes_itself_is_named_in_the_record_that_the_others_keep()
+    {
+        await using var cluster = await LocalCluster.StartAsync("");
+        var leader = await cluster.LeaderAsync();
+        var leaving = cluster.Nodes.First(node => node != leader);
+        await Eventually.HoldsAsync("the format is agreed", () => leaving.Replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
+        using var client = leaving.CreateClient();
+
+        // The node may stop before it responds.
+        var failure = await Record.ExceptionAsync(() => client.Members.RemoveAsync(leaving.Name.Name));
+        await Eventually.HoldsAsync($"the record names the member {failure?.Message}", async () =>
+            (await leader.Replica.StoredAuditAsync()).Exists(record => record.Change.Text() == $"member.remove {leaving.Name}"));
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_graceful_stop_stores_the_sum_of_a_flood()
+    {
+        var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;
+        await using var cluster = await LocalCluster.OpenAsync(folder, [new("n1")], "audit.max-per-minute = 1");
+        var node = cluster.Nodes[0];
+        await Eventually.HoldsAsync("the format is agreed", () => node.Replica.Formats.CanUseAsync(LogFormat.Known, default).AsTask());
+        for (var i = 0; i < 10; i++)
+        {
+            node.Replica.Audit.AddThrottled(node.Replica.Audit.Create(AuditCaller.Host, new("login"), AuditOutcome.Denied));
+        }
+
+        await node.StopAsync();
+        await cluster.StartNodesAsync([node.Name]);
+        Assert.Equal(10, (await cluster.Nodes[0].Replica.StoredAuditAsync()).Sum(record => record.Count));
     }
 
     [Fact]
