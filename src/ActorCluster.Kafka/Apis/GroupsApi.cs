@@ -27,8 +27,8 @@ internal sealed class GroupsApi(KafkaLog log, BrokerDirectory directory)
         {
             var view = await log.ReadAsync(new KafkaGroupQuery(name), session.Closed);
             var group = view.Group.Advance(Math.Max(view.NowUnixMs, log.NowUnixMs));
-            var topics = group.Members.Values.Select(ConsumerSubscription.TopicsOf);
-            if (!session.MayReadAllTopics() && !session.MayManage(name) && topics.Any(some => some?.All(session.MayRead) != true))
+            var mayReadItsTopics = ConsumerSubscription.TopicsOfAll(group)?.All(session.MayRead) == true;
+            if (!session.MayReadAllTopics() && !session.MayManage(name) && !mayReadItsTopics)
             {
                 return new DescribedGroup(KafkaError.GroupAuthorizationFailed, name, "", "", "", []);
             }

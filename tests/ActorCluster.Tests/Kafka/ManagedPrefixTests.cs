@@ -92,6 +92,22 @@ public sealed class ManagedPrefixTests : IAsyncLifetime
         Assert.All(await ManageAsync("app-t"), error => Assert.Equal(None, error));
     }
 
+    [Fact]
+    public async Task A_group_of_workers_is_not_described_to_others_whatever_its_metadata()
+    {
+        var join = new JoinGroupRequest("app-workers", 60_000, 60_000, "", null, "custom", [new("default", new byte[8])]);
+        Assert.Equal(None, (await Socket.CallAsync<JoinGroupResponse>(11, 1, join)).Error);
+        await Own.Auth.RevokePermissionAsync("app", "+topics/", "+topics0");
+        await LogInAsync();
+        Assert.Equal(GroupAuthorizationFailed, await DescribeAsync());
+
+        await GrantAsync("+manage/app-");
+        Assert.Equal(None, await DescribeAsync());
+
+        async Task<KafkaError> DescribeAsync() =>
+            (await Socket.CallAsync<DescribeGroupsResponse>(15, 0, new DescribeGroupsRequest([join.Group]))).Groups[0].Error;
+    }
+
     private Task GrantAsync(string prefix) =>
         Own.Auth.GrantPermissionAsync("app", RolePermission.ForPrefix(PermittedAccess.ReadWrite, prefix));
 

@@ -52,7 +52,8 @@ public sealed class Grants
 
     /// <summary>Whether these allow everything that the others do.</summary>
     public bool Include(Grants others) => IsRoot || (!others.IsRoot && (AdministersSpace || !others.AdministersSpace)
-        && others._readable.All(keys => Cover(_readable, keys)) && others._writable.All(keys => Cover(_writable, keys)));
+        && others._readable.All(keys => Cover(_readable, keys)) && others._writable.All(keys => Cover(_writable, keys))
+        && others._managed.All(AllowManaging));
 
     /// <summary>A permission that is wider than <c>+manage/</c> does not count: one for all keys must not delete topics.</summary>
     internal bool AllowManaging(KeyRange name) => IsAdministrator || Cover(_managed, name);

@@ -1,3 +1,4 @@
+using System.Text;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Records;
@@ -10,8 +11,8 @@ namespace ActorCluster.Core.Kafka;
 /// <param name="Settings">Applied in order. A null value removes its setting.</param>
 internal sealed record SettingsChange(bool ReplacesAll, IReadOnlyList<(string Name, string? Value)> Settings)
 {
-    /// <summary>The limit of all of a topic's names and values, in characters.</summary>
-    public const int MaxLength = 32_768;
+    /// <summary>The limit of all of a topic's names and values. Older versions of Kafka's responses cannot hold a longer value.</summary>
+    public const int MaxBytes = 32_768;
 
     public static ReadOnlyMemory<byte> Encode(ShapeTopic shape)
     {
@@ -33,7 +34,7 @@ internal sealed record SettingsChange(bool ReplacesAll, IReadOnlyList<(string Na
         });
 
     public bool IsTooLong(IStoreReader rows, string topic) =>
-        ResultFor(rows, topic).Sum(each => each.Key.Length + each.Value.Length) > MaxLength;
+        ResultFor(rows, topic).Sum(each => Encoding.UTF8.GetByteCount(each.Key + each.Value)) > MaxBytes;
 
     public void Apply(IStore store, string topic) => GivenSettings.Save(store, topic, ResultFor(store, topic));
 

@@ -51,7 +51,7 @@ internal sealed record ShapeTopic(string Topic, bool IsNew, long? Partitions = n
             : policy == CleanupPolicy.None ? new(KafkaError.InvalidConfig, "cleanup.policy needs compact, delete or both")
             : TopicChangeRules.Check(configure) is { } wrong ? new(KafkaError.InvalidConfig, wrong.Message)
             : Given?.IsTooLong(context.Store, Topic) == true
-                ? new(KafkaError.InvalidConfig, $"a topic's settings have at most {SettingsChange.MaxLength} characters")
+                ? new(KafkaError.InvalidConfig, $"a topic's settings have at most {SettingsChange.MaxBytes} bytes")
             : new();
         return (problem, configure);
     }

@@ -19,7 +19,7 @@ internal sealed class BlockedTopics(GroupCalls calls, NodeView view, TimeProvide
     /// <summary>Names the transaction and the remedy, for a warning or an error.</summary>
     public static string Explain(string topic, OpenTransaction open, bool showsId)
     {
-        var id = showsId ? $" of '{PlainText.OneLine(open.Id)}'" : "";
+        var id = showsId ? $" of '{PlainText.OneLine(open.Id)}'" : " ('actorcluster topic show' has its ID)";
         return $"topic '{topic}' waits at offset {open.FirstOffset} for an open Kafka transaction{id}, which times out at "
             + $"{open.TimesOutAt:u}; 'actorcluster topic abort' ends it sooner";
     }

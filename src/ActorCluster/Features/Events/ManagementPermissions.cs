@@ -44,8 +44,8 @@ internal static class ManagementPermissions
             caller.RequireAdministrator();
         }
 
-        var found = (FoundSubscriptions)(await caller.AskAsync(new SubscriptionsQuery()))!;
-        if (found.Subscriptions.FirstOrDefault(each => each.Topic == topic && each.Group == group) is { } subscription)
+        var found = (FoundSubscriptions)(await caller.AskAsync(new SubscriptionQuery(topic, group)))!;
+        if (found.Subscriptions is [var subscription])
         {
             caller.Require(KeyAccess.Write, Named($"+workflows/{subscription.Workflow}"));
         }

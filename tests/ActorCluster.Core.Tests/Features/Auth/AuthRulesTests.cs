@@ -39,6 +39,16 @@ public sealed class AuthRulesTests
     }
 
     [Fact]
+    public void A_permission_for_all_keys_does_not_include_one_to_manage()
+    {
+        var all = new KeyPermission(KeyAccess.ReadWrite, KeyRange.From(new byte[] { 0 }));
+        var manage = new KeyPermission(KeyAccess.Write, KeyRange.Prefix("+manage/app-"u8.ToArray()));
+
+        Assert.False(GrantsOf([all]).Include(GrantsOf([all, manage])));
+        Assert.True(GrantsOf([all, manage]).Include(GrantsOf([manage])));
+    }
+
+    [Fact]
     public void Root_is_never_locked_out_and_a_snapshot_keeps_everything()
     {
         var enabled = 0;

@@ -14,7 +14,7 @@ public sealed class TopicSettingsTests
     [Fact]
     public void Given_settings_are_bounded_and_last_as_long_as_their_topic()
     {
-        var half = new string('1', SettingsChange.MaxLength / 2);
+        var half = new string('é', SettingsChange.MaxBytes / 4);
         Assert.Equal(KafkaError.None, Set(isNew: true, "a", half));
         Assert.Equal(KafkaError.InvalidConfig, Set(isNew: false, "b", half));
         _bus.Reload();
