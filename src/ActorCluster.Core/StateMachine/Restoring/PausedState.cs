@@ -8,10 +8,21 @@ namespace ActorCluster.Core.StateMachine.Restoring;
 /// <summary>Rewrites the default space's serialized state, so that a cluster that is founded with it begins paused.</summary>
 internal static class PausedState
 {
-    /// <summary>Adds a block of rows before the last block. Anything after the state passes unchanged.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> Of(IEnumerable<ReadOnlyMemory<byte>> blocks) =>
-        blocks.SelectMany<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>(
-            block => block.Span is [(byte)Block.End, ..] ? [PauseRows(), CountOneMore(block)] : [block]);
+    /// <summary>Adds a block of rows after the state's own. Anything after the state passes unchanged.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> Of(IEnumerable<ReadOnlyMemory<byte>> blocks)
+    {
+        var isAdded = false;
+        foreach (var block in blocks)
+        {
+            if (!isAdded && KindOf(block) is Block.Index or Block.End)
+            {
+                isAdded = true;
+                yield return PauseRows();
+            }
+
+            yield return KindOf(block) == Block.End ? CountOneMore(block) : block;
+        }
+    }
 
     private static ReadOnlyMemory<byte> PauseRows()
     {
