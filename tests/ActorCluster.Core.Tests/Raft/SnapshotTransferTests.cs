@@ -24,6 +24,23 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    public void A_busy_member_that_replies_only_to_retries_is_sent_small_chunks()
+    {
+        var snapshot = new SnapshotInfo(new SnapshotId(new EntryId(new(1), new(9))), Configuration.None, 1 << 30, 0);
+        var transfer = new SnapshotTransfer(snapshot);
+        List<int> kibibytes = [];
+        for (var turn = 0; turn < 3; turn++)
+        {
+            transfer.NextChunk(new(1), 1 << 20, Options);
+            var retry = transfer.NextChunk(new(1), 1 << 20, Options);
+            transfer.Answered(new SnapshotReply(new(1), snapshot.Id, retry.Offset + retry.Length, IsComplete: false), Options);
+            kibibytes.Add(retry.Length >> 10);
+        }
+
+        Assert.Equal([1024, 80, 80], kibibytes);
+    }
+
+    [Fact]
     public void A_member_that_loses_the_snapshot_again_and_again_gets_it_after_growing_pauses()
     {
         var options = Options;

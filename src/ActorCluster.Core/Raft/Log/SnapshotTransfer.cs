@@ -84,7 +84,10 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
             return;
         }
 
-        _maxBytes = next - _sentEnd > BytesAfterSkip / 2 ? BytesAfterSkip : Math.Min(2 * _maxBytes, int.MaxValue);
+        // A member replies to a retry at once, even while it indexes or checks its files. Further chunks wait in its heap until it is done.
+        var mayBeBusy = _retries > 0;
+        var hasSkipped = next - _sentEnd > BytesAfterSkip / 2;
+        _maxBytes = hasSkipped || mayBeBusy ? BytesAfterSkip : Math.Min(2 * _maxBytes, int.MaxValue);
         Offset = next;
         _retries = 0;
 
