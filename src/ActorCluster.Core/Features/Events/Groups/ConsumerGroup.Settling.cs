@@ -10,7 +10,7 @@ internal sealed partial class ConsumerGroup
     /// <summary>The dead letters that can be redriven, by their offset in this topic.</summary>
     public SortedDictionary<long, DeadLetter> DeadLetters { get; } = [];
 
-    private string DeadLetterTopic => Options.DeadLetterTopic ?? DeadLetterEvents.DefaultTopic(topic.Name, name);
+    public string DeadLetterTopic => Options.DeadLetterTopic ?? DeadLetterEvents.DefaultTopic(topic.Name, name);
 
     /// <summary>Repeating an acknowledgement or a refusal is no error.</summary>
     public Rejection? Check(SettleEvents settle)

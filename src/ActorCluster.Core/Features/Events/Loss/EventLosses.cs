@@ -10,6 +10,7 @@ namespace ActorCluster.Core.Events.Loss;
 internal sealed class EventLosses
 {
     private readonly ConcurrentDictionary<EventChunk, EventLog> _unreadable = [];
+    private readonly ConcurrentDictionary<string, bool> _damagedTopics = [];
     private volatile bool _isFoundSinceAsked;
     private bool _hadDamage;
     private long _damagedThrough;
@@ -31,6 +32,9 @@ internal sealed class EventLosses
 
     /// <summary>Whether a file has failed since the state was loaded, even if its events have left their topic since.</summary>
     public bool HasMetDamage { get; private set; }
+
+    /// <summary>The topics for which <see cref="HasMetDamage"/> is true.</summary>
+    public IEnumerable<string> DamagedTopics => _damagedTopics.Keys;
 
     /// <summary>Whether a file has failed. A chunk that came lost from a backup is lost in each copy of the state alike.</summary>
     public bool HasDamage => Chunks().Exists(each => !each.Chunk.IsLost);
@@ -55,10 +59,15 @@ internal sealed class EventLosses
 
     public void Add(EventLog log, EventChunk chunk)
     {
+        if (!chunk.IsLost)
+        {
+            _damagedTopics[log.Topic] = true;
+            HasMetDamage = true;
+        }
+
         if (_unreadable.TryAdd(chunk.Original, log))
         {
             _isFoundSinceAsked |= !chunk.IsLost;
-            HasMetDamage |= !chunk.IsLost;
             Found?.Invoke();
         }
     }

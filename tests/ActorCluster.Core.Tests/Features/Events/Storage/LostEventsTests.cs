@@ -6,6 +6,7 @@ using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Tests.Kafka;
 using Xunit;
 
@@ -125,6 +126,31 @@ public sealed class LostEventsTests
         }
 
         Assert.Equal((3, 9), (_bus.Read("out").Count, (int)_bus.Group.Position));
+    }
+
+    [Fact]
+    public void Only_rejections_that_may_depend_on_lost_events_stop_a_replay()
+    {
+        LoseMiddle();
+        Losses.ReplaysThrough = long.MaxValue;
+        _bus.Receive("m");
+        _bus.Do(new ConfigureTopic("t", new() { IndexByKey = true }));
+        var delivery = new RequireDelivery("t", "g", "m", Generation: 1, Offset: 1, Delivery: 1);
+        var publish = new Publish("t", [EventBus.EventOf("a")]);
+
+        Assert.False(Stops(new DeleteTopic("absent")));
+        Assert.False(Stops(delivery with { Topic = "other" }));
+        Assert.False(Stops(delivery, delivery.Acknowledgement, publish with { Topic = "out", ExpectedLast = new(7) }));
+        Assert.True(Stops(delivery with { Generation = 2 }));
+        Assert.True(Stops(delivery with { Topic = "t.g.dead" }));
+        Assert.True(Stops(publish with { ExpectedVersions = [new("a", 3)] }));
+        Assert.True(Stops(new EraseStream("t", "a")));
+
+        bool Stops(params Operation[] operations)
+        {
+            Assert.NotNull(_bus.Try(operations).Rejection);
+            return ReplayRejections.MayBeOfLoss(new(_bus.Now, operations), _bus.State.Context);
+        }
     }
 
     [Fact]
