@@ -109,6 +109,7 @@ public sealed class BatchBackupTests : IDisposable
     [Fact]
     public async Task The_events_of_a_space_are_unpacked_too_also_after_a_space_that_was_cut_short()
     {
+        _history.Add(new AgreeOnFormat(LogFormat.Archives));
         Fill();
         await SaveAsync();
         var pieces = (await File.ReadAllBytesAsync(Path.Combine(_folder, "saved"))).Chunk(10_000).ToList();
@@ -131,6 +132,7 @@ public sealed class BatchBackupTests : IDisposable
     [Fact]
     public async Task A_state_without_its_batches_loads_with_those_that_another_member_has_stored_under_the_same_ids()
     {
+        _history.Add(new AgreeOnFormat(LogFormat.Archives));
         Dictionary<BatchId, ReadOnlyMemory<byte>> stored = [];
         var other = new FilingMember(_history.Log);
         Fill();
@@ -223,6 +225,7 @@ public sealed class BatchBackupTests : IDisposable
         FirstSnapshot.Write(backup, Configuration.None, snapshots, (_, _) => { });
         var state = new SnapshotFiles(snapshots).Load(new(backup.Beginning.Applied)).State;
         Assert.Equal(FilingMember.EventsOf(_member.State), FilingMember.EventsOf(state));
+        Assert.Equal(StoringMember.RowsOf(_member.State, Table.FirstPortable), StoringMember.RowsOf(state, Table.FirstPortable));
         state.DropCaches();
         return state;
     }

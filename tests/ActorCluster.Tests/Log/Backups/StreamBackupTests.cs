@@ -61,6 +61,23 @@ public sealed class StreamBackupTests
         Assert.Equal(StateDigest.OfContent(_state), StateDigest.OfContent(restored));
     }
 
+    [Fact]
+    public void Aborted_records_that_wait_for_their_removal_stay_out_of_restored_streams()
+    {
+        var history = NewHistory(new(1));
+        history.Add(new Publish("plain", [new("", "k1", new byte[1])]) { Transaction = 1, Partition = 0 });
+        history.Append(3, topic: "plain");
+        Apply(history);
+        _state.Context.Topic("plain").Transactions.End(producer: 1, [0], commits: false, _state.NowUnixMs);
+        history.Add(new ConfigureTopic("plain", new() { IndexByKey = true }));
+        Apply(history);
+
+        var restored = Load(BackupWriter.BlocksOf(_state));
+
+        Assert.Equal(3, restored.Context.Store.Rows(EventTables.Entries, [], []).Count());
+        Assert.Equal(StateDigest.OfContent(_state), StateDigest.OfContent(restored));
+    }
+
     [Theory]
     [MemberData(nameof(Seeds))]
     public void Backups_and_bases_that_are_written_beside_random_changes_restore_the_same_rows_and_events(int seed)
