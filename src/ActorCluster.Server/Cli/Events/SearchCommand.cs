@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
@@ -70,11 +71,21 @@ internal static class SearchCommand
         {
             if (!output.IsClosed)
             {
-                progress.End(cursor);
+                progress.End(cursor is null ? null : ContinuationOf(search, cursor));
             }
         }
 
         return progress.HasLoss ? ExitCodes.Failed : ExitCodes.Ok;
+    }
+
+    /// <summary>The options that continue a search. An age like 15m would mean a later time by then, and skip events.</summary>
+    private static string ContinuationOf(EventSearch search, string cursor)
+    {
+        return $"{TextOf(Since, search.Since)}{TextOf(Until, search.Until)}{Cursor.Name} {cursor}";
+
+        static string TextOf(Option option, DateTimeOffset? time) => time is { } given
+            ? string.Create(CultureInfo.InvariantCulture, $"{option.Name} {given.UtcDateTime:yyyy-MM-ddTHH:mm:ss.fff}Z ")
+            : "";
     }
 
     private static EventSearch SearchOf(ParseResult parsed) => new()

@@ -38,11 +38,11 @@ internal sealed class SearchProgress
         }
     }
 
-    public void End(string? cursor)
+    public void End(string? continuation)
     {
         if (_remaining is not null)
         {
-            Stdio.Error.WriteLine(cursor is null ? Summary : $"{Summary}; continue with --cursor {cursor}");
+            Stdio.Error.WriteLine(continuation is null ? Summary : $"{Summary}; continue with {continuation}");
         }
     }
 }
