@@ -11,10 +11,11 @@ internal sealed record LinkedEventQuery(string Topic, long Offset) : RuleQuery
 {
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {
-        var log = context.Get<EventStore>().TopicOf(Topic).Log;
+        var topic = context.Get<EventStore>().TopicOf(Topic);
+        var log = topic.Log;
         if (Offset < log.First || Offset > log.Stable)
         {
-            return (new LinkedEvent(null, []) { IsAhead = Offset > log.Stable }, null);
+            return (new LinkedEvent(null, []) { IsAhead = Offset > log.Stable, Spread = topic.SpreadRejection }, null);
         }
 
         var links = TopicLinks.At(context.Store, Topic, Offset);
@@ -42,4 +43,7 @@ internal sealed record LinkedEvent(Event? Event, IReadOnlyList<PageLink> Links) 
     public bool IsAhead { get; init; }
 
     public string? Loss { get; init; }
+
+    /// <summary>Names the spaces that have the events of a spread topic.</summary>
+    public Rejection? Spread { get; init; }
 }

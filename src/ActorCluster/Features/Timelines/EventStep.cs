@@ -36,7 +36,7 @@ internal sealed class EventStep : TimelineStep
         if (linked.Event is not { } found)
         {
             var state = linked.Loss is not null ? "lost" : linked.IsAhead ? "pending" : "removed";
-            return new(source, item with { State = state, Error = linked.Loss });
+            return new(source, item with { State = state, Error = linked.Loss ?? linked.Spread?.Message });
         }
 
         item = item with
@@ -60,7 +60,7 @@ internal sealed class EventStep : TimelineStep
             return new CommitStep(_source, commit);
         }
 
-        return linked.Event is { } found ? await GroupOfDeadLetterAsync(found) : null;
+        return linked.Event is { } found ? await CauseOfDeadLetterAsync(found) : null;
     }
 
     public override async Task<List<TimelineStep>> EffectsAsync() => [.. Limited(await GroupsAsync(only: null))];
@@ -99,8 +99,8 @@ internal sealed class EventStep : TimelineStep
         return [.. states.Select(state => new GroupStep(_source, this, state, [.. commits[state.Group]]))];
     }
 
-    /// <summary>Any publisher can set these headers, so they count only if they name an event with the same content.</summary>
-    private async Task<GroupStep?> GroupOfDeadLetterAsync(Event copy)
+    /// <summary>Any publisher can set these headers, so they become a link only if they name an event with the same content.</summary>
+    private async Task<TimelineStep?> CauseOfDeadLetterAsync(Event copy)
     {
         var topic = copy.Headers.GetValueOrDefault("dead-letter-topic", "");
         var hasOffset = long.TryParse(copy.Headers.GetValueOrDefault("dead-letter-offset"), CultureInfo.InvariantCulture, out var offset);
@@ -109,13 +109,23 @@ internal sealed class EventStep : TimelineStep
             return null;
         }
 
-        var original = await FindAsync(_source, topic, offset);
-        var content = original is null ? null : (await original.ReadAsync()).Event;
-        if (content is null || content.Key != copy.Key || !content.Data.Span.SequenceEqual(copy.Data.Span))
+        if (await FindAsync(_source, topic, offset) is not { } original)
         {
             return null;
         }
 
-        return (await original!.GroupsAsync(copy.Headers.GetValueOrDefault("dead-letter-group", ""))).FirstOrDefault();
+        var group = copy.Headers.GetValueOrDefault("dead-letter-group", "");
+        var claim = $"the headers say that group {Excerpts.Of(group)} gave up on {original.Item.Title}";
+        if ((await original.ReadAsync()).Event is not { } content)
+        {
+            return new(new(ItemKind.Note, $"{claim}; that event is gone"));
+        }
+
+        if (content.Key != copy.Key || !content.Data.Span.SequenceEqual(copy.Data.Span))
+        {
+            return null;
+        }
+
+        return (await original.GroupsAsync(group)).FirstOrDefault() ?? new TimelineStep(new(ItemKind.Note, $"{claim}; that group is gone"));
     }
 }

@@ -13,6 +13,9 @@ internal sealed class TimelineSource(Func<Query, Task<QueryResult?>> ask, Grants
 {
     public bool IsRestricted => grants is { IsAdministrator: false };
 
+    /// <summary>Whether to leave out why a handler has failed, as a group's status does for the same caller.</summary>
+    public bool HidesReasons { get; init; }
+
     public bool MayRead(KeyRange keys) => grants is null || grants.Allow(KeyAccess.Read, keys);
 
     public bool MayReadTopic(string topic) => MayRead(NamedPermissions.Named($"+topics/{topic}"));

@@ -13,7 +13,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Timelines;
 
 /// <summary>The routes of timelines. The first read has the caller's level, and the others read this node's state after it.</summary>
-internal sealed class TimelinesApi(IReplica replica, string traceUrl)
+internal sealed class TimelinesApi(IReplica replica, AccessGate gate, string traceUrl)
 {
     private static readonly QueryParameter Effects = new("effects", typeof(bool)) { Description = "false: only the chain of causes" };
 
@@ -66,7 +66,10 @@ internal sealed class TimelinesApi(IReplica replica, string traceUrl)
     }
 
     private TimelineSource SourceOf(HttpContext context) =>
-        new(query => AskAsync(query, context.RequestAborted), context.Features.Get<Caller>()?.Grants, traceUrl);
+        new(query => AskAsync(query, context.RequestAborted), gate.GrantsOf(context), traceUrl)
+        {
+            HidesReasons = gate.HidesSpaceDetails(context),
+        };
 
     private async Task<QueryResult?> AskAsync(Query query, CancellationToken cancellation)
     {

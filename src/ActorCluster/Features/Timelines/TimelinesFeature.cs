@@ -1,4 +1,5 @@
 using ActorCluster.Routing;
+using ActorCluster.Serving;
 
 namespace ActorCluster.Timelines;
 
@@ -10,7 +11,7 @@ internal sealed class TimelinesFeature : ServedFeature
     }
 
     public override void Declare(RouteTable routes) =>
-        TimelinesApi.Declare(routes.Http(RouteScope.Space, replica => new TimelinesApi(replica, replica.Settings.TraceUrl)));
+        TimelinesApi.Declare(routes.Http(RouteScope.Space, replica => new TimelinesApi(replica, replica.Gate, replica.Settings.TraceUrl)));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

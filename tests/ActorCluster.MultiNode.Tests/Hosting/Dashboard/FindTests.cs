@@ -1,6 +1,8 @@
 using System.Text.Json.Nodes;
 using ActorCluster.Auth.Wire;
+using ActorCluster.Core.Workflows;
 using ActorCluster.MultiNode.Tests.Access;
+using ActorCluster.Workflows;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Page;
@@ -15,16 +17,22 @@ public sealed class FindTests(PageHost host) : IClassFixture<PageHost>
     {
         await host.AddOrderAsync("open", "1050");
         await host.AddOrderAsync("secret", "1050");
-        string[] permissions = ["read open*", "read +topics/open", "read +workflows/open", "read +sagas/open", "write +topics/*"];
+        await host.Node.Replica.WorkflowService.ExecuteAsync(new SignalEntity("@cart@1050", "add", null), default);
+        await host.Node.Replica.WorkflowService.ExecuteAsync(new SignalEntity("@vault@1050", "add", null), default);
+        string[] permissions =
+            ["read open*", "read +topics/open", "read +workflows/open", "read +workflows/@cart", "read +sagas/open", "write +topics/*"];
         await host.Node.AddUserAsync("ann", permissions.Select(TestUsers.Permission));
         await host.Node.EnableAuthAsync();
         try
         {
-            Assert.Equal("2 2 2 2 2 0 2", await CountAsync("root", "1050", HitsOf));
+            Assert.Equal("2 2 2 2 2 2 2", await CountAsync("root", "1050", HitsOf));
             Assert.Equal("1 1 1 0 0 0 0", await CountAsync("ann", "1050", HitsOf));
             Assert.Equal("1 1 1 0 0 0 0", await CountAsync("ann", "1050", step => (int)step["scanned"]!));
             Assert.Equal("1 1 1 0 1 0 1", await CountAsync("ann", "open-1050", HitsOf));
             Assert.Equal("1 1 1 1 1 0 1", await CountAsync("root", "secret-1050", HitsOf));
+            Assert.Equal("0 0 0 0 0 1 0", await CountAsync("root", "@vault@1050", HitsOf));
+            Assert.Equal("0 0 0 0 0 1 0", await CountAsync("ann", "@cart@1050", HitsOf));
+            Assert.Equal("0 0 0 0 0 0 0", await CountAsync("ann", "@vault@1050", HitsOf));
             foreach (var kind in Kinds)
             {
                 Assert.Equal($"{await StepAsync("ann", kind, "absent")}", $"{await StepAsync("ann", kind, "secret-1050")}");
@@ -60,9 +68,18 @@ public sealed class FindTests(PageHost host) : IClassFixture<PageHost>
         Assert.Distinct(steps.SelectMany(step => step["hits"]!.AsArray()).Select(hit => $"{hit!["key"]}"));
     }
 
+    [Fact]
+    public async Task A_text_that_cannot_be_an_id_is_no_error()
+    {
+        foreach (var text in new[] { new string('x', 3000), "a\0b", "@@", "%\\u", "😀" })
+        {
+            Assert.Equal("0 0 0 0 0 0 0", await CountAsync(user: null, Uri.EscapeDataString(text), HitsOf));
+        }
+    }
+
     private static int HitsOf(JsonNode step) => step["hits"]!.AsArray().Count;
 
-    private async Task<string> CountAsync(string user, string id, Func<JsonNode, int> count) =>
+    private async Task<string> CountAsync(string? user, string id, Func<JsonNode, int> count) =>
         string.Join(' ', (await Task.WhenAll(Kinds.Select(kind => StepAsync(user, kind, id)))).Select(count));
 
     private async Task<JsonNode> StepAsync(string? user, string kind, string id)

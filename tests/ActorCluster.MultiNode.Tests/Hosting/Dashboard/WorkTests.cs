@@ -47,6 +47,12 @@ public sealed class WorkTests(Chromium browser) : IClassFixture<Chromium>, IAsyn
             Assert.Contains("mail", shown);
             Assert.DoesNotMatch("secret|onerror|stuck|pending", shown);
         }
+
+        const string Timeline = "/v1/topics/mail/events/2/timeline";
+        Assert.Contains("onerror", $"{await GetPathAsync("root", Timeline)}");
+        var timeline = $"{await GetPathAsync("reader", Timeline)}";
+        Assert.Contains("retrying", timeline);
+        Assert.DoesNotContain("onerror", timeline);
     }
 
     [FactNeeding("chromium"), Long]
@@ -101,9 +107,11 @@ public sealed class WorkTests(Chromium browser) : IClassFixture<Chromium>, IAsyn
         await _host.PostAsync($"{group}/refuse", $$"""{{{member}}, "offsets": [2], "reason": "{{Markup}}"}""");
     }
 
-    private async Task<JsonNode> GetAsync(string user, string route)
+    private Task<JsonNode> GetAsync(string user, string route) => GetPathAsync(user, $"/ui/api/{route}");
+
+    private async Task<JsonNode> GetPathAsync(string user, string path)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, $"{_host.Own}/ui/api/{route}");
+        using var request = new HttpRequestMessage(HttpMethod.Get, _host.Own + path);
         request.Headers.Add("token", _host.Node.TokenOf(user));
         using var response = await _host.Http.SendAsync(request);
         return JsonNode.Parse(await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!;

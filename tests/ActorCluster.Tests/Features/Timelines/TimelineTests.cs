@@ -70,6 +70,19 @@ public sealed class TimelineTests
         Assert.Equal("the group is paused, the group has no members", notes["e"]);
     }
 
+    [Fact]
+    public async Task A_dead_letter_names_its_group_and_its_original_after_those_are_gone()
+    {
+        const string Claim = "note the headers say that group g gave up on t #1";
+        _rig.Must(To("t"));
+        _rig.Must(_rig.Take("t", "g", Settlement.DeadLetter)!);
+
+        _rig.Must(new DeleteGroup("t", "g"));
+        Assert.Equal([$"{Claim}; that group is gone", ".*event t.g.dead #1 boom"], Lines(await OfEventAsync("t.g.dead", 1)));
+        _rig.Must(new DeleteTopic("t"));
+        Assert.Equal([$"{Claim}; that event is gone", ".*event t.g.dead #1 boom"], Lines(await OfEventAsync("t.g.dead", 1)));
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(3)]
