@@ -23,6 +23,11 @@ public static class ClusterModelFactory
         NewEvent published, long version = 1, long offset = 1, DateTimeOffset at = default, JsonSerializerOptions? json = null) =>
         new(WireOf(published, offset, at, delivery: 1, json), version) { Values = ValueSerializer.For(json) };
 
+    /// <summary>An event as a search finds it in a topic without partitions.</summary>
+    public static FoundEvent FoundEvent(
+        NewEvent published, long offset = 1, DateTimeOffset at = default, JsonSerializerOptions? json = null) =>
+        new(WireOf(published, offset, at, delivery: 1, json)) { Values = ValueSerializer.For(json) };
+
     /// <summary>An event as <c>ReceiveAsync</c> gives it. The calls that settle or extend it go to <paramref name="settled"/>.</summary>
     public static ReceivedEvent ReceivedEvent(
         NewEvent published, Action<EventSettlement>? settled = null, long offset = 1, int delivery = 1, DateTimeOffset at = default,
