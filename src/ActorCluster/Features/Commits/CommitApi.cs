@@ -33,12 +33,14 @@ internal sealed class CommitApi(SagaService sagas, WorkflowService workflowServi
             throw new BadRequestException(large.Message);
         }
 
+        Operation[] keyWrites = writes.Count == 0 ? [] : [new() { Txn = new() { Success = { writes } } }];
+
         // An ended delivery is the first thing to be reported. Sagas start early, so that they can hear the events of their own commit.
         Operation[] operations =
         [
             WireOperations.Of(LogKind.RequireKeys, new TxnRequest { Compare = { conditions } }),
             .. request.Delivery is { } delivery ? TopicKinds.Acknowledging(delivery) : [],
-            new() { Txn = new() { Success = { writes } } },
+            .. keyWrites,
             .. request.StreamConditions.Select(each => WireOperations.Of(LogKind.RequireStreamVersion, each.Encode().Span)),
             .. starts.Select(start => new Operation { StartSaga = start }),
             .. workflows.Select(WorkflowCommands.ToWire),
