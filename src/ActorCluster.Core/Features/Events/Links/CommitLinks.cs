@@ -47,9 +47,12 @@ internal static class CommitLinks
 
         store.PutNumbers(LinkTables.Commits, [], number);
         store.Insert(LinkTables.Commits, new StoreKey().Number(number), commit.Encode());
-        foreach (var instance in commit.Parts.OfType<InstancePart>())
+        foreach (var part in commit.Parts)
         {
-            store.Put(LinkTables.Instances, KeyOf(instance.Id, instance.Role).Number(number), []);
+            if (part is InstancePart instance)
+            {
+                store.Put(LinkTables.Instances, KeyOf(instance.Id, instance.Role).Number(number), []);
+            }
         }
     }
 

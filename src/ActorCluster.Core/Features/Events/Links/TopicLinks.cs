@@ -62,11 +62,10 @@ internal sealed class TopicLinks(Topic topic)
         {
             var key = KeyOf(topic.Name, page);
             var earlier = Store.Get(LinkTables.Pages, key) ?? [];
-            var row = new RecordWriter();
-            row.Expect(earlier.Length + (3 * sizeof(long)));
-            row.Raw(earlier);
-            Write(row, new(commit, isHandler, BitsOf(page, first, last)));
-            Store.Put(LinkTables.Pages, key, row.Written.Span);
+            var added = new RecordWriter();
+            added.Expect(3 * sizeof(long));
+            Write(added, new(commit, isHandler, BitsOf(page, first, last)));
+            Store.Share(LinkTables.Pages, key, [.. earlier, .. added.Written.Span]);
         }
 
         return last - first + 1;
