@@ -48,7 +48,7 @@ internal sealed class CanceledRun
         _sdk = sdk;
         _swallowed = swallowed;
         _dry = dry;
-        _refused = new(sdk);
+        _refused = new(sdk, swallowed);
     }
 
     /// <summary>Null outside the code of a canceled instance.</summary>

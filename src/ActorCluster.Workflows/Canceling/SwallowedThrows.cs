@@ -21,8 +21,8 @@ internal sealed class SwallowedThrows
     /// <summary>What the last of all dry runs has found. Such code is a loop, so its later throws count as swallowed too.</summary>
     private List<(ThrowPoint Point, bool IsInScope)> _loops = [];
 
-    /// <summary>If a dry run has failed, only the compensations of a scope clean up.</summary>
-    private bool _isUnknown;
+    /// <summary>If a dry run has failed, every throw counts as swallowed, and only compensations clean up.</summary>
+    public bool AreUnknown { get; private set; }
 
     /// <param name="history">A turn that ends with the cancel event.</param>
     /// <param name="name">The name of the orchestrator in that turn.</param>
@@ -43,7 +43,7 @@ internal sealed class SwallowedThrows
             {
                 dry = new DryRun();
                 await worker.RunAsync(history, timeout.Token).ConfigureAwait(false);
-                _isUnknown = !dry.HasReachedCancel;
+                AreUnknown = !dry.HasReachedCancel;
                 var swallowed = dry.Swallowed();
                 if (swallowed is [])
                 {
@@ -57,7 +57,7 @@ internal sealed class SwallowedThrows
         }
         catch (OperationCanceledException) when (timeout.IsCancellationRequested)
         {
-            _isUnknown = true;
+            AreUnknown = true;
         }
 
         void CopyOptions(DurableTaskWorkerOptions copy)
@@ -67,7 +67,7 @@ internal sealed class SwallowedThrows
         }
     }
 
-    public bool Contains(ThrowPoint point, bool isInScope) => (_isUnknown && isInScope)
+    public bool Contains(ThrowPoint point, bool isInScope) => AreUnknown
         || _found.Contains((point, isInScope))
         || _loops.Exists(loop => loop.IsInScope == isInScope && loop.Point.Wait == point.Wait && loop.Point.Throws < point.Throws);
 }

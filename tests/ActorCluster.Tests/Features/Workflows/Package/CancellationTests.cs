@@ -326,6 +326,39 @@ public sealed class CancellationTests : Deployments
         Assert.Equal(manner == "swallows", details.Contains("did not run after the cancel: lookup", StringComparison.Ordinal));
     }
 
+    [Fact]
+    [Long]
+    public async Task Code_whose_dry_run_does_not_end_takes_no_further_step()
+    {
+        var released = new TaskCompletionSource();
+        await DeployAsync(tasks => tasks.AddActivityFunc("lookup", _ => new Payment(7)).AddOrchestratorFunc("flow", async context =>
+        {
+            try
+            {
+                await context.CallActivityAsync("unserved");
+            }
+            catch (WorkflowCanceledException)
+            {
+                context.SetCustomStatus("a mail was not sent");
+            }
+
+            if (await context.CallActivityAsync<Payment>("lookup") is { Id: 0 })
+            {
+                ((IAsyncResult)released.Task).AsyncWaitHandle.WaitOne();
+            }
+
+            await context.CallActivityAsync("step", "charge");
+        }));
+        await Client.WaitForInstanceStartAsync(await StartAsync());
+
+        await CancelAsync();
+        var end = await EndAsync();
+        released.SetResult();
+
+        Assert.Equal("", Steps);
+        Assert.Contains("lookup. The replay that looks for a rethrow has failed", end.FailureDetails?.StackTrace, StringComparison.Ordinal);
+    }
+
     private sealed record Payment(int Id);
 
     private sealed class Account : TaskEntity<int>
