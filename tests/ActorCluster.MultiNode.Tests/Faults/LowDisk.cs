@@ -15,11 +15,15 @@ internal static class LowDisk
                 result = await call();
                 return true;
             }
-            catch (ActorClusterException refusal) when (refusal.Code == ErrorCodes.NoSpace)
+            catch (ActorClusterException refusal) when (IsForLackOfRoom(refusal))
             {
                 return false;
             }
         });
         return result;
     }
+
+    /// <summary>If the refusal follows an attempt that timed out, the call's outcome is unknown. The loads' calls are idempotent.</summary>
+    private static bool IsForLackOfRoom(ActorClusterException failure) => failure.Code == ErrorCodes.NoSpace
+        || (failure is OutcomeUnknownException && failure.Message.Contains("add space", StringComparison.Ordinal));
 }
