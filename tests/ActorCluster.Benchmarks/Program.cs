@@ -21,6 +21,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     OutboxCommand.Create(),
     ReadModelsCommand.Create(),
     BesideEtcdCommand.Create(),
+    ClientCommand.Create(),
     SimulateCommand.Create(),
     FailoverCommand.Create(),
     RegistersCommand.Create(),
