@@ -33,7 +33,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     internal ActorClusterClient(ClusterCalls calls)
     {
         // Registers, shared data and users belong to the whole cluster, so a tenant's work reaches them too.
-        var unscoped = calls.InSpace(calls.OwnSpace);
+        var unscoped = calls.InSpace(calls.OwnSpace).WithoutLeaders();
         Calls = calls;
         Keys = new KeysClient(calls);
         Leases = new LeasesClient(calls);
@@ -45,14 +45,14 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Schedules = new SchedulesClient(calls);
         WorkflowSubscriptions = new WorkflowSubscriptionsClient(calls);
         Registers = new RegistersClient(unscoped);
-        ReadModels = new ReadModelsClient(calls);
+        ReadModels = new ReadModelsClient(calls.WithoutLeaders()); // Each node runs queries on its own copy.
         Shared = new SharedClient(unscoped);
         Members = new MembersClient(unscoped);
         Auth = new AuthClient(unscoped);
         Breakers = new BreakersClient(unscoped);
 
         // Administration needs no tenant.
-        var unguarded = calls with { Guard = new() };
+        var unguarded = calls.WithoutLeaders() with { Guard = new() };
         Backups = new BackupsClient(unguarded);
         Spaces = new SpacesClient(unguarded);
     }

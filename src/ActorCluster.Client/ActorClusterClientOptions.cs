@@ -20,6 +20,12 @@ public sealed class ActorClusterClientOptions
     /// <summary>How long a call is repeated after its first failure, if repeating is safe; null: 10 seconds.</summary>
     public TimeSpan? RetryFor { get; init; }
 
+    /// <summary>
+    /// Whether calls go to their space's leader, if it is among the <see cref="Endpoints"/>, which saves a round trip between nodes. True
+    /// by default. If false, all calls go to the first endpoint until it fails. The Akka.NET plugins ignore this option.
+    /// </summary>
+    public bool FollowLeader { get; init; } = true;
+
     /// <summary>A PEM file with the authorities that issue the nodes' certificates; null: those of the operating system.</summary>
     public string? CaFile { get; init; }
 
@@ -54,7 +60,10 @@ public sealed class ActorClusterClientOptions
     internal ClusterCalls ToCalls()
     {
         var retryFor = ClusterCalls.RetryTime(RetryFor);
-        var calls = new ClusterCalls(Wire.Endpoints.Parse(Endpoints), retryFor, ToCredentials()) { Values = ValueSerializer.For(Json) };
+        var calls = new ClusterCalls(Wire.Endpoints.Parse(Endpoints), retryFor, ToCredentials(), followsLeaders: FollowLeader)
+        {
+            Values = ValueSerializer.For(Json),
+        };
         return calls.InSpace(Space);
     }
 

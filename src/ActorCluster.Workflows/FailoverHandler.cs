@@ -20,7 +20,7 @@ internal sealed class FailoverHandler(ClusterCalls cluster) : HttpMessageHandler
     /// <summary>The cluster accepts a completion token once, and a worker's report says the same when it is repeated.</summary>
     private static readonly string[] Fenced = ["Complete", "Abandon", "ReportWork"];
 
-    private readonly NodeWatch _watch = new(cluster);
+    private readonly NodeWatch _watch = new(cluster.WithoutLeaders());
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -35,7 +35,11 @@ internal sealed class FailoverHandler(ClusterCalls cluster) : HttpMessageHandler
         var repetition = StartsWithAny(method, Reads) ? Repetition.Read
             : StartsWithAny(method, Fenced) ? Repetition.Idempotent
             : Repetition.OnlyIfNotDone;
-        var attempts = new Attempts(cluster, repetition) { Call = path, Waits = StartsWithAny(method, "WaitFor", "GetWorkItems") };
+
+        // A worker's calls stay at the node of its stream, because only that node is watched.
+        var isOfWorker = StartsWithAny(method, Fenced) || StartsWithAny(method, "GetWorkItems", "StreamInstanceHistory");
+        var calls = isOfWorker ? cluster.WithoutLeaders() : cluster;
+        var attempts = new Attempts(calls, repetition) { Call = path, Waits = StartsWithAny(method, "WaitFor", "GetWorkItems") };
         try
         {
             return await attempts.RunAsync(WatchedAttemptAsync, cancellationToken).ConfigureAwait(false);

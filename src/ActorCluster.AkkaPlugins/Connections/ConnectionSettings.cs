@@ -61,6 +61,7 @@ internal sealed record ConnectionSettings(
         User = User,
         Password = Password,
         TokenFile = TokenFile,
+        FollowLeader = false,
     };
 
     /// <summary>Leaves out the password.</summary>

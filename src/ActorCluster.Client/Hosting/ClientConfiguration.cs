@@ -14,7 +14,7 @@ internal sealed class ClientConfiguration
     private const string Section = "ActorClusterClient";
 
     private static readonly string[] Names =
-        ["Endpoints", "RetryFor", "CaFile", "CertFile", "KeyFile", "User", "Password", "Space", "TokenFile"];
+        ["Endpoints", "RetryFor", "CaFile", "CertFile", "KeyFile", "User", "Password", "Space", "TokenFile", "FollowLeader"];
 
     private readonly Dictionary<string, string?> _values = new(StringComparer.OrdinalIgnoreCase);
 
@@ -74,6 +74,7 @@ internal sealed class ClientConfiguration
             Endpoints = _values.GetValueOrDefault("Endpoints") ?? throw new FormatException(
                 $"the client has no endpoints: pass them to AddActorClusterClient, or set ConnectionStrings:{ConnectionName}"),
             RetryFor = _values.GetValueOrDefault("RetryFor") is { } time ? ParseTime(time) : null,
+            FollowLeader = _values.GetValueOrDefault("FollowLeader") is not { } follows || ParseFollowLeader(follows),
             CaFile = _values.GetValueOrDefault("CaFile"),
             CertFile = _values.GetValueOrDefault("CertFile"),
             KeyFile = _values.GetValueOrDefault("KeyFile"),
@@ -84,6 +85,9 @@ internal sealed class ClientConfiguration
             Json = json,
         };
     }
+
+    private static bool ParseFollowLeader(string text) =>
+        bool.TryParse(text, out var follows) ? follows : throw new FormatException($"FollowLeader is '{text}'; write true or false");
 
     /// <summary>.NET alone would read "30" as thirty days.</summary>
     private static TimeSpan ParseTime(string text) =>

@@ -25,6 +25,9 @@ public sealed class ReadLevel
     /// <summary>What the node has, however old. It answers also when it is cut off from the others.</summary>
     public static ReadLevel Local { get; } = new("local");
 
+    /// <summary>Whether a follower has to ask its leader for each such read.</summary>
+    internal bool NeedsLeader => _word is "linearizable" or "lease";
+
     internal IEnumerable<(string Name, string Value)> Headers
     {
         get

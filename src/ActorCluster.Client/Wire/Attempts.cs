@@ -30,6 +30,9 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     private long? _firstFailure;
     private int _turn;
     private bool _isChosen;
+
+    /// <summary>Whether the attempt went to the leader instead of the current endpoint.</summary>
+    private bool _isOutOfTurn;
     private int _pauses;
     private int _spared;
 
@@ -51,7 +54,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     public void LeaveLeaderlessNode()
     {
         cluster.OnRetry?.Invoke(CallFailedException.Of(ErrorCodes.Unavailable, "the node knows no leader"), true);
-        cluster.MoveOn(_turn);
+        cluster.MoveOn(_turn, hasResponded: true);
         SpareOneRound();
     }
 
@@ -76,12 +79,13 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         {
             // One frozen node can use up the time, so each endpoint is asked once in any case.
             _firstFailure = Stopwatch.GetTimestamp();
-            _spared = Math.Max(_spared, cluster.RetryFor > TimeSpan.Zero ? cluster.Count - 1 : 0);
+            var turnsLeft = _isOutOfTurn ? cluster.Count : cluster.Count - 1;
+            _spared = Math.Max(_spared, cluster.RetryFor > TimeSpan.Zero ? turnsLeft : 0);
         }
 
         if (failure.IsWorthRepeating && failure.Code != ErrorCodes.TooManyRequests)
         {
-            cluster.MoveOn(_turn); // Also if this call ends here: the next one is not to meet the same node.
+            cluster.MoveOn(_turn, failure.IsResponse); // Also if this call ends here: the next one is not to meet the same node.
         }
 
         if (isFatal || !MayGoOn(failure))
@@ -121,11 +125,14 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         using var observed = Waits ? null : (cluster.Time as SkippingTime)?.BeginRequest();
         while (true)
         {
-            (_turn, _isChosen) = (cluster.Turn, false);
+            (_turn, _isChosen) = (cluster.Choice.Turn, false);
             var began = Stopwatch.GetTimestamp();
             try
             {
-                (_turn, _isChosen) = (await cluster.Choice.ChooseAsync(cancellation).ConfigureAwait(false), true);
+                var current = await cluster.Choice.ChooseAsync(cancellation).ConfigureAwait(false);
+                _turn = cluster.PreferLeader(current);
+                _isOutOfTurn = _turn != current;
+                _isChosen = true;
                 var result = await attempt(cluster.NodeAt(_turn)).ConfigureAwait(false);
                 cluster.Choice.Answered(_turn);
                 Reset();

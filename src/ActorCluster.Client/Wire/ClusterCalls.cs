@@ -7,8 +7,9 @@ using Google.Protobuf;
 namespace ActorCluster.Client.Wire;
 
 /// <summary>
-/// Calls to a cluster: they go to one endpoint as long as it answers, then to the next. A copy made by <c>with</c> has other rules for its
-/// <see cref="Attempts"/>, and shares the connections and the current endpoint. Disposing of one ends all.
+/// Calls to a cluster: they go to their space's leader if its endpoint is known. Otherwise they go to the current endpoint as long as that
+/// answers, then to the next. A copy made by <c>with</c> has other rules for its <see cref="Attempts"/>, and shares the connections, the
+/// known leaders and the current endpoint. Disposing of one ends all.
 /// </summary>
 internal sealed record ClusterCalls : IDisposable
 {
@@ -23,8 +24,9 @@ internal sealed record ClusterCalls : IDisposable
     private readonly Lazy<(HttpMessageInvoker Http, OpenConnections Connections)> _network;
 
     public ClusterCalls(
-        IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null, TimeSpan? limit = null)
-        : this(endpoints, GrpcClient.HandlerOf(open), credentials, limit) => RetryFor = retryFor;
+        IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null, TimeSpan? limit = null,
+        bool followsLeaders = false)
+        : this(endpoints, GrpcClient.HandlerOf(open), credentials, limit, followsLeaders) => RetryFor = retryFor;
 
     /// <summary>Calls to a node in this process, which <paramref name="transport"/> delivers without a connection.</summary>
     /// <param name="transport">The way to that node.</param>
@@ -38,9 +40,11 @@ internal sealed record ClusterCalls : IDisposable
         RetryFor = retryFor;
     }
 
-    private ClusterCalls(IReadOnlyList<string> endpoints, SocketsHttpHandler handler, Credentials credentials, TimeSpan? timeout)
+    private ClusterCalls(
+        IReadOnlyList<string> endpoints, SocketsHttpHandler handler, Credentials credentials, TimeSpan? timeout, bool followsLeaders)
     {
-        _network = new(Connect(handler, credentials));
+        Leaders = followsLeaders && endpoints.Count > 1 ? new LeaderTracker(endpoints) : null;
+        _network = new(Connect(handler, credentials, Leaders));
         Nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _network.Value.Http, timeout))];
         Timeout = timeout;
         _mayHaveDefaultSpace = credentials.MayNameUser;
@@ -82,8 +86,11 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>How many endpoints there are.</summary>
     public int Count => Nodes.Length;
 
-    /// <inheritdoc cref="EndpointChoice.Turn"/>
-    public int Turn => Choice.Turn;
+    /// <summary>Where the next attempt goes, for <see cref="NodeAt"/> and <see cref="MoveOn"/>.</summary>
+    public int Turn => PreferLeader(Choice.Turn);
+
+    /// <summary>Null if these calls never look for leaders.</summary>
+    public LeaderTracker? Leaders { get; private init; }
 
     /// <summary>The space that requests name outside a <see cref="SpaceScope"/>; null for none.</summary>
     public string? OwnSpace { get; private init; }
@@ -128,6 +135,10 @@ internal sealed record ClusterCalls : IDisposable
 
     private NodeCalls[] Nodes { get; init; }
 
+    private bool IgnoresLeaders { get; init; }
+
+    private int? LeaderEndpoint => IgnoresLeaders ? null : Leaders?.EndpointOf(Space);
+
     /// <summary>
     /// Calls for a short job, which cannot learn from earlier failures. Each goes to an endpoint that has just shown a sign of life, and
     /// is not repeated.
@@ -143,7 +154,7 @@ internal sealed record ClusterCalls : IDisposable
             handler.ConnectTimeout = TimeSpan.FromMilliseconds(Math.Max(limitMs, handler.ConnectTimeout.TotalMilliseconds));
         }
 
-        var calls = new ClusterCalls(endpoints, handler, credentials ?? Credentials.None, timeout);
+        var calls = new ClusterCalls(endpoints, handler, credentials ?? Credentials.None, timeout, followsLeaders: false);
         return calls with { Choice = new EndpointChoice(calls.Nodes) };
     }
 
@@ -164,6 +175,7 @@ internal sealed record ClusterCalls : IDisposable
         FollowsScope = false,
         RetryFor = TimeSpan.Zero,
         Choice = new(probed: []),
+        Leaders = null,
         Nodes = [new NodeCalls(endpoint, _network.Value.Http, Timeout)],
     };
 
@@ -189,7 +201,16 @@ internal sealed record ClusterCalls : IDisposable
     public ClusterCalls BoundTo(SpaceBinding binding) => InSpace(binding.Space) with { OwnBinding = binding };
 
     /// <summary>A copy that moves between the endpoints without moving the other calls.</summary>
-    public ClusterCalls WithOwnChoice() => this with { Choice = new(probed: []) };
+    public ClusterCalls WithOwnChoice() => this with { Choice = new(probed: []), Leaders = null };
+
+    /// <summary>A copy whose calls go to the current endpoint, whichever node leads.</summary>
+    public ClusterCalls WithoutLeaders() => Leaders is null ? this : this with { IgnoresLeaders = true };
+
+    /// <summary>The calls for a read. One that needs no leader stays at the current endpoint, which may be the nearest.</summary>
+    public ClusterCalls For(ReadLevel? level) => level is { NeedsLeader: false } ? WithoutLeaders() : this;
+
+    /// <summary>Replaces the current endpoint's turn with the number of the leader's endpoint, if that is another one.</summary>
+    public int PreferLeader(int turn) => LeaderEndpoint is { } leader && leader != turn % Count ? leader : turn;
 
     /// <summary>How long a request may wait at its node for news, so that it is answered within the <see cref="Timeout"/>.</summary>
     public int WaitMs(TimeSpan longest) => (int)Math.Min(longest.TotalMilliseconds, (Timeout / 2 ?? longest).TotalMilliseconds);
@@ -201,8 +222,23 @@ internal sealed record ClusterCalls : IDisposable
         return Space is null && OwnBinding is null ? node : node.InSpace(Space, Required, Binding);
     }
 
-    /// <inheritdoc cref="EndpointChoice.MoveOn"/>
-    public void MoveOn(int from) => Choice.MoveOn(from);
+    /// <summary>Leaves the endpoint of a failed attempt: the leader's for the current one, the current one for the next.</summary>
+    /// <param name="from">The attempt's turn.</param>
+    /// <param name="hasResponded">Whether the node itself has reported the failure.</param>
+    public void MoveOn(int from, bool hasResponded = false)
+    {
+        // Every node refuses the calls of a space without a majority. That must not keep other spaces from their leaders.
+        if (LeaderEndpoint == from % Count)
+        {
+            Leaders?.Leave(Space);
+        }
+        else if (!hasResponded)
+        {
+            Leaders?.Avoid(from % Count);
+        }
+
+        Choice.MoveOn(from);
+    }
 
     /// <summary>Calls a method of etcd's interface, for example "/etcdserverpb.KV/Put".</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
@@ -214,13 +250,13 @@ internal sealed record ClusterCalls : IDisposable
         CancellationToken cancellation,
         ReadLevel? level = null)
         where TResponse : IMessage<TResponse> =>
-        new Attempts(this, repetition) { Call = method }
+        new Attempts(For(level), repetition) { Call = method }
             .RunAsync(node => node.CallAsync(method, request, parser, level, cancellation), cancellation);
 
     /// <summary>Sends an HTTP request and reads the answer, which is JSON.</summary>
     /// <exception cref="ActorClusterException">It has failed.</exception>
     public Task<JsonElement> SendAsync(ApiRequest request, Repetition repetition, CancellationToken cancellation) =>
-        SendAsync(request, new Attempts(this, repetition) { Call = request.Path }, cancellation);
+        SendAsync(request, new Attempts(For(request.Level), repetition) { Call = request.Path }, cancellation);
 
     /// <inheritdoc cref="SendAsync(ApiRequest, Repetition, CancellationToken)"/>
     public Task<JsonElement> SendAsync(ApiRequest request, Attempts attempts, CancellationToken cancellation)
@@ -241,12 +277,15 @@ internal sealed record ClusterCalls : IDisposable
         }
     }
 
-    private static (HttpMessageInvoker, OpenConnections) Connect(SocketsHttpHandler handler, Credentials credentials)
+    private static (HttpMessageInvoker, OpenConnections) Connect(
+        SocketsHttpHandler handler, Credentials credentials, LeaderTracker? leaders = null)
     {
         Patience.Watch(handler);
         handler.EnableMultipleHttp2Connections = true; // A node limits the streams on each.
         var connections = new OpenConnections(handler);
-        var http = new HttpMessageInvoker(credentials.Apply(handler));
+        var secured = credentials.Apply(handler);
+        leaders?.InnerHandler = secured;
+        var http = new HttpMessageInvoker(leaders ?? secured);
         SilentEndpoints.Watch(handler);
         return (http, connections);
     }

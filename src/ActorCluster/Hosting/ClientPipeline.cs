@@ -30,6 +30,7 @@ internal sealed class ClientPipeline
     private readonly ServedReplica _default;
     private readonly RouteTable _routes;
     private readonly CrossSiteGuard _crossSite;
+    private readonly LeaderHints _hints;
     private readonly SpaceRouter _router;
     private readonly RequestGuard _guard;
     private readonly RequestDelegate _http;
@@ -39,6 +40,7 @@ internal sealed class ClientPipeline
     {
         _default = ofDefault;
         _routes = routes;
+        _hints = new LeaderHints(ofDefault.View);
         _crossSite = new CrossSiteGuard(settings.Auth.TrustedOrigins);
         _router = new SpaceRouter(plans, spaces, ofDefault.Gate, ofDefault.View.Auth, AnswerHereAsync);
         var services = CreateServices();
@@ -59,6 +61,7 @@ internal sealed class ClientPipeline
             return RefuseCrossSiteAsync(context);
         }
 
+        _hints.NameNode(context, target);
         if (JsonGateway.PathOf(request) is { } path)
         {
             GatewaySocket.AdoptToken(request);
@@ -119,7 +122,13 @@ internal sealed class ClientPipeline
         ? _router.PassAsync(context, route, target)
         : AnswerHereAsync(context, route, target);
 
-    private Task AnswerHereAsync(HttpContext context, Route route, RequestTarget target) => route switch
+    private Task AnswerHereAsync(HttpContext context, Route route, RequestTarget target)
+    {
+        _hints.NameLeader(context, route, target);
+        return DispatchAsync(context, route, target);
+    }
+
+    private Task DispatchAsync(HttpContext context, Route route, RequestTarget target) => route switch
     {
         GrpcRoute method => _guard.PassGrpcAsync(context, method, target),
         GatewayRoute gateway => AnswerJsonAsync(context, gateway.Method, target),

@@ -31,6 +31,7 @@ public sealed class RegistrationTests
     [InlineData("", "no endpoints")]
     [InlineData("n1", "'n1' is not an endpoint")]
     [InlineData("n1:2379;CaFiel=ca.pem", "cafiel")]
+    [InlineData("n1:2379;FollowLeader=no", "true or false")]
     [InlineData("n1:2379;RetryFor=30", "00:00:30")]
     [InlineData("n1:2379;n2:2379", "connection string is invalid")]
     [InlineData("n1:2379;User=shop", "password")]
