@@ -35,7 +35,7 @@ internal static class ChaosCommand
     {
         var minutes = new Option<double>("--minutes") { Description = "How long", DefaultValueFactory = _ => 10 };
         var seed = new Option<int>("--seed") { Description = "Decides which faults strike, in which order and for how long", DefaultValueFactory = _ => 1 };
-        var clients = new Option<int>("--clients") { Description = "Clients, each with one operation under way", DefaultValueFactory = _ => 8 };
+        var clients = new Option<int>("--clients") { Description = "Plain clients, and C# callers", DefaultValueFactory = _ => 8 };
         var only = new Option<string?>("--only") { Description = "Only faults that have this in their name" };
         var sql = new Option<bool>("--sql") { Description = "Journals with Akka.Persistence.Sql" };
         var command = new Command("chaos", "Kills, stops and cuts off nodes under load and checks every promise")
@@ -110,7 +110,7 @@ internal static class ChaosCommand
             await load.WhenWritingAsync();
             await fault.StrikeAsync(new Target(cluster, load, random));
             await cluster.WhenServingAsync();
-            await load.WhenWritingAsync();
+            await Task.WhenAll(load.WhenWritingAsync(), load.WhenLibraryWritesAsync());
         }
         catch (Exception e) when (e is Xunit.Sdk.XunitException or InvalidOperationException)
         {

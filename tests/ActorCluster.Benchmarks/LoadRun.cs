@@ -117,7 +117,7 @@ internal sealed class LoadRun
 
     private async Task RecordedAsync(RecordedCalls calls, GrpcClient channel, Random random, CancellationToken cancellation)
     {
-        var result = await calls.AnyAsync(channel, $"{prefix}{random.Next(plan.Keys)}", random, cancellation);
+        var result = await calls.AnyAsync(new PlainChannel(channel), $"{prefix}{random.Next(plan.Keys)}", random, cancellation);
         if (result.Error is { } error) throw new GrpcException(GrpcStatusCode.Unknown, error);
     }
 

@@ -32,7 +32,7 @@ internal static class UpgradeCommand
         {
             using var orders = await OrderLoad.StartAsync(cluster, upgraded.Number);
             var (keys, side) = (Workload.Start(cluster), SideLoad.Start(cluster, upgraded.Number));
-            await keys.WhenWritingAsync(200);
+            await Task.WhenAll(keys.WhenWritingAsync(200), keys.WhenLibraryWritesAsync());
             upgraded.Program = null;
             await File.AppendAllTextAsync(upgraded.SettingsFile, ChaosCommand.ShortHold);
             await RestartAsync(upgraded, upgraded.StopAsync());
@@ -59,7 +59,7 @@ internal static class UpgradeCommand
             {
                 await ending;
                 await bulk.PublishAsync();
-                await keys.WhenWritingAsync(200);
+                await Task.WhenAll(keys.WhenWritingAsync(200), keys.WhenLibraryWritesAsync());
                 node.Start();
                 await cluster.WhenServingAsync();
             }

@@ -103,7 +103,8 @@ internal sealed partial class FaultCluster : IAsyncDisposable
         [.. (only is null ? all : [only]).Select(node => node.Client)],
         TimeSpan.FromMinutes(1),
         Credentials.None,
-        network is null ? null : network.OpenSocket);
+        network is null ? null : network.OpenSocket,
+        followsLeaders: true);
 
     /// <summary>Waits until each node that runs, or each of those given, answers a linearizable read.</summary>
     public Task WhenServingAsync(params IEnumerable<FaultNode> asked) => Eventually.HoldsAsync("the nodes serve", async () =>

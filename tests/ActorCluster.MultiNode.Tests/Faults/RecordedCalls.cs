@@ -15,7 +15,7 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 internal sealed class RecordedCalls(string client, Action<RecordedOperation> record)
 {
     /// <summary>The greatest age that a bounded read asks for: a few heartbeats, and less than it takes to notice that a leader is gone.</summary>
-    private static readonly TimeSpan MaxAge = TimeSpan.FromMilliseconds(300);
+    public static readonly TimeSpan MaxAge = TimeSpan.FromMilliseconds(300);
 
     private static readonly ReadLevel[] Levels =
     [
@@ -25,9 +25,6 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
     private readonly Dictionary<string, string?> seen = [];
     private int written;
 
-    /// <summary>The space that the calls name; null for none.</summary>
-    public string? Space { get; init; }
-
     /// <summary>Now, on the clock of all records of this machine.</summary>
     public static Moment Now => new((long)(Stopwatch.GetTimestamp() * (1e9 / Stopwatch.Frequency)));
 
@@ -36,7 +33,7 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
     /// are puts, the others compare-and-sets on what this client saw there last, and a few deletes.
     /// </summary>
     /// <exception cref="Client.Wire.UnreachableException">Nothing was sent, and nothing is recorded.</exception>
-    public Task<CallResult> AnyAsync(GrpcClient channel, string key, Random random, CancellationToken cancellation) => random.Next(20) switch
+    public Task<CallResult> AnyAsync(IKeyChannel channel, string key, Random random, CancellationToken cancellation) => random.Next(20) switch
     {
         < 10 => GetAsync(channel, key, Levels[random.Next(Levels.Length)], cancellation),
         < 15 => PutAsync(channel, key, cancellation),
@@ -44,48 +41,38 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         _ => DeleteAsync(channel, key, cancellation),
     };
 
-    public Task<CallResult> GetAsync(GrpcClient channel, string key, ReadLevel level, CancellationToken cancellation) =>
+    public Task<CallResult> GetAsync(IKeyChannel channel, string key, ReadLevel level, CancellationToken cancellation) =>
         RunAsync(Asked(OperationKind.Get, key) with { Level = level, MaxAge = level == ReadLevel.Bounded ? MaxAge : null }, async asked =>
         {
-            var request = new RangeRequest { Key = ByteString.CopyFromUtf8(key), Serializable = level == ReadLevel.Local };
-            var metadata = InSpace(Demand(level).Request);
-            var answer = await channel.CallAsync("/etcdserverpb.KV/Range", request, RangeResponse.Parser, cancellation, metadata);
-            return Proved(Found(asked, answer.Header, answer.Kvs.FirstOrDefault()), metadata.Response);
+            var (answer, proof) = await channel.ReadAsync(ByteString.CopyFromUtf8(key), level, cancellation);
+            return Proved(Found(asked, answer.Header, answer.Kvs.FirstOrDefault()), proof);
         });
 
-    public Task<CallResult> PutAsync(GrpcClient channel, string key, CancellationToken cancellation) =>
+    public Task<CallResult> PutAsync(IKeyChannel channel, string key, CancellationToken cancellation) =>
         RunAsync(Asked(OperationKind.Put, key) with { Value = NextValue() }, async asked =>
         {
             var request = new PutRequest { Key = ByteString.CopyFromUtf8(key), Value = ByteString.CopyFromUtf8(asked.Value) };
-            var answer = await channel.CallAsync("/etcdserverpb.KV/Put", request, PutResponse.Parser, cancellation, InSpace());
+            var answer = await channel.WriteAsync("/etcdserverpb.KV/Put", request, PutResponse.Parser, cancellation);
             return asked with { Revision = new Revision(answer.Header.Revision) };
         });
 
-    public Task<CallResult> DeleteAsync(GrpcClient channel, string key, CancellationToken cancellation) =>
+    public Task<CallResult> DeleteAsync(IKeyChannel channel, string key, CancellationToken cancellation) =>
         RunAsync(Asked(OperationKind.Delete, key), async asked =>
         {
             var request = new DeleteRangeRequest { Key = ByteString.CopyFromUtf8(key), PrevKv = true };
-            var answer = await channel.CallAsync(
-                "/etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.Parser, cancellation, InSpace());
+            var answer = await channel.WriteAsync("/etcdserverpb.KV/DeleteRange", request, DeleteRangeResponse.Parser, cancellation);
             return Found(asked, answer.Header, answer.PrevKvs.FirstOrDefault());
         });
 
     /// <summary>Writes where the key still has what this client saw there last; otherwise the answer shows what it has.</summary>
-    public Task<CallResult> CompareAndSetAsync(GrpcClient channel, string key, CancellationToken cancellation) =>
+    public Task<CallResult> CompareAndSetAsync(IKeyChannel channel, string key, CancellationToken cancellation) =>
         RunAsync(Asked(OperationKind.CompareAndSet, key) with { Value = NextValue(), Expected = seen.GetValueOrDefault(key) }, async asked =>
         {
-            var answer = await channel.CallAsync("/etcdserverpb.KV/Txn", Txn(asked), TxnResponse.Parser, cancellation, InSpace());
+            var answer = await channel.WriteAsync("/etcdserverpb.KV/Txn", Txn(asked), TxnResponse.Parser, cancellation);
             return answer.Succeeded
                 ? asked with { Succeeded = true, Revision = new Revision(answer.Header.Revision) }
                 : Found(asked, answer.Header, answer.Responses[0].ResponseRange.Kvs.FirstOrDefault());
         });
-
-    private static GrpcMetadata Demand(ReadLevel level) => level switch
-    {
-        ReadLevel.Lease => new GrpcMetadata((ReadHeaders.Consistency, ReadHeaders.Word(Consistency.Lease))),
-        ReadLevel.Bounded => new GrpcMetadata((ReadHeaders.MaxAge, $"{MaxAge.TotalMilliseconds}ms")),
-        _ => new GrpcMetadata(),
-    };
 
     /// <summary>What the answer says of itself; nothing, where the other side is no ActorCluster.</summary>
     private static RecordedOperation Proved(RecordedOperation read, IReadOnlyDictionary<string, string> headers) => read with
@@ -123,9 +110,6 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         _ => true,
     };
 
-    private GrpcMetadata InSpace(params IEnumerable<(string, string)> others) =>
-        new([.. Space is null ? others : others.Append((SpaceHeader.Name, Space))]);
-
     private RecordedOperation Asked(OperationKind kind, string key) => new(0, client, kind, key, Now, default, OperationOutcome.Ok);
 
     private string NextValue() => $"{client}-{++written}";
@@ -149,6 +133,11 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
         {
             var outcome = IsRefusal(e) ? OperationOutcome.Failed : OperationOutcome.Unknown;
             return new CallResult(asked with { Outcome = outcome }, $"{e.Code}: {e.Message} {e.Detail}".TrimEnd());
+        }
+        catch (ActorCluster.Client.ActorClusterException e)
+        {
+            var outcome = e is ActorCluster.Client.OutcomeUnknownException ? OperationOutcome.Unknown : OperationOutcome.Failed;
+            return new CallResult(asked with { Outcome = outcome }, $"{e.Code}: {e.Message}");
         }
         catch (OperationCanceledException)
         {

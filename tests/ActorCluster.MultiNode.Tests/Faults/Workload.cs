@@ -9,6 +9,7 @@ namespace ActorCluster.MultiNode.Tests.Faults;
 /// <summary>
 /// Clients that read and write a few keys, one operation after the other each, and record all of it. A client stays at its node until that cannot be reached,
 /// does not answer in time or fails; then it goes on at the next one, as etcd's clients do. Where nothing was sent yet that is the same operation still.
+/// As many callers again share one C# client, and use the same keys.
 /// </summary>
 internal sealed class Workload
 {
@@ -26,6 +27,7 @@ internal sealed class Workload
     private readonly Task[] clients;
     private long asked;
     private long writes;
+    private long _libraryWrites;
     private int readers;
 
     private Workload(FaultCluster cluster, int clients, int keys, TimeSpan callPatience, string? space)
@@ -34,7 +36,8 @@ internal sealed class Workload
         this.cluster = cluster;
         this.callPatience = callPatience;
         this.keys = [.. Enumerable.Range(1, keys).Select(i => $"run{run}/{i}")];
-        this.clients = [.. Enumerable.Range(0, clients).Select(i => Task.Run(() => ClientAsync(i)))];
+        this.clients =
+            [.. Enumerable.Range(0, clients).Select(i => Task.Run(() => ClientAsync(i))), Task.Run(() => ShareClientAsync(clients))];
     }
 
     /// <summary>What failed or was left unknown, a line each; operations that the end of the load has cut off not among it.</summary>
@@ -51,11 +54,18 @@ internal sealed class Workload
     public static Workload Start(FaultCluster cluster, int clients = 8, int keys = 12, int patienceSeconds = 2, string? space = null) =>
         new(cluster, clients, keys, TimeSpan.FromSeconds(patienceSeconds), space);
 
-    /// <summary>Waits until so many writes more than now are acknowledged.</summary>
+    /// <summary>Waits until so many plain writes more than now are acknowledged.</summary>
     public Task WhenWritingAsync(int more = 50)
     {
         var enough = Interlocked.Read(ref writes) + more;
         return Eventually.HoldsAsync($"{more} more writes are acknowledged", () => Task.FromResult(Interlocked.Read(ref writes) >= enough));
+    }
+
+    /// <summary>Waits until more writes of the C# client are acknowledged, which shows that it has found a node that serves.</summary>
+    public Task WhenLibraryWritesAsync()
+    {
+        var enough = Interlocked.Read(ref _libraryWrites) + 50;
+        return Eventually.HoldsAsync("the C# client writes", () => Interlocked.Read(ref _libraryWrites) >= enough);
     }
 
     /// <summary>
@@ -84,7 +94,7 @@ internal sealed class Workload
             try
             {
                 var calls = new RecordedCalls($"reader{Interlocked.Increment(ref readers)}", operations.Enqueue);
-                return (await calls.GetAsync(channel, key, level, patience.Token)).Error is null;
+                return (await calls.GetAsync(new PlainChannel(channel, Space), key, level, patience.Token)).Error is null;
             }
             catch (ActorCluster.Client.Wire.UnreachableException)
             {
@@ -110,7 +120,7 @@ internal sealed class Workload
     private async Task ClientAsync(int number)
     {
         var random = new Random(number);
-        var calls = new RecordedCalls($"c{number}", operations.Enqueue) { Space = Space };
+        var calls = new RecordedCalls($"c{number}", operations.Enqueue);
         Dictionary<string, GrpcClient> channels = [];
         for (var at = number; !stopping.IsCancellationRequested && !cluster.IsDisposed;)
         {
@@ -118,24 +128,44 @@ internal sealed class Workload
             var endpoint = nodes[at % nodes.Count].Client;
             if (!channels.TryGetValue(endpoint, out var channel)) channels.Add(endpoint, channel = cluster.Channel(endpoint));
             Interlocked.Increment(ref asked);
-            if (!await OneAsync(calls, channel, keys[random.Next(keys.Length)], random)) at++;
+            if (!await OneAsync(calls, new PlainChannel(channel, Space), keys[random.Next(keys.Length)], random)) at++;
             await Task.Delay(Pause);
         }
 
         foreach (var channel in channels.Values) channel.Dispose();
     }
 
+    private async Task ShareClientAsync(int callers)
+    {
+        using var shared = cluster.Calls();
+        var channel = new LibraryChannel(shared.InSpace(Space));
+        await Task.WhenAll(Enumerable.Range(callers, callers).Select(async number =>
+        {
+            var random = new Random(number);
+            var calls = new RecordedCalls($"library{number}", operations.Enqueue);
+            while (!stopping.IsCancellationRequested && !cluster.IsDisposed)
+            {
+                await OneAsync(calls, channel, keys[random.Next(keys.Length)], random);
+                await Task.Delay(Pause);
+            }
+        }));
+    }
+
     /// <summary>False where the client should go on elsewhere.</summary>
-    private async Task<bool> OneAsync(RecordedCalls calls, GrpcClient channel, string key, Random random)
+    private async Task<bool> OneAsync(RecordedCalls calls, IKeyChannel channel, string key, Random random)
     {
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(stopping.Token);
         patience.CancelAfter(callPatience);
         try
         {
             var result = await calls.AnyAsync(channel, key, random, patience.Token);
-            if (result.Operation.Wrote) Interlocked.Increment(ref writes);
+            if (result.Operation.Wrote)
+            {
+                Interlocked.Increment(ref channel is LibraryChannel ? ref _libraryWrites : ref writes);
+            }
+
             if (result.Error is null || stopping.IsCancellationRequested) return true;
-            errors.Enqueue($"{channel.Endpoint}: {result.Operation.Kind} after {(result.Operation.End.Nanoseconds - result.Operation.Start.Nanoseconds) / 1e6:F0} ms: {result.Error}");
+            errors.Enqueue($"{channel.Name}: {result.Operation.Kind} after {(result.Operation.End.Nanoseconds - result.Operation.Start.Nanoseconds) / 1e6:F0} ms: {result.Error}");
             return false;
         }
         catch (ActorCluster.Client.Wire.UnreachableException)

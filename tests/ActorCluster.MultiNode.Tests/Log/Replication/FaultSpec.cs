@@ -42,7 +42,7 @@ public sealed class FaultSpec
             await leader.KillAsync();
             await load.WhenWritingAsync(150);
             await AssertAsync(cluster, load);
-            Assert.All(FailuresOf(load), error => Assert.StartsWith(leader.Client, error, StringComparison.Ordinal));
+            Assert.All(FailuresOf(load), error => Assert.Contains(leader.Client, error, StringComparison.Ordinal));
             leader.Start();
             await cluster.WhenServingAsync();
         }
@@ -118,6 +118,7 @@ public sealed class FaultSpec
 
     private static async Task AssertAsync(FaultCluster cluster, Workload load)
     {
+        await load.WhenLibraryWritesAsync();
         var broken = await load.StopAndJudgeAsync();
         Assert.True(broken is null, $"{broken}\n\n{cluster.Log}");
         Assert.True(load.Count > 200, $"only {load.Count} operations");
