@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
+using ActorCluster.Client.Wire.Batching;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client.Topics;
@@ -10,11 +11,9 @@ namespace ActorCluster.Client.Topics;
 /// <param name="room">How many events the member can take now; at least 1.</param>
 internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<int> room)
 {
-    /// <summary>No caller can cancel an acknowledgement, because several share its request.</summary>
-    private readonly AcknowledgementPipeline _pipeline = new(
-        (generation, offsets) => calls.SettleAsync(new(SettleVerb.Complete, generation, offsets), CancellationToken.None),
-        calls.KeepsContext);
+    private const int MaxOffsetsInCall = 1000;
 
+    private readonly Batcher<Acknowledgement> _acknowledgements = new(Batch.SendAllAsync) { KeepsContext = calls.KeepsContext };
     private volatile Exception? _unawaitedFailure;
 
     /// <summary>Called for each response, with whether its node knows a leader, and the member's generation.</summary>
@@ -41,7 +40,8 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
         {
             while (true)
             {
-                _ = _pipeline.Flush();
+                // Waiting acknowledgements free their keys before the next request.
+                _ = _acknowledgements.FlushAsync();
                 var answer = await calls.ReceiveAsync(room(), isFirst: batch is null, cancellation).ConfigureAwait(Calls.KeepsContext);
                 if (_unawaitedFailure is { } failure)
                 {
@@ -76,7 +76,7 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
         using var timeout = new CancellationTokenSource(BatchRules.LeaveWithin);
         try
         {
-            await _pipeline.Flush().WaitAsync(timeout.Token).ConfigureAwait(Calls.KeepsContext);
+            await _acknowledgements.FlushAsync().WaitAsync(timeout.Token).ConfigureAwait(Calls.KeepsContext);
             if (ReleasesOnLeave)
             {
                 await last!.ReleaseUnsettledAsync(timeout.Token).ConfigureAwait(Calls.KeepsContext);
@@ -94,11 +94,15 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
         }
     }
 
+    /// <param name="Batch">The event's batch.</param>
+    /// <param name="Offset">The event.</param>
+    /// <param name="Call">Gets the ended call, whose result is the offsets that are not held; null if no caller waits.</param>
+    internal readonly record struct Acknowledgement(Batch Batch, long Offset, TaskCompletionSource<Task<IReadOnlyList<long>>>? Call);
+
     /// <summary>The events of one answer.</summary>
     internal sealed class Batch(GroupReceiver receiver, P.ReceiveResponse answer)
     {
         private readonly List<ReceivedEvent> _events = [];
-        private Task? _watched;
 
         public BatchRules Rules { get; } = new(answer.RedeliverAfterMs, receiver.Time);
 
@@ -107,6 +111,13 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
         public TimeProvider Time => receiver.Time;
 
         public long Generation => answer.Generation;
+
+        /// <summary>Joins the acknowledgements of each generation into one call.</summary>
+        public static Task SendAllAsync(List<Acknowledgement> all)
+        {
+            var joined = all.GroupBy(each => each.Batch.Generation).SelectMany(generation => generation.Chunk(MaxOffsetsInCall));
+            return Task.WhenAll(joined.Select(SendJoinedAsync));
+        }
 
         public IEnumerable<ReceivedEvent> Events()
         {
@@ -129,22 +140,17 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
                 SettleAsync(SettleVerb.Extend, offsets, null, delay, cancellation);
         }
 
-        public void Acknowledge(long offset)
-        {
-            var request = receiver._pipeline.Add(Generation, offset);
-            if (Interlocked.Exchange(ref _watched, request) != request)
-            {
-                _ = WatchAsync(request);
-            }
-        }
+        public void Acknowledge(long offset) => receiver._acknowledgements.Add(new(this, offset, Call: null));
 
         public async Task AcknowledgeAsync(long offset, CancellationToken cancellation)
         {
             try
             {
                 cancellation.ThrowIfCancellationRequested();
-                var request = receiver._pipeline.Add(Generation, offset);
-                if ((await request.WaitAsync(cancellation).ConfigureAwait(Calls.KeepsContext)).Contains(offset))
+                var call = new TaskCompletionSource<Task<IReadOnlyList<long>>>(TaskCreationOptions.RunContinuationsAsynchronously);
+                _ = receiver._acknowledgements.Add(new(this, offset, call));
+                var request = await call.Task.WaitAsync(cancellation).ConfigureAwait(Calls.KeepsContext);
+                if ((await request.ConfigureAwait(Calls.KeepsContext)).Contains(offset))
                 {
                     throw Calls.NotHeld(offset);
                 }
@@ -177,6 +183,19 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
 
         public Task ReleaseUnsettledAsync(CancellationToken cancellation) =>
             ReleaseAsync([.. _events.Where(each => !each.IsSettled).Select(each => each.Offset)], cancellation);
+
+        /// <summary>No caller can cancel the call, because several share it.</summary>
+        private static async Task SendJoinedAsync(Acknowledgement[] joined)
+        {
+            var first = joined[0].Batch;
+            var call = first.SettleAsync(SettleVerb.Complete, [.. joined.Select(each => each.Offset)], null, null, CancellationToken.None);
+            await Task.WhenAny(call).ConfigureAwait(first.Calls.KeepsContext);
+            Array.ForEach(joined, each => each.Call?.SetResult(call));
+            foreach (var batch in joined.Where(each => each.Call is null).Select(each => each.Batch).Distinct())
+            {
+                await batch.WatchAsync(call).ConfigureAwait(first.Calls.KeepsContext);
+            }
+        }
 
         private async Task ReleaseAsync(IReadOnlyList<long> offsets, CancellationToken cancellation)
         {

@@ -167,14 +167,15 @@ public sealed partial class TopicsClient
             (request.Traceparent, request.Tracestate) = (activity.Id, activity.TraceStateString ?? "");
         }
 
-        var answer = await SendAsync(request, PublishBodies.RepetitionOf([batch]), cancellationToken).ConfigureAwait(false);
+        var answer = await SendAsync(_calls, request, PublishBodies.RepetitionOf([batch]), cancellationToken).ConfigureAwait(false);
         return new(answer.FirstOffset, answer.LastOffset, answer.Duplicates);
     }
 
-    private Task<P.PublishResponse> SendAsync(P.PublishRequest request, Repetition repetition, CancellationToken token)
+    private static Task<P.PublishResponse> SendAsync(
+        ClusterCalls calls, P.PublishRequest request, Repetition repetition, CancellationToken token)
     {
         var path = $"{PathOf(request.Topic)}/events?envelope=true";
-        return new Attempts(_calls, repetition) { Call = path }.RunAsync(
+        return new Attempts(calls, repetition) { Call = path }.RunAsync(
             node => node.Topics.CallAsync(
                 () => node.CallAsync(TopicMethods.Publish, request, P.PublishResponse.Parser, level: null, token), () => PostAsync(node)),
             token);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
@@ -12,13 +11,14 @@ namespace ActorCluster.Client;
 /// <inheritdoc cref="ITopicsClient" />
 public sealed partial class TopicsClient : ITopicsClient
 {
-    private const int MaxScopes = 2000;
-
     private readonly ClusterCalls _calls;
-    private readonly PublishBatcher _batcher;
-    private ConcurrentDictionary<(string? Space, Incarnation? Required), TopicsClient>? _ofScopes;
+    private readonly JoinedPublishes _publishes;
 
-    internal TopicsClient(ClusterCalls calls) => (_calls, _batcher) = (calls, new PublishBatcher(SendAsync));
+    internal TopicsClient(ClusterCalls calls)
+    {
+        _calls = calls;
+        _publishes = new(calls, SendAsync);
+    }
 
     /// <inheritdoc />
     public Task<long> PublishAsync(string topic, NewEvent @event, CancellationToken cancellationToken = default) =>
@@ -36,7 +36,7 @@ public sealed partial class TopicsClient : ITopicsClient
             || FaultInjector.Of(_calls.Time) is { IsInRun: true };
         return isAlone
             ? (await PublishBatchAsync(new EventBatch(topic, events), cancellationToken).ConfigureAwait(false)).LastOffset
-            : await BatcherOfScope().PublishAsync(topic, events, cancellationToken).ConfigureAwait(false);
+            : await _publishes.PublishAsync(topic, events, cancellationToken).ConfigureAwait(false);
     }
 
     /// <inheritdoc />
@@ -90,24 +90,6 @@ public sealed partial class TopicsClient : ITopicsClient
             return new GroupMember(calls, options.RedeliverAfter, TimeProvider.System)
                 .ConsumeAsync(options.MaxEvents, (wire, member) => new ConsumedEvent(wire, member), cancellationToken);
         });
-
-    /// <summary>A batch goes to one incarnation of one space, so callers in different scopes must not share it.</summary>
-    private PublishBatcher BatcherOfScope()
-    {
-        if (_calls.Space == _calls.OwnSpace && SpaceScope.WorkIn(_calls.Space) is null)
-        {
-            return _batcher;
-        }
-
-        var target = (_calls.Space, _calls.Required);
-        var clients = LazyInitializer.EnsureInitialized(ref _ofScopes);
-        if (!clients.ContainsKey(target) && clients.Count >= MaxScopes)
-        {
-            clients.Clear();
-        }
-
-        return clients.GetOrAdd(target, static (_, calls) => new(calls.Pinned()), _calls)._batcher;
-    }
 
     private NewEvent[] Written(IEnumerable<NewEvent> events) => [.. events.Select(each => each.With(_calls.Values))];
 

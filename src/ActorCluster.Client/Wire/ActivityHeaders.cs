@@ -8,16 +8,23 @@ internal static class ActivityHeaders
     public const string Parent = "traceparent";
     public const string State = "tracestate";
 
+    /// <summary>The headers of the caller's trace; none outside a trace.</summary>
+    public static (string Name, string Value)[] OfCaller()
+    {
+        if (Activity.Current is not { } activity || !IsInTrace(activity))
+        {
+            return [];
+        }
+
+        return activity.TraceStateString is { Length: > 0 } state ? [(Parent, activity.Id!), (State, state)] : [(Parent, activity.Id!)];
+    }
+
     /// <summary>Adds them where the caller is in a trace.</summary>
     public static void Add(HttpRequestMessage message)
     {
-        if (Activity.Current is { } activity && IsInTrace(activity))
+        foreach (var (name, value) in OfCaller())
         {
-            message.Headers.TryAddWithoutValidation(Parent, activity.Id);
-            if (!string.IsNullOrEmpty(activity.TraceStateString))
-            {
-                message.Headers.TryAddWithoutValidation(State, activity.TraceStateString);
-            }
+            message.Headers.TryAddWithoutValidation(name, value);
         }
     }
 

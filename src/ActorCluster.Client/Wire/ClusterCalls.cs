@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using System.Text.Json;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Client.Wire.Batching;
 using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;
@@ -36,7 +37,7 @@ internal sealed record ClusterCalls : IDisposable
     {
         _inProcess = new HttpMessageInvoker(transport);
         _network = new(() => Connect(GrpcClient.HandlerOf(null), forOtherMembers?.Invoke() ?? Credentials.None));
-        Nodes = [new NodeCalls("http://in-process", _inProcess, answersWithin: null)];
+        Nodes = [new NodeCalls("http://in-process", _inProcess, answersWithin: null) { InProcess = transport as ICallCarrier }];
         RetryFor = retryFor;
     }
 
@@ -45,7 +46,12 @@ internal sealed record ClusterCalls : IDisposable
     {
         Leaders = followsLeaders && endpoints.Count > 1 ? new LeaderTracker(endpoints) : null;
         _network = new(Connect(handler, credentials, Leaders));
-        Nodes = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, _network.Value.Http, timeout))];
+        var http = _network.Value.Http;
+        Nodes = [.. endpoints.Select((endpoint, index) => new NodeCalls(endpoint, http, timeout)
+        {
+            Streams = new(endpoint, http),
+            OnBatchedResponse = (space, response, sentAt) => Leaders?.Observe(index, space, response.Header, sentAt),
+        })];
         Timeout = timeout;
         _mayHaveDefaultSpace = credentials.MayNameUser;
     }

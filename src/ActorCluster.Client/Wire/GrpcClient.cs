@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using ActorCluster.Client.Wire.Batching;
 using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;
@@ -58,11 +59,7 @@ internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessag
                 metadata.Response = response.Headers.ToDictionary(header => header.Key, header => header.Value.First());
             }
 
-            return body.Length >= FrameHeaderSize ? parser.ParseFrom(body.AsSpan(FrameHeaderSize)) : throw Malformed();
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            throw Malformed();
+            return Parse(body, parser);
         }
         catch (Exception e) when (Endpoints.IsUnreachable(e))
         {
@@ -72,6 +69,16 @@ internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessag
         {
             throw new GrpcException(GrpcStatusCode.Unavailable, $"{Endpoint}: {Endpoints.Explain(e)}");
         }
+    }
+
+    /// <summary>The result of a call that has shared a stream with others.</summary>
+    /// <exception cref="GrpcException">Its status is not OK.</exception>
+    public TResponse ResultOf<TResponse>(CallResponse response, MessageParser<TResponse> parser, GrpcMetadata? metadata)
+        where TResponse : IMessage<TResponse>
+    {
+        ThrowUnlessOk((HttpStatusCode)response.HttpStatus, response.Header);
+        metadata?.Response = response.HeadersByName();
+        return Parse(response.Body.Span, parser);
     }
 
     public void Dispose() => http.Dispose();
@@ -117,26 +124,41 @@ internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessag
         request.WriteTo(frame[FrameHeaderSize..]);
     }
 
-    internal void ThrowUnlessOk(HttpResponseMessage response)
+    internal void ThrowUnlessOk(HttpResponseMessage response) => ThrowUnlessOk(response.StatusCode, name => Header(response, name));
+
+    private TResponse Parse<TResponse>(ReadOnlySpan<byte> body, MessageParser<TResponse> parser)
+        where TResponse : IMessage<TResponse>
     {
-        if (response.StatusCode != HttpStatusCode.OK)
+        try
         {
-            throw CallFailedException.IsOfProxy(response.StatusCode)
-                ? new GrpcException(GrpcStatusCode.Unavailable, $"{Endpoint} answered HTTP {(int)response.StatusCode}")
-                : new(GrpcStatusCode.Unknown, $"{Endpoint} answered HTTP {(int)response.StatusCode}; is it a client endpoint?")
+            return body.Length >= FrameHeaderSize ? parser.ParseFrom(body[FrameHeaderSize..]) : throw Malformed();
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            throw Malformed();
+        }
+    }
+
+    private void ThrowUnlessOk(HttpStatusCode httpStatus, Func<string, string?> header)
+    {
+        if (httpStatus != HttpStatusCode.OK)
+        {
+            throw CallFailedException.IsOfProxy(httpStatus)
+                ? new GrpcException(GrpcStatusCode.Unavailable, $"{Endpoint} answered HTTP {(int)httpStatus}")
+                : new(GrpcStatusCode.Unknown, $"{Endpoint} answered HTTP {(int)httpStatus}; is it a client endpoint?")
                 {
-                    HttpStatus = response.StatusCode,
+                    HttpStatus = httpStatus,
                 };
         }
 
-        var status = Header(response, "grpc-status")
+        var status = header("grpc-status")
             ?? throw new GrpcException(GrpcStatusCode.Unknown, $"{Endpoint} answered without a grpc-status; is it a client endpoint?");
         if (status != "0")
         {
             var code = int.TryParse(status, out var number) ? (GrpcStatusCode)number : throw Malformed();
-            throw new GrpcException(code, Uri.UnescapeDataString(Header(response, "grpc-message") ?? ""))
+            throw new GrpcException(code, Uri.UnescapeDataString(header("grpc-message") ?? ""))
             {
-                Detail = Header(response, GrpcException.DetailHeader) is { } detail ? Uri.UnescapeDataString(detail) : null,
+                Detail = header(GrpcException.DetailHeader) is { } detail ? Uri.UnescapeDataString(detail) : null,
             };
         }
     }

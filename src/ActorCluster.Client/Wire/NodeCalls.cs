@@ -1,7 +1,9 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire.Batching;
 using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;
@@ -25,13 +27,24 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
     public TimeSpan? Timeout => _patience.Limit;
 
-    public NodeCalls WithTimeout(TimeSpan? timeout) => new(endpoint, http, timeout);
+    /// <summary>Batches concurrent small calls; null sends each call alone.</summary>
+    public CallStreams? Streams { get; init; }
+
+    /// <summary>Takes the small calls to a node in this process; null for any other node.</summary>
+    public ICallCarrier? InProcess { get; init; }
+
+    /// <summary>Gets each batched call's space, response and starting timestamp, because no HTTP handler sees such a call.</summary>
+    public Action<string?, CallResponse, long>? OnBatchedResponse { get; init; }
+
+    private SpaceHeader? Space { get; init; }
+
+    public NodeCalls WithTimeout(TimeSpan? timeout) => Copy(http, timeout, Space);
 
     /// <summary>A copy for one attempt, whose requests have the headers of a <see cref="SpaceHeader"/>.</summary>
     public NodeCalls InSpace(string? space, Incarnation? required, SpaceBinding? binding)
     {
         var headers = new SpaceHeader(http, space) { Required = required, Binding = binding };
-        return new(endpoint, new(headers), Timeout, _address) { Topics = Topics };
+        return Copy(new(headers), Timeout, headers);
     }
 
     /// <summary>Calls a method of etcd's interface, for example "/etcdserverpb.KV/Put".</summary>
@@ -46,8 +59,18 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         string method, IMessage request, MessageParser<TResponse> parser, GrpcMetadata? metadata, CancellationToken cancellation)
         where TResponse : IMessage<TResponse>
     {
+        using var ticket = TicketFor(request.CalculateSize());
         try
         {
+            if (ticket.Carrier is { } carrier)
+            {
+                var call = new CallRequest { Path = method, Body = UnsafeByteOperations.UnsafeWrap(GrpcClient.Frame(request)) };
+                if (await SendOnAsync(carrier, call, metadata?.Request ?? [], cancellation).ConfigureAwait(false) is { } response)
+                {
+                    return _grpc.ResultOf(response, parser, metadata);
+                }
+            }
+
             return await _grpc.CallAsync(method, request, parser, cancellation, metadata).ConfigureAwait(false);
         }
         catch (GrpcException e)
@@ -60,12 +83,16 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
     /// <exception cref="CallFailedException">It has failed.</exception>
     public Task<JsonElement> SendAsync(ApiRequest request, CancellationToken cancellation) => TranslateAsync(async () =>
     {
+        var mayBatch = request.Upload is null && request.Path.Length <= ApiRequest.MaxPathLength;
+        using var ticket = mayBatch ? TicketFor(request.Body?.Length ?? 0) : default;
+        if (ticket.Carrier is { } carrier
+            && await SendOnAsync(carrier, CallOf(request), request.AllHeaders, cancellation).ConfigureAwait(false) is { } batched)
+        {
+            return JsonOf(request, (HttpStatusCode)batched.HttpStatus, batched.Body.Span);
+        }
+
         using var response = await OpenAsync(request, cancellation).ConfigureAwait(false);
-        var body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
-        var answer = JsonElement.Parse(body, AnyDepth);
-        return response.IsSuccessStatusCode || (answer.ValueKind == JsonValueKind.Object && answer.TryGetProperty("proof", out _))
-            ? answer
-            : throw CallFailedException.Of(endpoint, response.StatusCode, body);
+        return JsonOf(request, response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
     });
 
     /// <summary>Sends an HTTP request whose answer is a stream.</summary>
@@ -81,6 +108,74 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         Endpoints.IsUnreachable(failure)
             ? CallFailedException.Unreachable($"{endpoint}: {Endpoints.Explain(failure)}")
             : CallFailedException.Lost($"{endpoint}: {Endpoints.Explain(failure)}");
+
+    /// <summary>The body is copied, because a canceled caller may reuse its buffer.</summary>
+    private static CallRequest CallOf(ApiRequest request)
+    {
+        var call = new CallRequest { HttpMethod = request.Method.Method, Path = request.Path };
+        if (request.Body is { } body)
+        {
+            call.Body = ByteString.CopyFrom(body.Span);
+            AddHeaders(call, request.BodyType is { } type ? [("content-type", type)] : []);
+        }
+
+        return call;
+    }
+
+    private static void AddHeaders(CallRequest call, IEnumerable<(string Name, string Value)> headers)
+    {
+        foreach (var (name, value) in headers)
+        {
+            call.Headers.Add(name);
+            call.Headers.Add(value);
+        }
+    }
+
+    private NodeCalls Copy(HttpMessageInvoker through, TimeSpan? timeout, SpaceHeader? space) => new(endpoint, through, timeout, _address)
+    {
+        Topics = Topics,
+        Streams = Streams,
+        InProcess = InProcess,
+        OnBatchedResponse = OnBatchedResponse,
+        Space = space,
+    };
+
+    private CallStreams.Ticket TicketFor(int bodyBytes) =>
+        bodyBytes > CallProtocol.MaxCallBytes ? default : Streams?.Begin() ?? new(InProcess, Began: null);
+
+    /// <inheritdoc cref="ICallCarrier.SendAsync"/>
+    private async Task<CallResponse?> SendOnAsync(
+        ICallCarrier carrier, CallRequest call, IEnumerable<(string Name, string Value)> headers, CancellationToken cancellation)
+    {
+        AddHeaders(call, headers);
+        AddHeaders(call, Space?.Headers() ?? []);
+        AddHeaders(call, ActivityHeaders.OfCaller());
+        var sentAt = Stopwatch.GetTimestamp();
+        if (await carrier.SendAsync(call, _patience, cancellation).ConfigureAwait(false) is not { } response)
+        {
+            return null;
+        }
+
+        OnBatchedResponse?.Invoke(Space?.Space, response, sentAt);
+        if (Space is not null && response.IsSuccess)
+        {
+            Space.Confirm(_address, response.Header);
+        }
+
+        return response;
+    }
+
+    private JsonElement JsonOf(ApiRequest request, HttpStatusCode status, ReadOnlySpan<byte> body)
+    {
+        if ((int)status is >= 200 and < 300)
+        {
+            return JsonElement.Parse(body, AnyDepth);
+        }
+
+        var other = request.MayHaveFoundOther(status) ? JsonElement.Parse(body, AnyDepth) : default;
+        var hasProof = other.ValueKind == JsonValueKind.Object && other.TryGetProperty("proof", out _);
+        return hasProof ? other : throw CallFailedException.Of(endpoint, status, body);
+    }
 
     private async Task<HttpResponseMessage> OpenAsync(ApiRequest request, CancellationToken cancellation)
     {
@@ -102,21 +197,15 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
             message.Content.Headers.ContentType = request.BodyType is { } type ? new MediaTypeHeaderValue(type) : null;
         }
 
-        foreach (var (name, value) in request.Level?.Headers ?? request.Headers)
+        foreach (var (name, value) in request.AllHeaders)
         {
             message.Headers.TryAddWithoutValidation(name, value);
-        }
-
-        if (request.NeedsLeader)
-        {
-            message.Headers.TryAddWithoutValidation("hasleader", "true");
         }
 
         ActivityHeaders.Add(message);
         var response = await _patience.AwaitAsync(endpoint, limited => http.SendAsync(message, limited), cancellation)
             .ConfigureAwait(false);
-        var isOther = request.MayFindOther && response.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict;
-        if (response.IsSuccessStatusCode || isOther)
+        if (response.IsSuccessStatusCode || request.MayHaveFoundOther(response.StatusCode))
         {
             return response;
         }
@@ -173,6 +262,17 @@ internal sealed record ApiRequest(HttpMethod Method, string Path, ReadOnlyMemory
 
     /// <summary>Whether 404 and 409 are answers as well, if they have a proof: they say what is there instead.</summary>
     public bool MayFindOther { get; init; }
+
+    public IEnumerable<(string Name, string Value)> AllHeaders
+    {
+        get
+        {
+            var given = Level?.Headers ?? Headers;
+            return NeedsLeader ? given.Append(("hasleader", "true")) : given;
+        }
+    }
+
+    public bool MayHaveFoundOther(HttpStatusCode status) => MayFindOther && status is HttpStatusCode.NotFound or HttpStatusCode.Conflict;
 
     /// <summary>A part of a path that the user names.</summary>
     /// <param name="what">What it names, such as "topic".</param>

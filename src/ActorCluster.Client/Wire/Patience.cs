@@ -21,6 +21,10 @@ internal sealed class Patience(TimeSpan? limit)
         return handler;
     }
 
+    public GrpcException TimedOut(string endpoint) => new(
+        GrpcStatusCode.DeadlineExceeded,
+        $"{endpoint}: no answer within {limit?.TotalSeconds} s; if this was a write, it may still be done");
+
     /// <summary>Waits for the answer to one request.</summary>
     /// <exception cref="GrpcException">There was none within the limit.</exception>
     /// <exception cref="HttpRequestException">The endpoint does not live, or the request has failed otherwise.</exception>
@@ -35,9 +39,7 @@ internal sealed class Patience(TimeSpan? limit)
         }
         catch (OperationCanceledException) when (patience is { IsCancellationRequested: true } && !cancellation.IsCancellationRequested)
         {
-            throw new GrpcException(
-                GrpcStatusCode.DeadlineExceeded,
-                $"{endpoint}: no answer within {limit?.TotalSeconds} s; if this was a write, it may still be done");
+            throw TimedOut(endpoint);
         }
         catch (HttpRequestException e)
             when (e.HttpRequestError == HttpRequestError.HttpProtocolError && Stopwatch.GetElapsedTime(began) > PingAnsweredWithin)

@@ -16,32 +16,58 @@ internal sealed class SpaceHeader(HttpMessageInvoker inner, string? space) : Htt
     /// <summary>Learns which incarnation has responded.</summary>
     public SpaceBinding? Binding { get; init; }
 
-    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    public string? Space => space;
+
+    public IEnumerable<(string Name, string Value)> Headers()
     {
         if (space is not null)
         {
-            request.Headers.TryAddWithoutValidation(Name, space);
+            yield return (Name, space);
         }
 
         if (Required is not null || Binding is not null)
         {
-            request.Headers.TryAddWithoutValidation(Incarnation.Header, Required?.ToString() ?? Incarnation.Any);
+            yield return (Incarnation.Header, Required?.ToString() ?? Incarnation.Any);
         }
+    }
 
-        var response = await inner.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        var isSuccess = response.IsSuccessStatusCode && !response.Headers.Contains("grpc-status");
-        if (isSuccess && space is not (null or SpaceScope.Default) && !response.Headers.Contains(Name))
+    /// <summary>Reads the headers of a successful response.</summary>
+    /// <exception cref="CallFailedException">Another space has responded.</exception>
+    public void Confirm(Uri? node, Func<string, string?> header)
+    {
+        if (space is not (null or SpaceScope.Default) && header(Name) is null)
         {
-            response.Dispose();
             throw new CallFailedException(
                 ErrorCodes.Invalid,
-                $"{request.RequestUri?.Authority} has answered from the default space instead of '{space}': "
+                $"{node?.Authority} has answered from the default space instead of '{space}': "
                 + $"it runs an earlier release, or a proxy drops the header {Name}");
         }
 
-        if (isSuccess && Binding is { Incarnation: null } && response.Headers.NonValidated.TryGetValues(Incarnation.Header, out var value))
+        if (Binding is { Incarnation: null } && header(Incarnation.Header) is { } value)
         {
-            Binding.Learn(Incarnation.Parse(value.ToString()));
+            Binding.Learn(Incarnation.Parse(value));
+        }
+    }
+
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        foreach (var (name, value) in Headers())
+        {
+            request.Headers.TryAddWithoutValidation(name, value);
+        }
+
+        var response = await inner.SendAsync(request, cancellationToken).ConfigureAwait(false);
+        try
+        {
+            if (response.IsSuccessStatusCode && !response.Headers.Contains("grpc-status"))
+            {
+                Confirm(request.RequestUri, name => response.Headers.NonValidated.TryGetValues(name, out var value) ? $"{value}" : null);
+            }
+        }
+        catch
+        {
+            response.Dispose();
+            throw;
         }
 
         return response;

@@ -1,5 +1,6 @@
 using ActorCluster.Events.Routes;
 using ActorCluster.Grpc;
+using ActorCluster.Hosting.Batching;
 using ActorCluster.Oidc;
 using ActorCluster.Routing;
 using ActorCluster.Settings;
@@ -50,7 +51,9 @@ public sealed class ClientListener : IAsyncDisposable
             new ClientPorts(kestrel, node.Settings, node.System.Log).ListenForHttp();
         });
         var target = new RequestTarget(node.Served, web.Lifetime.ApplicationStopping);
-        web.Run(context => pipeline.AnswerAsync(context, target));
+        web.Run(context => CallExchange.Accepts(context.Request) && !target.IsStopping
+            ? new CallExchange(context, pipeline, target).ServeAsync()
+            : pipeline.AnswerAsync(context, target));
         return await StartServerAsync(web);
     }
 

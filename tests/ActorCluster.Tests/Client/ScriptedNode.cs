@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Batching;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -92,9 +94,9 @@ internal sealed class ScriptedNode : IAsyncDisposable
 
     private async Task AnswerAsync(HttpContext context)
     {
-        if (context.Request.Path.StartsWithSegments($"/{ActorCluster.Client.Wire.TopicMethods.Service}"))
+        if (context.Request.Path.StartsWithSegments($"/{TopicMethods.Service}") || context.Request.Path == CallProtocol.Method)
         {
-            // As an earlier release does. The client then takes the HTTP routes.
+            // As an earlier release does. The client then takes the HTTP routes, with a request for each call.
             await Refuse(12, "unknown service")(context);
             return;
         }

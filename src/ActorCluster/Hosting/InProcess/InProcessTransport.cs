@@ -1,6 +1,8 @@
 using ActorCluster.Access;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Batching;
+using ActorCluster.Hosting.Batching;
 using ActorCluster.Routing;
 
 namespace ActorCluster.Hosting.InProcess;
@@ -12,10 +14,38 @@ namespace ActorCluster.Hosting.InProcess;
 /// <param name="pipeline">Returns the pipeline, which the first request builds.</param>
 /// <param name="replica">The default replica.</param>
 internal sealed class InProcessTransport(Func<ClientPipeline> pipeline, ServedReplica replica, NodeFault fault, Task whenStopped)
-    : HttpMessageHandler
+    : HttpMessageHandler, ICallCarrier
 {
     private readonly RequestTarget _target = new(replica, CancellationToken.None);
     private readonly CancellationTokenSource _closed = new();
+
+    async Task<CallResponse?> ICallCarrier.SendAsync(CallRequest request, Patience patience, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        if (patience.Limit is not null || whenStopped.IsCompleted || _closed.IsCancellationRequested)
+        {
+            return null;
+        }
+
+        var pending = new PendingCall();
+        var call = new CarriedCall(request, part =>
+        {
+            pending.Receive(part);
+            return Task.CompletedTask;
+        });
+        ThreadPool.UnsafeQueueUserWorkItem(Run, call, preferLocal: false);
+        var abort = call.Abort;
+        using var canceling = cancellation.Register(abort);
+        using var atClose = _closed.Token.Register(abort);
+        using var atStop = replica.Stopped.Register(abort);
+        if (await pending.Task.ConfigureAwait(false) is { Kind: ResponseKind.Complete } response)
+        {
+            return pending.Join(response);
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        throw CallFailedException.Lost($"the node '{replica.View.Name}' in this process has aborted the call");
+    }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
@@ -51,4 +81,6 @@ internal sealed class InProcessTransport(Func<ClientPipeline> pipeline, ServedRe
         _closed.Cancel();
         base.Dispose(disposing);
     }
+
+    private void Run(CarriedCall call) => call.AnswerAsync(CallOrigin.Host, pipeline, _target).Observe("an in-process call");
 }

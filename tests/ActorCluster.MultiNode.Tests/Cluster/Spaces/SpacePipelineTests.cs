@@ -1,8 +1,10 @@
 using System.Net;
 using System.Net.Http.Json;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Hosting;
 using ActorCluster.Hosting.InProcess;
+using ActorCluster.MultiNode.Tests.Client.Batching;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
 using Microsoft.AspNetCore.Builder;
@@ -41,6 +43,28 @@ public sealed class SpacePipelineTests(SpaceCluster cluster) : IClassFixture<Spa
 
         Assert.Equal(HttpStatusCode.Created, created.StatusCode);
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.NotFound), (inSpace.StatusCode, inDefault.StatusCode));
+    }
+
+    [Theory]
+    [InlineData("held")]
+    [InlineData("relayed")]
+    public async Task Calls_on_one_stream_reach_their_own_spaces_and_incarnations(string key)
+    {
+        await cluster.Client.Spaces.CreateAsync("mapped");
+        var space = await cluster.FindAsync("mapped");
+        var node = key == "held" ? cluster.With(space) : cluster.Without(space);
+        using var own = node.Node.CreateClient(ServedNode.Patience);
+        var large = new string('v', 100_000);
+        await own.InSpace("mapped").Keys.PutAsync(key, large);
+        using var client = new StreamedEndpoint(node.Client);
+        var binding = new SpaceBinding("mapped");
+        Task<string?> GetAsync(NodeCalls calls) => StreamedEndpoint.GetAsync(calls, key);
+
+        var values = await Task.WhenAll(GetAsync(client.Calls.InSpace("mapped", null, binding)), GetAsync(client.Calls));
+        var outdated = client.Calls.InSpace("mapped", binding.Incarnation! with { TenantSinceUnixMs = 1 }, null);
+
+        Assert.Equal(new[] { large, null }, values);
+        Assert.True((await Assert.ThrowsAsync<CallFailedException>(() => GetAsync(outdated))).IsSpaceReplaced);
     }
 
     [Fact]

@@ -7,12 +7,15 @@ using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.MultiNode.Tests.Client;
 
-public sealed class PublishBatcherTests
+public sealed class JoinedPublishesTests : IDisposable
 {
     private readonly Channel<Request> _requests = Channel.CreateUnbounded<Request>();
-    private PublishBatcher _batcher;
+    private readonly ClusterCalls _unused = new(new SocketsHttpHandler(), TimeSpan.Zero);
+    private JoinedPublishes _batcher;
 
-    public PublishBatcherTests() => _batcher = new PublishBatcher(Send, Timeout.InfiniteTimeSpan);
+    public JoinedPublishesTests() => _batcher = new(_unused, Send) { MaxWait = Timeout.InfiniteTimeSpan };
+
+    public void Dispose() => _unused.Dispose();
 
     [Theory]
     [InlineData("""{"firstOffset":7,"lastOffset":9}""", 8, 9)]
@@ -86,7 +89,7 @@ public sealed class PublishBatcherTests
     [Fact]
     public async Task A_request_that_hangs_does_not_hold_the_next_one_back()
     {
-        _batcher = new PublishBatcher(Send);
+        _batcher = new(_unused, Send);
         _ = (Publish("a"), Publish("b"));
         await NextAsync("a");
         await NextAsync("b");
@@ -111,7 +114,7 @@ public sealed class PublishBatcherTests
         return request;
     }
 
-    private Task<P.PublishResponse> Send(P.PublishRequest body, Repetition repetition, CancellationToken token)
+    private Task<P.PublishResponse> Send(ClusterCalls cluster, P.PublishRequest body, Repetition repetition, CancellationToken token)
     {
         var request = new Request(body, repetition, token);
         _requests.Writer.TryWrite(request);

@@ -1,40 +1,44 @@
+using System.Collections.Concurrent;
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Batching;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client.Topics;
 
 /// <summary>Sends one request that publishes to a topic, and gives its answer.</summary>
-internal delegate Task<P.PublishResponse> SendEvents(P.PublishRequest request, Repetition repetition, CancellationToken token);
+internal delegate Task<P.PublishResponse> SendEvents(
+    ClusterCalls cluster, P.PublishRequest request, Repetition repetition, CancellationToken token);
 
 /// <summary>
-/// Joins the publishes to a topic that arrive while a request is under way into the next request. Each caller gets its own offset or its
-/// own failure, as if it had been sent alone. A publish to an idle topic leaves at once.
+/// Turns a batch of publishes to a topic into one call, so that the cluster stores their events together. Each caller gets its own offset
+/// or its own failure, as if it had been sent alone.
 /// </summary>
+/// <param name="cluster">Tells each caller's space.</param>
 /// <param name="send">Sends a request.</param>
-/// <param name="longestWait">How long a slow request holds the next one back; null: 10 ms.</param>
-internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = null)
+internal sealed class JoinedPublishes(ClusterCalls cluster, SendEvents send)
 {
     private const int MaxBytes = 2 * EventWire.MaxCopiedBytes;
 
-    private readonly TimeSpan _longestWait = longestWait ?? TimeSpan.FromMilliseconds(10);
-    private readonly Lock _gate = new();
+    private readonly ConcurrentDictionary<Lane, Batcher<Call>> _busy = new(concurrencyLevel: 1, capacity: 1);
 
-    /// <summary>A lane is here while it has a sender.</summary>
-    private readonly Dictionary<Lane, List<Call>> _waiting = [];
+    /// <inheritdoc cref="Batcher{T}.MaxWait"/>
+    public TimeSpan MaxWait { get; init; } = TimeSpan.FromMilliseconds(10);
 
     /// <returns>The last event's offset.</returns>
     public Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
         var batch = new EventBatch(topic, events);
-        var (lane, call) = (new Lane(topic, PublishBodies.RepetitionOf([batch])), new Call(EventWire.RequestOf(batch), cancellation));
+        var lane = new Lane(cluster.Space, cluster.Required, topic, PublishBodies.RepetitionOf([batch]));
+        var call = new Call(EventWire.RequestOf(batch), cancellation);
         if (call.Bytes > MaxBytes / 2)
         {
-            _ = SendAsync(lane, [call]);
+            _ = SendAsync(cluster.Pinned(), lane, [call]);
         }
-        else if (!TryQueue(lane, call))
+        else
         {
-            _ = RunAsync(lane, [call]);
+            _busy.GetOrAdd(lane, BatcherOf).Add(call);
         }
 
         return call.Task.WaitAsync(cancellation);
@@ -69,44 +73,18 @@ internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = nu
         }
     }
 
-    /// <returns>False if the lane was idle: the caller is its sender now.</returns>
-    private bool TryQueue(Lane lane, Call call)
+    private Batcher<Call> BatcherOf(Lane lane)
     {
-        lock (_gate)
+        var pinned = cluster.Pinned();
+        return new(calls => Task.WhenAll(Requests(calls).Select(request => SendAsync(pinned, lane, request))))
         {
-            if (_waiting.TryGetValue(lane, out var calls))
-            {
-                calls.Add(call);
-                return true;
-            }
-
-            _waiting[lane] = [];
-            return false;
-        }
-    }
-
-    private async Task RunAsync(Lane lane, List<Call> calls)
-    {
-        while (calls.Count > 0)
-        {
-            await Task.WhenAll(Requests(calls).Select(request => SendAsync(lane, request))).WaitAsync(_longestWait)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-
-            // Behind the callers that were just answered: their next events make this request too.
-            await Task.Yield();
-            lock (_gate)
-            {
-                _waiting.Remove(lane, out calls!);
-                if (calls.Count > 0)
-                {
-                    _waiting[lane] = [];
-                }
-            }
-        }
+            MaxWait = MaxWait,
+            OnIdle = () => _busy.TryRemove(lane, out _),
+        };
     }
 
     /// <summary>Hands every failure to the callers. The request and its repetitions end when all callers have given up.</summary>
-    private async Task SendAsync(Lane lane, List<Call> calls)
+    private async Task SendAsync(ClusterCalls pinned, Lane lane, List<Call> calls)
     {
         calls.RemoveAll(call => call.Cancellation.IsCancellationRequested);
         if (calls.Count == 0)
@@ -122,12 +100,12 @@ internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = nu
             var request = calls is [var only]
                 ? only.Request
                 : new P.PublishRequest { Topic = lane.Topic, Events = { calls.SelectMany(call => call.Request.Events) } };
-            Answer(calls, await send(request, lane.Repetition, abandoned.Token).ConfigureAwait(false));
+            Answer(calls, await send(pinned, request, lane.Repetition, abandoned.Token).ConfigureAwait(false));
         }
         catch (ActorClusterException refusal) when (calls.Count > 1 && refusal.Code is ErrorCodes.Invalid or ErrorCodes.TooLarge)
         {
             // Nothing was published, and one caller may be the cause.
-            await Task.WhenAll(calls.Select(call => SendAsync(lane, [call]))).ConfigureAwait(false);
+            await Task.WhenAll(calls.Select(call => SendAsync(pinned, lane, [call]))).ConfigureAwait(false);
         }
         catch (Exception failure)
         {
@@ -148,7 +126,7 @@ internal sealed class PublishBatcher(SendEvents send, TimeSpan? longestWait = nu
     }
 
     /// <summary>Events with IDs go apart from those without, because only their requests may be repeated.</summary>
-    private readonly record struct Lane(string Topic, Repetition Repetition);
+    private readonly record struct Lane(string? Space, Incarnation? Required, string Topic, Repetition Repetition);
 
     private sealed class Call(P.PublishRequest request, CancellationToken cancellation)
         : TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously)
