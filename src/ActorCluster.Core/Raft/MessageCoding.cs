@@ -24,6 +24,7 @@ public static class MessageCoding
         VoteRequestAtTransfer = 10,
         SnapshotChunk = 11,
         SnapshotReply = 12,
+        SnapshotChunkOfferingRows = 13,
         NotAMember = 20,
         Hello = 21,
         WhoAreYou = 22,
@@ -158,8 +159,9 @@ public static class MessageCoding
                 return new NotAMember(term, EntryCoding.ReadId(ref reader), unchecked((ulong)reader.Number()));
             case Kind.TimeoutNow:
                 return new TimeoutNow(term, OptionalStamp(ref reader));
-            case Kind.SnapshotChunk:
+            case Kind.SnapshotChunk or Kind.SnapshotChunkOfferingRows:
                 var (snapshot, offset, data) = (EntryCoding.ReadSnapshot(ref reader), reader.Number(), reader.Bytes());
+                snapshot = snapshot with { OffersRows = kind == Kind.SnapshotChunkOfferingRows };
                 return new SnapshotChunk(term, snapshot, offset, data.Length, data);
             case Kind.SnapshotReply:
                 return new SnapshotReply(term, new SnapshotId(EntryCoding.ReadId(ref reader)), reader.Number(), reader.Flag());
@@ -193,6 +195,7 @@ public static class MessageCoding
         ReadIndexRequest => Kind.ReadIndexRequest,
         ReadIndexReply => Kind.ReadIndexReply,
         TimeoutNow => Kind.TimeoutNow,
+        SnapshotChunk { Snapshot.OffersRows: true } => Kind.SnapshotChunkOfferingRows,
         SnapshotChunk => Kind.SnapshotChunk,
         SnapshotReply => Kind.SnapshotReply,
         NotAMember => Kind.NotAMember,

@@ -40,6 +40,21 @@ public sealed class SnapshotTransferTests
         Assert.Equal([1024, 80, 80], kibibytes);
     }
 
+    [Theory]
+    [InlineData(false, 11)]
+    [InlineData(true, 13)]
+    public void Only_an_offer_of_rows_needs_a_kind_of_message_that_earlier_releases_lack(bool offersRows, byte kind)
+    {
+        var snapshot = new SnapshotInfo(new(new(new(1), new(9))), new([new NodeId("n1")]), 10, 0) { OffersRows = offersRows };
+        RaftMessage chunk = new SnapshotTransfer(snapshot).NextChunk(new(1), 10, Options);
+
+        var bytes = CompactWriter.Gather(chunk, MessageCoding.Write)[0];
+
+        var reader = new CompactReader(bytes);
+        var received = Assert.IsType<SnapshotChunk>(MessageCoding.Read(ref reader)).Snapshot;
+        Assert.Equal((kind, 10L, offersRows), (bytes.Span[0], received.Size, received.OffersRows));
+    }
+
     [Fact]
     public void A_member_that_loses_the_snapshot_again_and_again_gets_it_after_growing_pauses()
     {

@@ -16,7 +16,7 @@ internal sealed class IncomingSnapshot(SnapshotInfo snapshot)
     public long NextOffset { get; private set; }
 
     /// <summary>Whether the caller has the whole file and is verifying its checksum.</summary>
-    public bool IsComplete => NextOffset == snapshot.Size;
+    public bool IsComplete => NextOffset == snapshot.EndOffset;
 
     /// <summary>
     /// Skips bytes that the caller already has. The first and the last chunk are never skipped, because they make the caller create and
@@ -26,14 +26,14 @@ internal sealed class IncomingSnapshot(SnapshotInfo snapshot)
     {
         if (NextOffset > 0 && snapshot.IsSameFile(skipped.Snapshot))
         {
-            NextOffset = Math.Max(NextOffset, Math.Min(skipped.Next, snapshot.Size - 1));
+            NextOffset = Math.Max(NextOffset, Math.Min(skipped.Next, snapshot.EndOffset - 1));
         }
     }
 
     /// <summary>Accepts a chunk and returns the request to store it; null if it is not the next chunk.</summary>
     public StoreChunk? Take(SnapshotChunk chunk)
     {
-        if (chunk.Offset != NextOffset || chunk.Data.Length == 0 || chunk.Data.Length > snapshot.Size - NextOffset)
+        if (chunk.Offset != NextOffset || chunk.Data.Length == 0 || chunk.Data.Length > snapshot.EndOffset - NextOffset)
         {
             return null;
         }

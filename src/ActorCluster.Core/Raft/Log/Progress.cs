@@ -207,7 +207,7 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         ClearInflight();
         IsProbing = false;
         _lastSnapshot = snapshot.Last.Index;
-        return Transfer = new SnapshotTransfer(snapshot.AsSent());
+        return Transfer = new SnapshotTransfer(snapshot);
     }
 
     /// <summary>

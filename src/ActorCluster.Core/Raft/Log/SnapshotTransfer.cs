@@ -29,7 +29,7 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
 
     public SnapshotInfo Snapshot => snapshot;
 
-    /// <summary>The offset of the chunk in flight, or the snapshot's size once all chunks are sent.</summary>
+    /// <summary>The offset of the chunk in flight, or the transfer's end once all chunks are sent.</summary>
     public long Offset { get; private set; }
 
     /// <summary>
@@ -65,7 +65,7 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
             : options.MinElectionTimeoutTicks;
         _isInFlight = true;
         _waitedTicks = 0;
-        var length = (int)Math.Min(Math.Min(bytes, _maxBytes), snapshot.Size - Offset);
+        var length = (int)Math.Min(Math.Min(bytes, _maxBytes), snapshot.EndOffset - Offset);
         _sentEnd = Offset + length;
         return new SnapshotChunk(term, snapshot, Offset, length, ReadOnlyMemory<byte>.Empty);
     }
@@ -79,7 +79,7 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
         }
 
         var next = reply.Next;
-        if (next == Offset || next < 0 || next > snapshot.Size)
+        if (next == Offset || next < 0 || next > snapshot.EndOffset)
         {
             return;
         }
@@ -96,7 +96,7 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
 
         // At the end there is nothing left to send. The member verifies the checksum, and the leader asks again only if that takes too
         // long.
-        _isInFlight = next == snapshot.Size;
+        _isInFlight = next == snapshot.EndOffset;
         _waitedTicks = 0;
         _pauseTicks = options.MinElectionTimeoutTicks;
         if (next == 0 && ++_restarts > 1)

@@ -19,30 +19,23 @@ public readonly record struct SnapshotId(EntryId Last)
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotInfo(SnapshotId Id, Configuration At, long Size, uint Checksum)
 {
-    /// <summary>
-    /// So many offsets of a transfer address the store's rows, if the snapshot <see cref="OffersRows"/>. The receiver skips nearly all of
-    /// them. No real snapshot is that large, so the size alone tells a receiver of the offer.
-    /// </summary>
-    internal const long RowWindowBytes = 1L << 52;
+    /// <summary>So many offsets of a transfer address the store's rows. The receiver skips nearly all of them.</summary>
+    internal const long RowOffsets = 1L << 52;
 
-    /// <summary>Whether a member may take single rows instead of the store's files.</summary>
+    /// <summary>Whether a member may take single rows instead of the store's files. It is false until all members can.</summary>
     internal bool OffersRows { get; init; }
 
-    internal bool HasRowWindow => Size > RowWindowBytes;
-
-    /// <summary>The size without a window of rows.</summary>
-    internal long FileBytes => Size % RowWindowBytes;
+    /// <summary>The offset at which a transfer ends.</summary>
+    internal long EndOffset => OffersRows ? Size + RowOffsets : Size;
 
     /// <summary>The last included entry.</summary>
     public EntryId Last => Id.Last;
 
     /// <summary>Whether both describe the same file, byte for byte. Two members' files of the same state may differ.</summary>
-    public bool IsSameFile(SnapshotInfo other) => Id == other.Id && Size == other.Size && Checksum == other.Checksum;
+    public bool IsSameFile(SnapshotInfo other) =>
+        Id == other.Id && Size == other.Size && OffersRows == other.OffersRows && Checksum == other.Checksum;
 
-    public override string ToString() => $"{Id}, {FileBytes} bytes, checksum {Checksum:x8}";
-
-    /// <summary>The snapshot as a leader announces it.</summary>
-    internal SnapshotInfo AsSent() => OffersRows ? new(Id, At, Size + RowWindowBytes, Checksum) : this;
+    public override string ToString() => $"{Id}, {Size} bytes, checksum {Checksum:x8}";
 }
 
 /// <summary>
@@ -58,5 +51,5 @@ public sealed record SnapshotInfo(SnapshotId Id, Configuration At, long Size, ui
 public sealed record StoreChunk(SnapshotInfo Snapshot, long Offset, ReadOnlyMemory<byte> Data)
 {
     /// <summary>Whether this chunk completes the file.</summary>
-    public bool IsLast => Offset + Data.Length == Snapshot.Size;
+    public bool IsLast => Offset + Data.Length == Snapshot.EndOffset;
 }

@@ -340,7 +340,7 @@ public sealed class Follower : Role
     {
         if (snapshot.Last.Index <= Member.Commit)
         {
-            Outputs.SendAfterPersist(to, new SnapshotReply(Term, snapshot.Id, snapshot.Size, IsComplete: true));
+            Outputs.SendAfterPersist(to, new SnapshotReply(Term, snapshot.Id, snapshot.EndOffset, IsComplete: true));
         }
         else
         {

@@ -118,7 +118,7 @@ public sealed partial class Leader
             return;
         }
 
-        if (transfer.MayBeReplaced && NewestSnapshot() is { } newest && newest.AsSent() != transfer.Snapshot)
+        if (transfer.MayBeReplaced && NewestSnapshot() is { } newest && newest != transfer.Snapshot)
         {
             transfer = peer.Begin(newest);
         }

@@ -52,7 +52,7 @@ internal sealed class CatchUpDownload(
             return new(store.Then, null);
         }
 
-        var next = Math.Min(skipped.Next, skipped.Snapshot.Size - 1);
+        var next = Math.Min(skipped.Next, skipped.Snapshot.EndOffset - 1);
         var replies = store.Then.Select(
             each => each.Message is SnapshotReply { IsComplete: false } reply ? each with { Message = reply with { Next = next } } : each);
         return new([.. replies], skipped);
@@ -119,7 +119,7 @@ internal sealed class CatchUpDownload(
     /// <summary>A transfer that has failed skips to its last piece, which ends it.</summary>
     private Input.SnapshotSkipped? SkippedAfter(StoreChunk chunk) => _receiving switch
     {
-        null => chunk.IsLast ? null : new(chunk.Snapshot, chunk.Snapshot.Size),
+        null => chunk.IsLast ? null : new(chunk.Snapshot, chunk.Snapshot.EndOffset),
         var (info, part) => part.Length > chunk.Offset + chunk.Data.Length ? new(info, part.Length) : null,
     };
 

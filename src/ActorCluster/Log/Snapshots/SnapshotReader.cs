@@ -51,7 +51,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
                 Close();
                 open = (chunk.Snapshot, new SnapshotSource(folder, chunk.Snapshot.Id, LogDamage));
                 _open = open;
-                if (chunk.Snapshot.HasRowWindow)
+                if (chunk.Snapshot.OffersRows)
                 {
                     open.File.OfferRows(_log);
                 }
@@ -60,8 +60,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
             if (open.File.Length != chunk.Snapshot.Size)
             {
                 // It is cut off, or another file of the same name has taken its place.
-                var found = chunk.Snapshot with { Size = open.File.Length };
-                throw new IOException($"it has {found.FileBytes} bytes instead of {chunk.Snapshot.FileBytes}");
+                throw new IOException($"it has {open.File.Length} bytes instead of {chunk.Snapshot.Size}");
             }
 
             if (chunk.Offset == 0 && _hasSentEnd && !open.File.HasRightChecksum())
@@ -70,7 +69,7 @@ internal sealed class SnapshotReader(ISnapshotFolder folder) : UntypedActor
                 return null;
             }
 
-            _hasSentEnd = chunk.Offset + chunk.Length == chunk.Snapshot.Size;
+            _hasSentEnd = chunk.Offset + chunk.Length == chunk.Snapshot.EndOffset;
             return chunk with { Data = open.File.Read(chunk.Offset, chunk.Length) };
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException)

@@ -39,7 +39,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
 
     public ILoggingAdapter Log { get; init; } = NoLogger.Instance;
 
-    private SnapshotInfo OwnFile => info with { Size = info.FileBytes - _sentFileBytes };
+    private SnapshotInfo OwnFile => info with { Size = info.Size - _sentFileBytes };
 
     private long RowsStart => OwnFile.Size + _sentFiles!.Events().Sum(file => file.Length);
 
@@ -48,7 +48,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
     public void Take(long offset, ReadOnlySpan<byte> bytes)
     {
         ReceivedBytes += bytes.Length;
-        while (offset <= Length && Length < Math.Min(info.Size, offset + bytes.Length))
+        while (offset <= Length && Length < Math.Min(info.EndOffset, offset + bytes.Length))
         {
             var next = bytes[(int)(Length - offset)..];
             if (_damaged is not null)
@@ -86,11 +86,11 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
             return null;
         }
 
-        Log.Info("The transfer of {0} has carried {1} of its {2} bytes", info.Id, ReceivedBytes, info.FileBytes);
+        Log.Info("The transfer of {0} has carried {1} of its {2} bytes", info.Id, ReceivedBytes, info.Size);
         if (_batches is null && _updatedTables is null)
         {
             _part.Publish();
-            return SnapshotFiles.WithFiles(OwnFile, _sentFiles!, info.HasRowWindow);
+            return SnapshotFiles.WithFiles(OwnFile, _sentFiles!, info.OffersRows);
         }
 
         using var received = _part.Open();
@@ -103,7 +103,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
             own.Append(block.Span);
         }
 
-        return SnapshotFiles.WithFiles(own.Complete(info.Id, info.At), files, info.HasRowWindow);
+        return SnapshotFiles.WithFiles(own.Complete(info.Id, info.At), files, info.OffersRows);
     }
 
     public void Dispose()
@@ -160,7 +160,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
 
         _batches = ReadIndex() is { } offer ? new(folder, purpose, offer, held) : null;
         var tableBytes = MissingTables().Sum(each => each.File.Length);
-        _update = info.HasRowWindow && tableBytes > 0 ? StoreUpdate.Find(folder, held, tableBytes) : null;
+        _update = info.OffersRows && tableBytes > 0 ? StoreUpdate.Find(folder, held, tableBytes) : null;
         _wanted = new(MissingEvents().Concat(_update is null ? MissingTables() : []));
         var fileBytes = _wanted.Where(each => each.Batch is null).Sum(each => each.File.Length);
         var batchBytes = _batches is null ? 0 : _batches.Plan.NewBytes + OwnFile.Size;
@@ -228,7 +228,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
 
     private IEnumerable<Wanted> MissingTables()
     {
-        var fileStart = RowsStart + (info.Size - info.FileBytes);
+        var fileStart = RowsStart + (info.OffersRows ? SnapshotInfo.RowOffsets : 0);
         foreach (var file in _sentFiles!.Tables())
         {
             if (!held.HasIntact(file))
@@ -320,7 +320,7 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
     {
         Length = _wanted!.TryPeek(out var next) ? next.Start
             : _update is not null ? RowsStart + _update.Offset
-            : info.Size;
+            : info.EndOffset;
         if (next?.Batch is null)
         {
             Flush();

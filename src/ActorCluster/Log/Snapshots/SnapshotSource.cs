@@ -38,7 +38,8 @@ internal sealed class SnapshotSource : IDisposable
         }
     }
 
-    public long Length => _files.Count == 0 ? 0 : _files[^1].End;
+    /// <summary>The size of all files.</summary>
+    public long Length { get; private set; }
 
     /// <summary>Reads all of the snapshot's own file.</summary>
     public bool HasRightChecksum() => SnapshotFiles.ChecksumOf(_files[0].File) is not null;
@@ -52,7 +53,7 @@ internal sealed class SnapshotSource : IDisposable
         for (var i = first; i < _files.Count; i++)
         {
             var (file, start, end, table) = _files[i];
-            _files[i] = (file, start + SnapshotInfo.RowWindowBytes, end + SnapshotInfo.RowWindowBytes, table);
+            _files[i] = (file, start + SnapshotInfo.RowOffsets, end + SnapshotInfo.RowOffsets, table);
         }
     }
 
@@ -83,5 +84,9 @@ internal sealed class SnapshotSource : IDisposable
         _files.ForEach(each => each.File.Dispose());
     }
 
-    private void Add(Stream file, EventFile? events) => _files.Add((file, Length, Length + file.Length, events));
+    private void Add(Stream file, EventFile? events)
+    {
+        _files.Add((file, Length, Length + file.Length, events));
+        Length += file.Length;
+    }
 }

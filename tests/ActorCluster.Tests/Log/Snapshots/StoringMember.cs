@@ -68,17 +68,17 @@ internal sealed class StoringMember : IDisposable
     /// <returns>The number of bytes received.</returns>
     public long CatchUpWith(StoringMember sender, Action<long>? afterPiece = null)
     {
-        var info = sender.Snapshot().AsSent();
+        var info = sender.Snapshot();
         using var source = new SnapshotSource(sender.Folder, info.Id, file => Assert.Fail($"{file.Name} is damaged"));
-        if (info.HasRowWindow)
+        if (info.OffersRows)
         {
             source.OfferRows(NoLogger.Instance);
         }
 
         using var receiver = new SnapshotReceiver(Folder, info, new(Folder, []));
-        while (receiver.Length < info.Size)
+        while (receiver.Length < info.EndOffset)
         {
-            receiver.Take(receiver.Length, source.Read(receiver.Length, (int)Math.Min(3001, info.Size - receiver.Length)));
+            receiver.Take(receiver.Length, source.Read(receiver.Length, (int)Math.Min(3001, info.EndOffset - receiver.Length)));
             afterPiece?.Invoke(receiver.Length);
         }
 
@@ -86,7 +86,7 @@ internal sealed class StoringMember : IDisposable
         var stored = receiver.Complete()!;
         ((RocksStore)State.Context.Store).Dispose();
         (var loaded, State) = new SnapshotFiles(Folder).Load(info.Id);
-        Assert.True(loaded.AsSent().IsSameFile(stored.AsSent()));
+        Assert.True(loaded.IsSameFile(stored));
         Assert.Equal(RowsOf(sender.State), RowsOf(State));
         Assert.Equal(sender.State.Context.Store.Bytes, State.Context.Store.Bytes);
         Assert.Equal(FilingMember.EventsOf(sender.State), FilingMember.EventsOf(State));

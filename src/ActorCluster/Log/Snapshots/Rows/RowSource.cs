@@ -19,7 +19,7 @@ internal sealed class RowSource(ISnapshotFolder folder, IReadOnlyList<EventFile>
     /// <param name="piece">Is zeroed within the window.</param>
     public void Read(long offset, Span<byte> piece)
     {
-        if (_hasFailed || offset >= SnapshotInfo.RowWindowBytes)
+        if (_hasFailed || offset >= SnapshotInfo.RowOffsets)
         {
             Dispose();
             return;
