@@ -144,6 +144,23 @@ public sealed class SnapshotFacts
     }
 
     [Fact]
+    public void A_member_that_was_down_from_the_first_chunk_on_gets_the_newest_snapshot()
+    {
+        var (leader, _) = Compacted();
+        Rejected(leader);
+        for (var tick = 0; tick < 30; tick++)
+        {
+            leader.Step(Input.Tick.Instance);
+            leader.Step(From("n2", new AppendReply(leader.Term, true, LogIndex.Zero, Term.Zero, LogIndex.Zero, 0)));
+        }
+
+        var newer = Snapshot(leader, 8);
+        leader.Step(new Input.SnapshotTaken(newer));
+
+        Assert.Equal(newer, Assert.Single(Rejected(leader).Select(sent => sent.Message).OfType<SnapshotChunk>()).Snapshot);
+    }
+
+    [Fact]
     public void A_newer_snapshot_takes_the_place_of_one_that_did_not_arrive_whole()
     {
         var (leader, snapshot) = Compacted();

@@ -56,6 +56,21 @@ public sealed class SnapshotTransferTests
     }
 
     [Fact]
+    public void A_member_that_is_too_busy_for_a_chunk_keeps_its_snapshot()
+    {
+        var snapshot = new SnapshotInfo(new SnapshotId(new EntryId(new(1), new(9))), Configuration.None, 100, 0);
+        var transfer = new SnapshotTransfer(snapshot);
+        for (var turn = 0; turn < 10; turn++)
+        {
+            transfer.NextChunk(new(1), 10, Options);
+            transfer.Answered(new SnapshotReply(new(1), snapshot.Id, 10, IsComplete: false), Options);
+        }
+
+        Assert.False(transfer.MayBeReplaced);
+        Assert.False(transfer.IsDue(Options));
+    }
+
+    [Fact]
     public void A_member_that_loses_the_snapshot_again_and_again_gets_it_after_growing_pauses()
     {
         var options = Options;

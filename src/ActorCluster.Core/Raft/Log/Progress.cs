@@ -95,6 +95,10 @@ internal sealed class Progress(NodeId peer, LogIndex next, long sinceRound, Raft
         SilentTicks++;
         UnsentTicks++;
         Transfer?.Tick();
+        if (IsSilent)
+        {
+            Transfer?.MemberIsSilent();
+        }
     }
 
     /// <summary>Ticks until the leader must send the member a message, probe it, or count it as silent, whichever comes first.</summary>

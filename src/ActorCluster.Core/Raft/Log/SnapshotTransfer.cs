@@ -40,6 +40,9 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
 
     public void Tick() => _waitedTicks++;
 
+    /// <summary>A member that has fallen silent before its first reply gets the snapshot that is the newest when it returns.</summary>
+    public void MemberIsSilent() => _isStarted &= Offset > 0;
+
     /// <summary>Whether a chunk should be sent now: none is in flight, or the reply is overdue.</summary>
     public bool IsDue(RaftOptions options) => !_isInFlight || TicksUntilDue(options) <= 0;
 
@@ -79,7 +82,14 @@ internal sealed class SnapshotTransfer(SnapshotInfo snapshot)
         }
 
         var next = reply.Next;
-        if (next == Offset || next < 0 || next > snapshot.EndOffset)
+        if (next == Offset)
+        {
+            // The file is readable, but the member is too busy for the chunk. A newer snapshot would only make it start over.
+            _retries = 0;
+            return;
+        }
+
+        if (next < 0 || next > snapshot.EndOffset)
         {
             return;
         }

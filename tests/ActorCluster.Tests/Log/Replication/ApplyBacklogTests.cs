@@ -10,9 +10,9 @@ public sealed class ApplyBacklogTests
     private static readonly string Value = new('v', 10_000);
 
     [Fact]
-    public async Task A_follower_that_cannot_apply_stops_taking_entries_and_catches_up_later()
+    public async Task A_follower_that_cannot_apply_stops_acknowledging_entries_and_catches_up_later()
     {
-        await using var cluster = await LocalCluster.StartAsync(SmallHeap, "");
+        await using var cluster = await LocalCluster.StartAsync(SmallHeap, "raft { max-append-bytes = 20KiB, max-inflight-bytes = 50KiB }");
         var leader = await cluster.LeaderAsync();
         var slow = cluster.Nodes.First(node => node != leader);
         await PauseAsync(slow);
@@ -22,8 +22,8 @@ public sealed class ApplyBacklogTests
             await leader.Keys.PutAsync($"k{number}", Value);
         }
 
-        await Eventually.HoldsAsync(
-            "it holds some entries", () => slow.Replica.View.Member.Last.Value > slow.Replica.View.Machine.Applied.Index.Value);
+        await Eventually.HoldsAsync("it keeps the entries in flight, so that they are not sent again", () =>
+            slow.Replica.View.Member.Last.Value > leader.Replica.View.Member.LeaderRules?.Followers.Min(each => each.Match.Value));
         Assert.InRange(slow.Replica.View.Member.Last.Value, 0, leader.Replica.View.Member.Last.Value - (Puts / 2));
         slow.Replica.Log.Actors.StateMachine.Tell(new StateControl.Resume());
         await Eventually.HoldsAsync("it has caught up", () => slow.Replica.View.Machine.Revision == leader.Replica.View.Machine.Revision);

@@ -153,6 +153,26 @@ public sealed class MemberActorSpec : PatientTestKit
     }
 
     [Fact]
+    public void Only_a_few_chunks_wait_to_be_stored_and_only_the_last_of_them_is_answered()
+    {
+        _member.MaxBacklogBytes = 3;
+        _member.Change = raft => raft with { ElectionTimeoutTicksMin = 3000, ElectionTimeoutTicksMax = 6000 };
+        _member.Start(N1, N2, N3);
+        var snapshot = new SnapshotInfo(new(Id(2, 9)), new Configuration([N1, N2, N3]), 100, 0);
+        RaftMessage[] chunks = [.. Enumerable.Range(0, 4).Select(offset => new SnapshotChunk(new(2), snapshot, offset, 1, new byte[1]))];
+
+        // The role takes a whole envelope before it hears that a chunk is stored.
+        _member.Hear(N2, chunks);
+        Assert.Equal([3, 3], WantedOffsets().Take(2).ToList());
+
+        _member.Hear(N2, chunks[3]);
+        Assert.Equal(4, WantedOffsets().First());
+
+        IEnumerable<long> WantedOffsets() => Enumerable.Range(0, int.MaxValue)
+            .SelectMany(_ => _member.N2.ExpectMsg<PeerEnvelope>().Messages).OfType<SnapshotReply>().Select(reply => reply.Next);
+    }
+
+    [Fact]
     public void Append_IDs_are_not_used_again_after_a_write_that_failed()
     {
         _member.Start(N1, N2, N3);

@@ -76,7 +76,7 @@ internal sealed class MemberFixture
             null)
         {
             Mark = new("", new InstantDisk().OpenNote, View, Akka.Event.NoLogger.Instance),
-            Limits = new(long.MaxValue, _ => true),
+            Limits = new(MaxBacklogBytes, _ => true),
             PutSnapshotsAside = _ => { },
         };
         Member = _kit.Sys.ActorOf(Props.Create(() => new MemberActor(parts)), "raft");
@@ -96,6 +96,8 @@ internal sealed class MemberFixture
         // Until it takes part it does not hear the other members.
         _kit.AwaitAssert(() => Xunit.Assert.True(View.Member.Role != "recovering" || Fault.Failure is not null));
     }
+
+    public long MaxBacklogBytes { get; set; } = long.MaxValue;
 
     /// <summary>Other settings of consensus than a test's usual ones.</summary>
     public Func<RaftSettings, RaftSettings> Change { get; set; } = settings => settings;

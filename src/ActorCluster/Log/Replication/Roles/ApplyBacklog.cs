@@ -4,16 +4,13 @@ namespace ActorCluster.Replication.Roles;
 
 /// <summary>
 /// Entries stay in memory until they are applied and a snapshot covers them. A member whose store is slower than the log would run out of
-/// memory, so it takes no more entries while too many wait for the state machine, or for the snapshot in progress. Neither needs further
+/// memory, so it holds up new entries while too many wait for the state machine, or for the snapshot in progress. Neither needs further
 /// entries to finish. A repair may, so a damaged member is not limited.
 /// </summary>
 internal sealed class ApplyBacklog(NodeView view, long maxBytes)
 {
-    private static readonly TimeSpan ContactEvery = TimeSpan.FromMilliseconds(100);
-
     private readonly Queue<(LogIndex Last, long Bytes)> _batches = [];
     private long _bytes;
-    private TimeSpan _nextContact;
 
     public bool IsFull => _bytes > maxBytes && Remaining() > maxBytes && view.Damage.Problem is null;
 
@@ -30,24 +27,12 @@ internal sealed class ApplyBacklog(NodeView view, long maxBytes)
     }
 
     /// <summary>
-    /// What the rules get of a message. To the leader, a dropped request is a lost one. Now and then a request passes without its entries,
-    /// so that this member keeps its leader; if all did, the leader would resend the entries after each reply.
+    /// A full follower's replies acknowledge no entries, so the leader stops at its limit of appends in flight. The reply to a later
+    /// heartbeat acknowledges them all. If the follower dropped those appends instead, the leader would send them again and again.
     /// </summary>
-    public RaftMessage? Admit(RaftMessage message, Akka.Actor.ITimeProvider clock)
-    {
-        if (message is not AppendRequest { Entries.Count: > 0 } append || !IsFull)
-        {
-            return message;
-        }
-
-        if (clock.HighResMonotonicClock < _nextContact)
-        {
-            return null;
-        }
-
-        _nextContact = clock.HighResMonotonicClock + ContactEvery;
-        return append with { Entries = [] };
-    }
+    public Envelope Throttle(Envelope outgoing) => outgoing.Message is AppendReply { Accepted: true } reply && IsFull
+        ? outgoing with { Message = reply with { Match = LogIndex.Zero } }
+        : outgoing;
 
     private long Remaining()
     {

@@ -156,10 +156,8 @@ internal abstract class RoleActor : UntypedActor, IWithTimers
         Rules.Outbox.Heard(envelope.From);
         for (var i = 0; i < envelope.Messages.Count; i++)
         {
-            if (Rules.Backlog.Admit(envelope.Messages[i], Parts.Scheduler) is { } message)
-            {
-                Rules.Take(new Input.Received(envelope.From, InOwnTicks(message, envelope.Tick), envelope.Identity));
-            }
+            var message = Rules.Chunks.Admit(envelope.Messages[i]);
+            Rules.Take(new Input.Received(envelope.From, InOwnTicks(message, envelope.Tick), envelope.Identity));
         }
 
         if (envelope.Identity.ClusterId == Parts.View.ClusterId)

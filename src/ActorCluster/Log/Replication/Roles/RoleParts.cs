@@ -31,6 +31,6 @@ internal sealed record RoleParts(
     ISnapshotFolder Folder,
     RoleLimits Limits);
 
-/// <param name="MaxBacklogBytes">The member takes no more entries while committed ones of this weight wait in memory.</param>
+/// <param name="MaxBacklogBytes">Limits the committed entries, and the chunks of a snapshot, that wait in memory.</param>
 /// <param name="MayAddVoter">Whether the data beside the log allows these members another voter.</param>
 internal sealed record RoleLimits(long MaxBacklogBytes, Func<Core.Raft.Configuration, bool> MayAddVoter);

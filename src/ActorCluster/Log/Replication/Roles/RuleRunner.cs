@@ -48,6 +48,8 @@ internal sealed class RuleRunner(RoleParts parts)
 
     public ApplyBacklog Backlog { get; } = new(parts.View, parts.Limits.MaxBacklogBytes);
 
+    public ChunkBacklog Chunks { get; } = new(parts.Limits.MaxBacklogBytes);
+
     public ReadRouter Reads { get; } = new(
         parts.Requests, parts.StateMachine, new RequestIds(parts.Scheduler.Now.ToUnixTimeMilliseconds()));
 
@@ -137,7 +139,9 @@ internal sealed class RuleRunner(RoleParts parts)
                     _inputs.Enqueue(skipped);
                 }
 
-                Send(then);
+                // If later chunks wait, this reply is outdated, and would make the leader send them again.
+                Chunks.Stored();
+                Send(Chunks.IsEmpty ? then : []);
                 break;
             case SnapshotMessage.Written(var info):
                 _ledger.Written(info);
@@ -192,7 +196,7 @@ internal sealed class RuleRunner(RoleParts parts)
         }
         else
         {
-            Outbox.Add(envelope);
+            Outbox.Add(Backlog.Throttle(envelope));
         }
     }
 
@@ -239,6 +243,7 @@ internal sealed class RuleRunner(RoleParts parts)
         if (output.StoreChunk is { } chunk)
         {
             // The leader sends the next chunk only once this one is written.
+            Chunks.HandedOn(chunk);
             parts.SnapshotFiles.Tell(new SnapshotMessage.Store(chunk, output.Send), Outbox.Role);
         }
         else
