@@ -11,11 +11,16 @@ namespace ActorCluster.Core.StateMachine;
 internal static class ReplayRejections
 {
     /// <summary>
-    /// Whether the loss may have caused the rejection of the last command. Everyday conflicts that need no lost event do not count, such as
-    /// those of keys, workflows and other topics.
+    /// Whether the last command has a write, and the loss may have caused its rejection. Everyday conflicts that need no lost event do not
+    /// count, such as those of keys, workflows and other topics.
     /// </summary>
-    public static bool MayBeOfLoss(Command command, RuleContext context)
+    public static bool MayLoseWrite(Command command, RuleContext context)
     {
+        if (command.Operations.All(OnlyDelivers))
+        {
+            return false;
+        }
+
         var events = context.Get<EventStore>();
         var affected = AffectedTopics(events);
         return command.Operations.Any(operation => operation switch
@@ -35,6 +40,10 @@ internal static class ReplayRejections
 
         Rejection? Check(EventOperation operation) => events.Check(operation, context.NowUnixMs);
     }
+
+    /// <summary>Such a rejection is usually that of a late acknowledgement. At worst, the group gets events again.</summary>
+    private static bool OnlyDelivers(Operation operation) =>
+        operation is SettleEvents or AcknowledgeGroup or RequireDelivery or ReceiveEvents or FetchGroup or LeaveGroup;
 
     /// <summary>The damaged topics, those that redrive lost dead letters, and those that may lack dead letters of either kind.</summary>
     private static HashSet<string> AffectedTopics(EventStore events)

@@ -303,7 +303,7 @@ internal sealed class StateMachineActor(
     {
         var losses = _state.EventArchive.Losses;
         var problem = $"entry {entry.Id} may have been acknowledged, but is rejected in a replay without lost events ({rejection.Message})";
-        if (AcceptsLostWrites || !ReplayRejections.MayBeOfLoss(command, _state.Context))
+        if (AcceptsLostWrites || !ReplayRejections.MayLoseWrite(command, _state.Context))
         {
             losses.RejectedReplays++;
             LogScope.Of(Context).Log.Error("A write may be missing: {0}", problem);

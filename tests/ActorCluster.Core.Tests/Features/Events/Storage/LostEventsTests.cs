@@ -136,20 +136,24 @@ public sealed class LostEventsTests
         _bus.Receive("m");
         _bus.Do(new ConfigureTopic("t", new() { IndexByKey = true }));
         var delivery = new RequireDelivery("t", "g", "m", Generation: 1, Offset: 1, Delivery: 1);
+        var late = delivery with { Generation = 2 };
         var publish = new Publish("t", [EventBus.EventOf("a")]);
 
         Assert.False(Stops(new DeleteTopic("absent")));
-        Assert.False(Stops(delivery with { Topic = "other" }));
+        Assert.False(Stops(delivery with { Topic = "other" }, publish));
         Assert.False(Stops(delivery, delivery.Acknowledgement, publish with { Topic = "out", ExpectedLast = new(7) }));
-        Assert.True(Stops(delivery with { Generation = 2 }));
-        Assert.True(Stops(delivery with { Topic = "t.g.dead" }));
+        Assert.False(Stops(late.Acknowledgement));
+        Assert.False(Stops(late, late.Acknowledgement));
+        Assert.False(Stops(new AcknowledgeGroup("t", "g", "m", new(99))));
+        Assert.True(Stops(late, late.Acknowledgement, publish));
+        Assert.True(Stops(delivery with { Topic = "t.g.dead" }, publish));
         Assert.True(Stops(publish with { ExpectedVersions = [new("a", 3)] }));
         Assert.True(Stops(new EraseStream("t", "a")));
 
         bool Stops(params Operation[] operations)
         {
             Assert.NotNull(_bus.Try(operations).Rejection);
-            return ReplayRejections.MayBeOfLoss(new(_bus.Now, operations), _bus.State.Context);
+            return ReplayRejections.MayLoseWrite(new(_bus.Now, operations), _bus.State.Context);
         }
     }
 
