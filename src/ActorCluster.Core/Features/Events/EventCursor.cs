@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
@@ -30,9 +31,7 @@ internal sealed class EventCursor : IRecordSource
     private readonly Dictionary<string, ImmutableList<EventChunk>> _chunks = [];
     private readonly List<IDisposable> _holds = [];
     private readonly Queue<(int Count, Action<RecordWriter, int> Write)> _runs = [];
-
-    /// <summary>The first offsets of the indexed topics that have neither gaps nor lost events.</summary>
-    private readonly Dictionary<string, long> _wholeFrom = [];
+    private readonly Dictionary<string, WrittenOffsets> _indexed = [];
     private readonly IStoreSnapshot _rows;
     private readonly bool _keepsBatches;
     private Dictionary<IEventFile, int>? _fileNumbers;
@@ -77,8 +76,8 @@ internal sealed class EventCursor : IRecordSource
     /// <summary>Writes the chunks of a backup. If it is null, their events are encoded anew.</summary>
     public ChunkWriter? Copier { get; set; }
 
-    /// <summary>Whether the finished records surely have an event. Otherwise the index of streams may have its last copy.</summary>
-    public bool HasWritten(string topic, long offset) => offset >= _wholeFrom.GetValueOrDefault(topic, long.MaxValue);
+    /// <summary>Whether the finished records surely have an indexed event. Otherwise the index may have its last copy.</summary>
+    public bool HasWritten(string topic, long offset) => _indexed.TryGetValue(topic, out var written) && written.Contains(offset);
 
     /// <summary>Makes it refer to the places that chunks have got since it was made. Nothing may be written yet.</summary>
     /// <param name="places">The chunks that were planned just before it was made.</param>
@@ -240,9 +239,9 @@ internal sealed class EventCursor : IRecordSource
             _runs.Enqueue((1, (block, _) => block.Numbers(cleanup)));
         }
 
-        if (options.IndexByKey && log.Gaps == 0)
+        if (options.IndexByKey)
         {
-            _wholeFrom[topic.Name] = log.First;
+            _indexed[topic.Name] = new(log.First, log.LostThrough);
         }
 
         _runs.Enqueue((chunks.Count, (block, i) => WriteChunk(block, log, i)));
@@ -285,7 +284,11 @@ internal sealed class EventCursor : IRecordSource
         else if (log.IsStillLost(chunk) || !TryCopy(block, log, chunk))
         {
             ChunkRecords.WriteLost(block, chunk);
-            _wholeFrom.Remove(log.Topic);
+            _indexed.GetValueOrDefault(log.Topic)?.NoteLost(chunk.Range);
+        }
+        else if (chunk.HasGaps)
+        {
+            _indexed.GetValueOrDefault(log.Topic)?.NoteGapsIn(chunk.Range);
         }
     }
 
@@ -325,6 +328,7 @@ internal sealed class EventCursor : IRecordSource
         if (each.IsGap)
         {
             block.Octet((byte)EventRecord.Gap);
+            _indexed.GetValueOrDefault(topic)?.NoteGapsIn(new(each.Offset.Value, each.Offset.Value));
             return;
         }
 

@@ -15,6 +15,7 @@ using ActorCluster.Core.Storage;
 using ActorCluster.Snapshots;
 using ActorCluster.Tests.Snapshots;
 using Xunit;
+using static ActorCluster.Core.StateMachine.StateFormat;
 
 namespace ActorCluster.Tests.Backups;
 
@@ -76,6 +77,32 @@ public sealed class StreamBackupTests
 
         Assert.Equal(3, restored.Context.Store.Rows(EventTables.Entries, [], []).Count());
         Assert.Equal(StateDigest.OfContent(_state), StateDigest.OfContent(restored));
+    }
+
+    [Theory]
+    [InlineData("compaction")]
+    [InlineData("erasure")]
+    [InlineData("loss")]
+    public void A_backup_holds_the_events_of_streams_once_also_after_a_removal(string removal)
+    {
+        var history = NewHistory(new(1));
+        history.Append(2000, topic: "compacted");
+        for (var step = 1; removal == "compaction" && step <= 3; step++)
+        {
+            history.Log.Add(new(step * 100_000, [new MaintainTopic("compacted")]));
+        }
+
+        history.Add(new ConfigureTopic("compacted", new() { IndexByKey = true }));
+        history.Add(removal == "loss" ? new AcceptLoss("compacted", 1500, 1501) : new EraseStream("compacted", "k7"));
+        history.Log.Add(new(1_000_000, [new MaintainTopic("compacted")]));
+        Apply(history);
+        var log = _state.Context.Topic("compacted").Log;
+        Assert.Equal(removal != "erasure", log.Gaps > 0);
+
+        var blocks = BackupWriter.BlocksOf(_state).ToList();
+
+        Assert.InRange(blocks.Where(block => KindOf(block) == Block.Index).Sum(block => block.Length), 1, log.Bytes / 10);
+        Assert.Equal(StateDigest.OfContent(_state), StateDigest.OfContent(Load(blocks)));
     }
 
     [Theory]
