@@ -150,10 +150,11 @@ public sealed partial class ReplicatedState
     public StateCursor BeginSnapshotBeside(IReadOnlyList<IEventFile> eventFiles) => BeginSnapshot(StateFormat.BlockSize, eventFiles);
 
     /// <summary>As <see cref="BeginSnapshot()"/>, but batches stay as they are stored.</summary>
+    /// <param name="compress">Serves to estimate the disk space of the restored index.</param>
     /// <param name="detach">If set, it takes the batches, and the stream only names them.</param>
-    internal StateCursor BeginBackup(Action<DetachedBatch>? detach = null)
+    internal StateCursor BeginBackup(CompressedLength compress, Action<DetachedBatch>? detach = null)
     {
-        var cursor = BeginSnapshot(StateFormat.BlockSize, omitsCopies: !_events.Earlier.CopiesWholeStore);
+        var cursor = BeginSnapshot(StateFormat.BlockSize, indexSize: _events.Earlier.CopiesWholeStore ? null : new(compress));
         cursor.Events!.Copier = detach is null
             ? (block, _, chunk) => ChunkRecords.WriteStored(block, chunk)
             : (block, topic, chunk) => ChunkRecords.WriteDetached(block, topic, chunk, detach);
@@ -182,10 +183,11 @@ public sealed partial class ReplicatedState
     /// <param name="blockSize">The size at which a block ends.</param>
     /// <param name="eventFiles">The files that the stream refers to; null if it copies their events.</param>
     /// <param name="isCheckpoint">Whether the stream leaves out the store's rows, because it is loaded over a copy of the store.</param>
-    /// <param name="omitsCopies">Whether the index of streams is written as <see cref="IndexRecords"/>.</param>
+    /// <param name="indexSize">If set, the index of streams is measured, and written as <see cref="IndexRecords"/>.</param>
     internal StateCursor BeginSnapshot(
-        int blockSize, IReadOnlyList<IEventFile>? eventFiles = null, bool isCheckpoint = false, bool omitsCopies = false)
+        int blockSize, IReadOnlyList<IEventFile>? eventFiles = null, bool isCheckpoint = false, DiskEstimate? indexSize = null)
     {
+        var omitsCopies = indexSize is not null;
         long? lastErasure = eventFiles is [_, ..] ? Erasures.LastIndex(Context.Store) : null;
         var traces = new TraceRecords();
 
@@ -204,11 +206,12 @@ public sealed partial class ReplicatedState
             (StateFormat.Block.Actors, _actors.BeginSnapshot(isCheckpoint)),
             (StateFormat.Block.Format, new FormatCursor(_events.Format)),
             (StateFormat.Block.Rows, isCheckpoint ? null : new PortableRows(Context.Store, omitsCopies ? EventTables.Entries : null)),
-            (StateFormat.Block.Index, omitsCopies ? new IndexRecords(Context.Store, eventCursor) : null))
+            (StateFormat.Block.Index, omitsCopies ? new IndexRecords(Context.Store, eventCursor) { Estimate = indexSize } : null))
         {
             ChangeOrder = keyCursor?.Order,
             Events = eventCursor,
             LastErasure = lastErasure,
+            IndexSize = indexSize,
         };
     }
 

@@ -26,6 +26,9 @@ public sealed record StateCopy : Query
 
     internal CopiedBatches Batches { get; init; }
 
+    /// <summary>Serves to estimate the disk space of the restored index.</summary>
+    internal CompressedLength Compress { get; init; } = static bytes => bytes.Length;
+
     /// <summary>Releases the files when the replica stops. A further piece fails, because an empty one would mean success.</summary>
     internal void Abort()
     {
@@ -39,7 +42,9 @@ public sealed record StateCopy : Query
         if (_cursor is null && !IsGivenUp)
         {
             var detaches = Batches == CopiedBatches.Detached;
-            _cursor = Batches == CopiedBatches.Recoded ? state.BeginSnapshot() : state.BeginBackup(detaches ? _detached.Add : null);
+            _cursor = Batches == CopiedBatches.Recoded
+                ? state.BeginSnapshot()
+                : state.BeginBackup(Compress, detaches ? _detached.Add : null);
             _files = detaches ? new(state.EventArchive.Files) : null;
         }
 

@@ -4,6 +4,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.StateMachine;
+using ActorCluster.Core.Storage;
 using static ActorCluster.Core.StateMachine.StateFormat;
 
 namespace ActorCluster.Core.Machine;
@@ -54,6 +55,9 @@ public sealed class StateCursor : IDisposable
     /// <summary>The content of <see cref="Addition.LastErasure"/>; null unless the stream refers to event files.</summary>
     internal long? LastErasure { get; init; }
 
+    /// <summary>Gives <see cref="Addition.IndexBytes"/>, once the index is written.</summary>
+    internal DiskEstimate? IndexSize { get; init; }
+
     /// <summary>The next bytes of the stream, which the caller then owns; null at the end of the stream.</summary>
     public ReadOnlyMemory<byte>? Next()
     {
@@ -82,13 +86,8 @@ public sealed class StateCursor : IDisposable
         _block.Number(_blocks);
         WriteAddition(Addition.Traces, _traces.Take());
         WriteAddition(Addition.ChangeOrder, ChangeOrder?.Written ?? default);
-        if (LastErasure is { } index)
-        {
-            var number = new RecordWriter();
-            number.Number(index);
-            WriteAddition(Addition.LastErasure, number.Written);
-        }
-
+        WriteNumber(Addition.LastErasure, LastErasure);
+        WriteNumber(Addition.IndexBytes, IndexSize is { Bytes: > 0 } ? IndexSize.Bytes : null);
         return FinishBlock(Block.End);
     }
 
@@ -99,6 +98,16 @@ public sealed class StateCursor : IDisposable
         while (_parts.TryDequeue(out var part))
         {
             part.Source.Dispose();
+        }
+    }
+
+    private void WriteNumber(Addition kind, long? number)
+    {
+        if (number is not null)
+        {
+            var content = new RecordWriter();
+            content.Number(number.Value);
+            WriteAddition(kind, content.Written);
         }
     }
 

@@ -25,6 +25,7 @@ namespace ActorCluster.Core.StateMachine;
 /// 1 Traces  records in the format of <see cref="TraceRecords"/>
 /// 2 ChangeOrder  records in the format of <see cref="ChangeOrder"/>
 /// 3 LastErasure  the index of the last entry that erased something, so that a transfer need not compare newer events
+/// 4 IndexBytes   in a backup: about how much disk space the index of streams takes after a restore
 /// </code>
 /// Blocks of one kind are contiguous, and the kinds appear in numeric order, except that End comes last. A reader refuses an unknown
 /// version or block kind, because skipping it would lose data. A reader skips unknown additions, and the first releases skip all additions.
@@ -89,5 +90,6 @@ internal static class StateFormat
         Traces = 1,
         ChangeOrder = 2,
         LastErasure = 3,
+        IndexBytes = 4,
     }
 }

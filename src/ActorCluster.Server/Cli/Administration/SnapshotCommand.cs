@@ -165,9 +165,9 @@ internal static class SnapshotCommand
         var blocks = source.BumpedBy(bumpRevisions);
         blocks = parsed.GetValue(Paused) ? PausedState.Of(blocks) : blocks;
         OwnerOnly.CreateFolder(folder.FullName);
-        if (!source.IsFromEtcd && bumpRevisions == 0 && DiskSpace.Of(folder.FullName)?.FreeBytes is { } free && free < source.Bytes)
+        if (!source.IsFromEtcd && DiskSpace.Of(folder.FullName) is { } disk)
         {
-            throw new IOException($"the restore needs {(source.Bytes >> 20) + 1} MiB in {folder}, but {free >> 20} MiB are free");
+            RestoreSize.Of(blocks).RequireRoom($"{folder}", disk.FreeBytes);
         }
 
         var progress = new ProgressLines("restored");

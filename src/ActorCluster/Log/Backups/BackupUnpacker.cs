@@ -9,19 +9,14 @@ namespace ActorCluster.Backups;
 /// Moves the events of a backup and of its spaces into event files. Each state that had events is then followed by a record of
 /// <see cref="SideKind.EventFiles"/>. A backup without chunks of events stays as it is.
 /// </summary>
-internal sealed class BackupUnpacker(ISnapshotFolder folder, IEnumerator<ReadOnlyMemory<byte>> source)
+internal sealed class BackupUnpacker(ISnapshotFolder folder, BackupReader reader)
 {
-    private bool _hasBlock = source.MoveNext();
-
-    /// <summary>The unread bytes of a space's last record.</summary>
-    private ReadOnlyMemory<byte> _piece;
-
     public static IEnumerable<ReadOnlyMemory<byte>> Unpack(IEnumerable<ReadOnlyMemory<byte>> blocks, ISnapshotFolder folder)
     {
         using var original = new BackupEnd();
         using var events = new EventUnpacker(folder);
         using var source = events.Unpack(blocks.Select(original.Add)).GetEnumerator();
-        foreach (var block in new BackupUnpacker(folder, source).UnpackSpaces())
+        foreach (var block in new BackupUnpacker(folder, new(source)).UnpackSpaces())
         {
             yield return block;
         }
@@ -40,12 +35,12 @@ internal sealed class BackupUnpacker(ISnapshotFolder folder, IEnumerator<ReadOnl
 
     private IEnumerable<ReadOnlyMemory<byte>> UnpackSpaces()
     {
-        while (_hasBlock)
+        while (reader.HasBlock)
         {
-            if (PeekSpace() is not { } space)
+            if (reader.PeekSpace() is not { } space)
             {
-                yield return source.Current;
-                _hasBlock = source.MoveNext();
+                yield return reader.Current;
+                reader.Advance();
                 continue;
             }
 
@@ -62,12 +57,12 @@ internal sealed class BackupUnpacker(ISnapshotFolder folder, IEnumerator<ReadOnl
         using var original = new BackupEnd();
         using var end = new BackupEnd();
         using var events = new EventUnpacker(folder);
-        foreach (var block in events.Unpack(StateBlocks.Read(buffer => Fill(spaceId, buffer)).Select(original.Add)))
+        foreach (var block in events.Unpack(reader.ReadState(spaceId).Select(original.Add)))
         {
             yield return end.Add(block);
         }
 
-        var rest = ReadRest(spaceId);
+        var rest = reader.ReadRest(spaceId);
         if (rest.IsEmpty)
         {
             yield break;
@@ -88,46 +83,5 @@ internal sealed class BackupUnpacker(ISnapshotFolder folder, IEnumerator<ReadOnl
         var (padding, checksum) = end.Complete();
         yield return padding;
         yield return checksum;
-    }
-
-    private bool Fill(long spaceId, Span<byte> buffer)
-    {
-        while (!buffer.IsEmpty && HasPiece(spaceId))
-        {
-            var count = Math.Min(buffer.Length, _piece.Length);
-            _piece.Span[..count].CopyTo(buffer);
-            _piece = _piece[count..];
-            buffer = buffer[count..];
-        }
-
-        return buffer.IsEmpty;
-    }
-
-    private ReadOnlyMemory<byte> ReadRest(long spaceId)
-    {
-        using var rest = new MemoryStream();
-        for (; HasPiece(spaceId); _piece = default)
-        {
-            rest.Write(_piece.Span);
-        }
-
-        return rest.ToArray();
-    }
-
-    private bool HasPiece(long spaceId)
-    {
-        while (_piece.IsEmpty && PeekSpace() is { } record && record.Version == spaceId)
-        {
-            _piece = record.Data;
-            _hasBlock = source.MoveNext();
-        }
-
-        return !_piece.IsEmpty;
-    }
-
-    private SideRecord? PeekSpace()
-    {
-        var record = _hasBlock && source.Current.Span is [(byte)SideKind.Space, ..] ? SideRecord.Decode(source.Current) : null;
-        return record is { NamesSingleSpace: false } ? record : null;
     }
 }

@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Machine;
+using K4os.Compression.LZ4;
 
 namespace ActorCluster.Backups;
 
@@ -16,7 +17,7 @@ internal static class BackupWriter
         IAsyncEnumerable<SideRecord>? side = null,
         Func<DetachedBatch, Task>? detach = null)
     {
-        var copy = new StateCopy { Batches = detach is null ? CopiedBatches.Stored : CopiedBatches.Detached };
+        var copy = new StateCopy { Batches = detach is null ? CopiedBatches.Stored : CopiedBatches.Detached, Compress = Lz4Length };
         try
         {
             await WriteAsync(NextAsync, write, side, detach);
@@ -38,7 +39,7 @@ internal static class BackupWriter
         IAsyncEnumerable<SideRecord>? side = null,
         Func<DetachedBatch, Task>? detach = null)
     {
-        var copy = new StateCopy { Batches = detach is null ? CopiedBatches.Stored : CopiedBatches.Detached };
+        var copy = new StateCopy { Batches = detach is null ? CopiedBatches.Stored : CopiedBatches.Detached, Compress = Lz4Length };
         try
         {
             await WriteAsync(() => Task.FromResult((StatePiece)state.Ask(copy).Result!), write, side, detach);
@@ -59,12 +60,14 @@ internal static class BackupWriter
 
     public static IEnumerable<ReadOnlyMemory<byte>> BlocksOf(ReplicatedState state)
     {
-        using var cursor = state.BeginBackup();
+        using var cursor = state.BeginBackup(Lz4Length);
         while (cursor.Next() is { } block)
         {
             yield return block;
         }
     }
+
+    private static int Lz4Length(ReadOnlySpan<byte> bytes) => LZ4Codec.Encode(bytes, new byte[LZ4Codec.MaximumOutputSize(bytes.Length)]);
 
     private static async Task WriteAsync(
         Func<Task<StatePiece>> next,

@@ -106,6 +106,33 @@ public sealed class StreamBackupTests
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_restore_needs_room_for_the_index_of_each_space_as_the_store_compresses_it(bool isCompressible)
+    {
+        var random = new Random(1);
+        var history = NewHistory(random);
+        for (var number = 0; number < 2000; number++)
+        {
+            var data = new byte[900];
+            random.NextBytes(data.AsSpan(isCompressible ? 700 : 0));
+            history.Add(new Publish("streams", [new("", $"k{number % 100}", data)]));
+        }
+
+        using var member = new StoringMember(history.Log);
+        member.Snapshot();
+        var blocks = BackupWriter.BlocksOf(member.State).ToList();
+        var storeBytes = 2 * member.Stores.FileBytes;
+
+        var size = RestoreSize.Of(blocks.Concat(SpacePieces.Of("cut", 1, blocks).Take(3)).Concat(SpacePieces.Of("whole", 2, blocks)));
+
+        Assert.InRange(size.IndexBytes, 0.9 * storeBytes, 1.1 * storeBytes);
+        size.RequireRoom("data", size.BackupBytes + (2 * storeBytes));
+        var refusal = Assert.Throws<IOException>(() => size.RequireRoom("data", size.BackupBytes + storeBytes));
+        Assert.Contains("for the index of streams", refusal.Message);
+    }
+
+    [Theory]
     [MemberData(nameof(Seeds))]
     public void Backups_and_bases_that_are_written_beside_random_changes_restore_the_same_rows_and_events(int seed)
     {
@@ -116,7 +143,8 @@ public sealed class StreamBackupTests
             Change(history, random, steps: 20);
             var rows = StoringMember.RowsOf(_state, Table.FirstPortable).ToList();
             var events = FilingMember.EventsOf(_state);
-            using var cursor = _state.BeginBackup(round % 2 == 0 ? null : batch => _archived.TryAdd(batch.Id, batch.Read()));
+            using var cursor = _state.BeginBackup(
+                bytes => bytes.Length, round % 2 == 0 ? null : batch => _archived.TryAdd(batch.Id, batch.Read()));
             List<ReadOnlyMemory<byte>> blocks = [];
             while (cursor.Next() is { } block)
             {

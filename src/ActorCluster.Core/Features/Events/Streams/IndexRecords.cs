@@ -39,10 +39,14 @@ internal sealed class IndexRecords : IRecordSource
 
     public bool IsUnused => !_hasRow;
 
+    /// <summary>Takes each row as it is written.</summary>
+    public DiskEstimate? Estimate { get; init; }
+
     public bool Write(RecordWriter block, int size)
     {
         for (; _hasRow && block.Length < size; _hasRow = _cursor.MoveNext())
         {
+            Estimate?.Add(_cursor.Key, _cursor.Value);
             var topic = new StoreKeyReader(_cursor.Key).Text();
             var value = new CompactReader(_cursor.Value.ToArray());
             var offset = value.Number();
