@@ -90,6 +90,12 @@ internal sealed class CatchUpDownload(
             return null;
         }
 
+        // A skip of an earlier attempt can reach the rules late. The leader would then send all offsets of the rows, which takes years.
+        if (chunk.Offset > part.Length)
+        {
+            throw new IOException($"the bytes from offset {part.Length} on were left out");
+        }
+
         try
         {
             part.Take(chunk.Offset, chunk.Data.Span);

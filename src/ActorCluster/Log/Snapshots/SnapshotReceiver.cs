@@ -184,6 +184,11 @@ internal sealed class SnapshotReceiver(ISnapshotFolder folder, SnapshotInfo info
 
     private void TakeRows(StoreUpdate update, ReadOnlySpan<byte> bytes)
     {
+        if (update.Offset == 0)
+        {
+            Log.Info("This member compares its rows with those of {0}", info.Id);
+        }
+
         try
         {
             update.Take(bytes, ReadTopics);

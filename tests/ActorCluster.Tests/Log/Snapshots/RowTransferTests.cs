@@ -1,6 +1,7 @@
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Formats;
+using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
 using ActorCluster.Snapshots.Rows;
 using Xunit;
@@ -111,10 +112,50 @@ public sealed class RowTransferTests : IDisposable
         }
     }
 
+    [Fact]
+    public void A_broken_transfer_changes_no_row_and_another_leader_completes_it()
+    {
+        Upgrade();
+        using var third = new StoringMember(_history.Log);
+        StoringMember[] members = [_leader, third, _follower];
+        var random = new Random(1);
+        for (var round = 0; round < Tier.Pick(1, 12); round++)
+        {
+            var receiver = members[2];
+            var before = StoringMember.RowsOf(receiver.State).ToList();
+            Change(random);
+
+            // The first page has the index of streams, and the second one the keys. After those, only the snapshot's own file is missing.
+            long[] breaks = [RowPage.Stride, 2 * RowPage.Stride, random.Next(2_000_000)];
+            var breakAt = breaks[round % breaks.Length];
+            Assert.Throws<OperationCanceledException>(() => receiver.CatchUpWith(members[0], offset => Break(offset >= breakAt)));
+            Assert.Equal(before, StoringMember.RowsOf(receiver.State));
+            receiver.Restart();
+            Assert.Equal(before, StoringMember.RowsOf(receiver.State));
+
+            Change(random);
+            Assert.InRange(receiver.CatchUpWith(members[1]), 1, WholeStore);
+            members = [receiver, members[0], members[1]];
+        }
+
+        static void Break(bool isDue) => new CancellationToken(isDue).ThrowIfCancellationRequested();
+    }
+
     public void Dispose()
     {
         _leader.Dispose();
         _follower.Dispose();
+    }
+
+    private void Change(Random random)
+    {
+        _history.Append(20);
+        _history.Add(new EraseStream("streams", $"k{random.Next(1000)}"));
+        for (var step = 0; step < 5; step++)
+        {
+            _history.Step();
+            _history.Add(new Put(new[] { (byte)random.Next(1, 9) }, new byte[random.Next(5000)]));
+        }
     }
 
     private void Upgrade() => _history.Add(new AgreeOnFormat(LogFormat.Archives));

@@ -250,6 +250,18 @@ public sealed class SnapshotActorSpec : FolderTestKit
     }
 
     [Fact]
+    public void A_transfer_that_leaves_out_needed_bytes_skips_to_its_end()
+    {
+        var info = Write(State(3), 9) with { OffersRows = true };
+        _files.Tell(new SnapshotMessage.Store(new(info, 0, new byte[1]), []), TestActor);
+        ExpectMsg<SnapshotMessage.Stored>();
+
+        _files.Tell(new SnapshotMessage.Store(new(info, info.Size, new byte[1]), []), TestActor);
+
+        Assert.Equal(new Input.SnapshotSkipped(info, info.EndOffset), ExpectMsg<SnapshotMessage.Stored>().Skipped);
+    }
+
+    [Fact]
     public void The_rest_of_a_transfer_that_cannot_be_stored_is_not_asked_for()
     {
         var info = Write(State(3), 9);

@@ -93,6 +93,16 @@ internal sealed class StoringMember : IDisposable
         return receiver.ReceivedBytes;
     }
 
+    /// <summary>Keeps only what a kill leaves: the snapshots' folder.</summary>
+    public void Restart()
+    {
+        var files = new SnapshotFiles(Folder);
+        ((RocksStore)State.Context.Store).Dispose();
+        files.ForgetParts();
+        new EventFiles(Folder).Prune([]);
+        State = files.Load(files.List()[0]).State;
+    }
+
     public void Dispose()
     {
         Stores.Dispose();
