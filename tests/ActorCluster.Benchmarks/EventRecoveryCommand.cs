@@ -20,22 +20,48 @@ internal static class EventRecoveryCommand
         command.SetAction(async (parsed, _) =>
         {
             var clock = Stopwatch.StartNew();
+            var exitCode = 0;
+
+            // SQLite's file keeps the size that it had with the held entries.
+            var journalMegabytes = parsed.GetValue(sql) ? 2 * parsed.GetValue(missed) : 0;
             await using var recovery = new FullDiskRecovery(parsed.GetValue(stored), parsed.GetValue(missed), Report)
             {
-                DiskMegabytes = DiskFor(parsed.GetValue(stored), parsed.GetValue(missed), parsed.GetValue(streams)),
+                DiskMegabytes = DiskFor(parsed.GetValue(stored) + journalMegabytes, parsed.GetValue(missed), parsed.GetValue(streams)),
                 HasStreams = parsed.GetValue(streams),
+                OnExcess = Fail,
             };
-            await recovery.FillAsync(parsed.GetValue(sql) ? FaultCluster.SqlJournal : "");
-            await recovery.CatchUpAsync("within the hold", deletesTopic: false);
-            await recovery.CatchUpAsync("within the hold, after a deletion", deletesTopic: true);
-            await recovery.RestartWithAsync(FullDiskRecovery.NoHold);
-            await recovery.CatchUpAsync("beyond the hold", deletesTopic: false);
-            await recovery.CatchUpAsync("beyond the hold, after a deletion", deletesTopic: true);
-            await recovery.BackUpAndRestoreAsync();
+            try
+            {
+                await RunAsync(recovery, parsed.GetValue(sql) ? FaultCluster.SqlJournal : "");
+            }
+            catch (Exception failure)
+            {
+                Fail($"{failure}");
+                recovery.Diagnose().ToList().ForEach(Console.Error.WriteLine);
+            }
+
+            return exitCode;
+
+            void Fail(string problem)
+            {
+                exitCode = 1;
+                Report($"FAILED: {problem}");
+            }
 
             void Report(string line) => Console.WriteLine($"{clock.Elapsed.TotalSeconds,4:F0} s  {line}");
         });
         return command;
+    }
+
+    private static async Task RunAsync(FullDiskRecovery recovery, string settings)
+    {
+        await recovery.FillAsync(settings);
+        await recovery.CatchUpAsync("within the hold", deletesTopic: false);
+        await recovery.CatchUpAsync("within the hold, after a deletion", deletesTopic: true);
+        await recovery.RestartWithAsync(FullDiskRecovery.NoHold);
+        await recovery.CatchUpAsync("beyond the hold", deletesTopic: false);
+        await recovery.CatchUpAsync("beyond the hold, after a deletion", deletesTopic: true);
+        await recovery.BackUpAndRestoreAsync();
     }
 
     /// <summary>A quarter is free. A small disk gets more, because the node's reserve and the four steps need that much.</summary>
@@ -44,8 +70,9 @@ internal static class EventRecoveryCommand
         var atEnd = storedMegabytes + (4 * missedMegabytes);
         if (hasStreams)
         {
-            // The node also reserves room to compact the index, and its snapshots keep replaced tables.
-            return (atEnd * 5 / 2) + Math.Min(atEnd * 5 / 4, 1024) + 450;
+            // Snapshots and transfers keep the tables that a compaction replaces. The node wants its reserves even then.
+            var index = atEnd * 5 / 4;
+            return atEnd + (2 * index) + Math.Min(index, 1024) + 450;
         }
 
         return Math.Max(storedMegabytes * 4 / 3, Math.Min(atEnd + 450, (atEnd * 4 / 3) + 60));

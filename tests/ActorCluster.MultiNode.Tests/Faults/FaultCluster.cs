@@ -107,12 +107,14 @@ internal sealed partial class FaultCluster : IAsyncDisposable
         followsLeaders: true);
 
     /// <summary>Waits until each node that runs, or each of those given, answers a linearizable read.</summary>
-    public Task WhenServingAsync(params IEnumerable<FaultNode> asked) => Eventually.HoldsAsync("the nodes serve", async () =>
+    public Task WhenServingAsync(params IEnumerable<FaultNode> asked) => Eventually.HoldsAsync("the nodes serve", () => AreServingAsync(asked));
+
+    public async Task<bool> AreServingAsync(params IEnumerable<FaultNode> asked)
     {
         var those = asked.Any() ? asked : Nodes.Where(node => node.IsRunning);
         return (await Task.WhenAll(those.Select(node => AskAsync(
             node, "/etcdserverpb.KV/Range", new RangeRequest { Key = ByteString.CopyFromUtf8("any") }, RangeResponse.Parser)))).All(answer => answer is not null);
-    });
+    }
 
     /// <summary>The node that leads the highest term that any node knows of.</summary>
     public Task<FaultNode> LeaderAsync() => LeaderAmongAsync(Nodes);

@@ -2,14 +2,13 @@ using System.Diagnostics;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Server.Nodes;
-using ActorCluster.Snapshots;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Faults;
 
 /// <summary>
 /// Three node processes with heaps of 384 MiB, each with its own network interface, and a disk in memory that cannot hold its events twice.
-/// A step throws if it costs too much. It needs root.
+/// It needs root.
 /// </summary>
 /// <param name="storedMegabytes">The events that all members have.</param>
 /// <param name="missedMegabytes">The events that a follower misses in each step.</param>
@@ -34,7 +33,17 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
     /// <summary>Whether the events are small, incompressible, and spread over streams. Their index more than doubles their space.</summary>
     public bool HasStreams { get; init; }
 
+    /// <summary>Is told if a step costs too much.</summary>
+    public Action<string> OnExcess { get; init; } = Assert.Fail;
+
+    /// <summary>The limit of each wait. It takes minutes to build, compare or compact an index of a gigabyte.</summary>
+    private TimeSpan Timeout => TimeSpan.FromSeconds(180 + storedMegabytes);
+
     private int EventsOfMegabyte => HasStreams ? 1024 : 128;
+
+    /// <summary>Describes the disks, and quotes the end of each node's log.</summary>
+    public IEnumerable<string> Diagnose() => _cluster.Nodes.SelectMany(
+        node => node.Output.TakeLast(40).Append($"{node.Name} uses {UsedMegabytes(node)} of {DiskMegabytes} MiB"));
 
     public async Task FillAsync(string settings)
     {
@@ -59,7 +68,7 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
 
     public async Task RestartWithAsync(string settings)
     {
-        await _cluster.WhenServingAsync();
+        await WhenServingAsync();
         await Task.WhenAll(_cluster.Nodes.Select(node => node.KillAsync()));
         await Task.WhenAll(_cluster.Nodes.Select(node => File.AppendAllTextAsync(node.SettingsFile, settings)));
         await StartAllAsync();
@@ -73,32 +82,39 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
         var follower = _cluster.Nodes.First(node => node != leader);
         using var client = new ActorClusterClient(_cluster.Calls(leader));
         await client.Topics.PublishAsync("scratch", NewEvent.Of("", "", 1));
-        await _cluster.WhenServingAsync();
+        await WhenServingAsync();
         var usedPercent = 100 * UsedMegabytes(follower) / DiskMegabytes;
         await follower.KillAsync();
         await PublishAsync(missedMegabytes);
+        var erasures = _cluster.Nodes.ToDictionary(node => node, ErasuresOf);
         if (deletesTopic)
         {
-            var rounds = ErasuresOf(leader);
             await client.Topics.DeleteAsync("scratch");
 
             // While entries are held for the follower, the topic's bytes stay too.
             var holds = !(await File.ReadAllTextAsync(leader.SettingsFile)).Contains(NoHold);
-            await Eventually.HoldsAsync("the leader has erased the topic", () => holds || ErasuresOf(leader) > rounds);
+            await WhenErasedAsync(holds ? [] : [leader]);
         }
 
         var snapshots = _cluster.SnapshotsReceived;
         var bytesBefore = await ReceivedBytesAsync(follower);
         var clock = Stopwatch.StartNew();
         follower.Start();
-        await _cluster.WhenServingAsync();
+        await WhenServingAsync();
         var received = (await ReceivedBytesAsync(follower) - bytesBefore) >> 20;
         var isSnapshot = _cluster.SnapshotsReceived > snapshots;
         report($"{step}: on a disk {usedPercent}% full, a follower missed {missedMegabytes} MiB and received {received} MiB "
             + $"{(isSnapshot ? "with" : "without")} a snapshot, in {clock.Elapsed.TotalSeconds:F1} s");
-        Assert.InRange(received, missedMegabytes / 2, 2 * missedMegabytes);
+        Assert.True(received >= missedMegabytes / 2, "the kernel has not counted the transfer");
+        Limit($"the catch-up {step}", received, 2 * missedMegabytes);
         await AssertEventsAsync(follower);
+
+        // An erasure rewrites the index. The next step must not compete with that for the disk.
+        await WhenErasedAsync(deletesTopic && HasStreams ? _cluster.Nodes : []);
         return isSnapshot;
+
+        Task WhenErasedAsync(IEnumerable<FaultNode> nodes) =>
+            WaitAsync("the topic is erased", () => Task.FromResult(nodes.All(node => ErasuresOf(node) > erasures[node])));
     }
 
     /// <summary>The backup may have 1.1 times the events' size, and must fit the emptied disks.</summary>
@@ -109,7 +125,7 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
         await RunAsync("snapshot", "save", backup, "--endpoints", first.Client);
         var savedMegabytes = new FileInfo(backup).Length >> 20;
         report($"backup: {savedMegabytes} MiB, of {_published / EventsOfMegabyte} MiB of events");
-        Assert.InRange(savedMegabytes, 0, 1.1 * _published / EventsOfMegabyte);
+        Limit("the backup", savedMegabytes, 1.1 * _published / EventsOfMegabyte);
 
         await Task.WhenAll(_cluster.Nodes.Select(node => node.KillAsync()));
         var clock = Stopwatch.StartNew();
@@ -120,15 +136,7 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
             report($"restore: unpacked for node {node.Number}");
         }
 
-        // A first start builds the index of streams, which can take longer than the usual wait for a node.
-        _cluster.Nodes.ToList().ForEach(node => node.Start());
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(30));
-        while (_cluster.Nodes.All(node => node.IsRunning) && !_cluster.Nodes.All(HasSnapshot))
-        {
-            await Task.Delay(TimeSpan.FromMilliseconds(200), timeout.Token);
-        }
-
-        await _cluster.WhenServingAsync();
+        await StartAllAsync();
         report($"restore: {UsedMegabytes(first)} of {DiskMegabytes} MiB used; {clock.Elapsed.TotalSeconds:F1} s for three nodes in turn");
         await PublishAsync(1);
         await AssertEventsAsync(first);
@@ -158,17 +166,32 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
     private string KeyOf(int number) =>
         HasStreams ? $"order-{number * 104_729L % (storedMegabytes * EventsOfMegabyte / EventsOfStream)}" : "";
 
-    private static bool HasSnapshot(FaultNode node) =>
-        new SnapshotFiles(new DiskFolder(Path.Combine(node.DataFolder, "snapshots"))).List().Count > 0;
-
     private static int ErasuresOf(FaultNode node) => node.Output.Count(line => line.Contains("have left this node's files"));
 
     private long UsedMegabytes(FaultNode node) => DiskMegabytes - (DiskSpace.Of(node.DataDirectory)!.Value.FreeBytes >> 20);
 
+    private void Limit(string what, long megabytes, double maxMegabytes)
+    {
+        if (megabytes > maxMegabytes)
+        {
+            OnExcess($"{what} has {megabytes} MiB, but may have only {maxMegabytes:F0} MiB");
+        }
+    }
+
+    private Task WhenServingAsync() => WaitAsync("the nodes serve", () => _cluster.AreServingAsync());
+
+    private async Task WaitAsync(string what, Func<Task<bool>> condition)
+    {
+        await Eventually.GetAsync(what, async () => Crashed() is not null || await condition() ? what : null, timeout: Timeout);
+        Assert.True(Crashed() is null, $"{Crashed()?.Name} has ended by itself");
+
+        FaultNode? Crashed() => _cluster.Nodes.FirstOrDefault(node => !node.IsRunning && !node.IsDead);
+    }
+
     private async Task StartAllAsync()
     {
         _cluster.Nodes.ToList().ForEach(node => node.Start());
-        await _cluster.WhenServingAsync();
+        await WhenServingAsync();
     }
 
     private async Task PublishAsync(int megabytes)
@@ -183,7 +206,7 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
 
     private async Task AssertEventsAsync(FaultNode node)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(10));
+        using var timeout = new CancellationTokenSource(Timeout);
         using var client = new ActorClusterClient(_cluster.Calls(node));
         await using var events = client.Topics.SubscribeAsync("orders", 1, timeout.Token).GetAsyncEnumerator();
         for (var number = 0; number < _published; number++)
@@ -212,7 +235,7 @@ internal sealed class FullDiskRecovery(int storedMegabytes, int missedMegabytes,
     {
         var start = _network.AsClient(OwnProcess.Command(arguments));
         start.Environment[HeapVariable] = HeapLimit;
-        var result = await Tool.RunAsync(start);
+        var result = await Tool.RunAsync(start, timeout: Timeout);
         Assert.True(result.ExitCode == 0, result.ToString());
         return result;
     }

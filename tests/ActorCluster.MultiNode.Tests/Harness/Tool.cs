@@ -25,11 +25,12 @@ internal static class Tool
     public static Task<ToolResult> RunInShellAsync(string script, ProcessStartInfo command) =>
         RunAsync(ForeignProgram.Command("sh", ["-c", script, "sh", command.FileName, .. command.ArgumentList]));
 
-    public static async Task<ToolResult> RunAsync(ProcessStartInfo start, string input = "")
+    public static async Task<ToolResult> RunAsync(ProcessStartInfo start, string input = "", TimeSpan? timeout = null)
     {
+        var limit = timeout ?? Patience;
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         using var process = Process.Start(start)!;
-        using var patience = new CancellationTokenSource(Patience);
+        using var patience = new CancellationTokenSource(limit);
         try
         {
             var output = process.StandardOutput.ReadToEndAsync(patience.Token);
@@ -42,7 +43,7 @@ internal static class Tool
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new Xunit.Sdk.XunitException($"{start.FileName} {string.Join(' ', start.ArgumentList)} did not end within {Patience.TotalSeconds} s");
+            throw new Xunit.Sdk.XunitException($"{start.FileName} {string.Join(' ', start.ArgumentList)} did not end within {limit.TotalSeconds} s");
         }
     }
 }
