@@ -18,7 +18,8 @@ namespace ActorCluster.Kafka;
 internal static class KafkaDeclaration
 {
     private static readonly Func<Replica, SpaceBroker> Broker = BrokerOf;
-    private static readonly Func<Replica, SpacePartitions> Partitions = replica => new(LogOf(replica), replica.TopicService, replica.View);
+    private static readonly Func<Replica, SpacePartitions> Partitions = replica =>
+        new(LogOf(replica), replica.TopicService, replica.View, replica.Log.Requests.Throttle);
     private static readonly Func<Replica, BrokerDirectory> Directory = replica =>
         new(replica.Group, replica.View, replica.PeerCalls, replica.Settings.Members, replica.System.Log);
 
@@ -52,8 +53,8 @@ internal static class KafkaDeclaration
             transport,
             session,
             handlers,
-            new ProduceApi(session, home, limits, node.System.Log),
-            node.Uploads,
+            new ProduceApi(session, home, limits, new Mute(replica.UpkeepTime), node.System.Log),
+            replica.Served.Uploads,
             limits,
             new KafkaAudit(session, replica.Audit, replica.Gate.Audit.Logins));
     }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorCluster.Benchmarks;
 using ActorCluster.Benchmarks.Archive;
 using ActorCluster.Benchmarks.Events;
+using ActorCluster.Benchmarks.Overload;
 using ActorCluster.Benchmarks.ReadModels;
 using ActorCluster.Benchmarks.Sizes;
 
@@ -35,6 +36,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     ArchiveCommand.Create(),
     IdleCommand.Create(),
     SpacesCommand.Create(),
+    OverloadCommand.Create(),
     JournalCommand.Create(),
     BreakersCommand.Create(),
     SagasCommand.Create(),

@@ -20,6 +20,11 @@ public interface ISpacesClient
     /// <summary>Changes the limit of a space's data; 0 removes it.</summary>
     Task SetQuotaAsync(string name, long quotaBytes, CancellationToken cancellationToken = default);
 
+    /// <summary>Changes a space's rate limit. Writes beyond it are delayed, and then refused as too many requests.</summary>
+    /// <exception cref="ActorClusterException">The space does not exist, or a member runs an earlier release.</exception>
+    Task SetRateLimitAsync(string name, SpaceRateLimit limit, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(SetRateLimitAsync)}");
+
     /// <summary>Deletes a space with all its data, and revokes the permissions for it alone; false if it does not exist.</summary>
     Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default);
 
@@ -116,6 +121,9 @@ public sealed record SpaceSummary(
 {
     /// <summary>Whether it or the whole cluster is paused.</summary>
     public bool IsPaused { get; init; }
+
+    /// <summary>Null if it has none.</summary>
+    public SpaceRateLimit? RateLimit { get; init; }
 }
 
 /// <summary>The pauses of a cluster.</summary>

@@ -21,6 +21,9 @@ public sealed class SpaceRestoreOptions
     /// <summary>The limit of all its data, or 0 for none; null: as in the replaced space, or else none.</summary>
     public long? QuotaBytes { get; init; }
 
+    /// <summary>Null: as in the replaced space, else none.</summary>
+    public SpaceRateLimit? RateLimit { get; init; }
+
     /// <summary>Is added to the revision of the keys, so that no revision is used twice. Above 0, their history is compacted.</summary>
     public long BumpRevision { get; init; }
 

@@ -10,10 +10,13 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 {
     private const string ClusterPause = "/v1/cluster/pause";
 
-    public async Task<SpaceSummary> CreateAsync(
-        string name, int replicas = 3, long quotaBytes = 0, CancellationToken cancellationToken = default)
+    public Task<SpaceSummary> CreateAsync(
+        string name, int replicas = 3, long quotaBytes = 0, CancellationToken cancellationToken = default) =>
+        CreateAsync(name, new NewSpaceBody(replicas, quotaBytes), cancellationToken);
+
+    public async Task<SpaceSummary> CreateAsync(string name, NewSpaceBody settings, CancellationToken cancellation)
     {
-        var created = await PutAsync(PathOf(name), new NewSpaceBody(replicas, quotaBytes), cancellationToken).ConfigureAwait(false);
+        var created = await PutAsync(PathOf(name), settings, cancellation).ConfigureAwait(false);
         return SummaryOf(created.Read<SpaceReply>());
     }
 
@@ -25,6 +28,12 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
 
     public Task SetQuotaAsync(string name, long quotaBytes, CancellationToken cancellationToken = default) =>
         PutAsync($"{PathOf(name)}/quota", new QuotaBody(quotaBytes), cancellationToken);
+
+    public Task SetRateLimitAsync(string name, SpaceRateLimit limit, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(limit);
+        return PutAsync($"{PathOf(name)}/rate-limit", limit, cancellationToken);
+    }
 
     public Task<bool> DeleteAsync(string name, CancellationToken cancellationToken = default) =>
         calls.DeleteAsync(PathOf(name), cancellationToken);
@@ -46,6 +55,8 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
             + (options.Paused is { } paused ? $"&paused={paused}" : "")
             + GoneParameter(options.GoneNodes)
             + (options.Replicas is { } replicas ? $"&replicas={replicas}" : "")
+            + (options.RateLimit?.WritesPerSecond is { } writes ? $"&writesPerSecond={writes}" : "")
+            + (options.RateLimit?.BytesPerSecond is { } bytes ? $"&bytesPerSecond={bytes}" : "")
             + (options.QuotaBytes is { } quota ? $"&quotaBytes={quota}" : "");
         var request = new ApiRequest(HttpMethod.Post, path) { Upload = new(backup) };
         var restored = await calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellationToken).ConfigureAwait(false);
@@ -100,6 +111,7 @@ internal sealed class SpacesClient(ClusterCalls calls) : ISpacesClient
         [.. space.Replicas.Select(replica => replica.Node)], space.Warnings)
     {
         IsPaused = space.IsPaused,
+        RateLimit = space is { WritesPerSecond: 0, BytesPerSecond: 0 } ? null : new(space.WritesPerSecond, space.BytesPerSecond),
     };
 
     private static string PathOf(string space) => $"/v1/spaces/{ApiRequest.Escape("space", space)}";

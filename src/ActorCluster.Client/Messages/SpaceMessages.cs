@@ -2,13 +2,15 @@ namespace ActorCluster.Client.Messages;
 
 /// <param name="Replicas">3 or 5.</param>
 /// <param name="QuotaBytes">The limit of all its data; 0 for none.</param>
-internal sealed record NewSpaceBody(int Replicas = 3, long QuotaBytes = 0);
+/// <param name="WritesPerSecond">Its rate limit in writes.</param>
+/// <param name="BytesPerSecond">Its rate limit in bytes.</param>
+internal sealed record NewSpaceBody(int Replicas = 3, long QuotaBytes = 0, long? WritesPerSecond = null, long? BytesPerSecond = null);
 
 internal sealed record QuotaBody(long QuotaBytes);
 
 internal sealed record SpaceReply(
     string Name, string State, int ReplicaCount, long QuotaBytes, long? Bytes, string? Leader, IReadOnlyList<ReplicaReply> Replicas,
-    IReadOnlyList<string> Warnings, bool IsPaused = false);
+    IReadOnlyList<string> Warnings, bool IsPaused = false, long WritesPerSecond = 0, long BytesPerSecond = 0);
 
 /// <param name="Node">The member that holds it.</param>
 /// <param name="Role">leader, follower, candidate, learner, recovering, asleep, failed or down.</param>

@@ -78,4 +78,5 @@ internal static class LogKind
     public const int KafkaSettings = 1930; // shapes a topic, and keeps its settings as they were given
     public const int AbortTransaction = 1931;
     public const int ReserveTopic = 1932;
+    public const int SetRateLimit = 1960;
 }

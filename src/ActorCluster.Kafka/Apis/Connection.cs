@@ -59,7 +59,7 @@ internal sealed class Connection(
     /// <summary>Reads are not canceled when the client closes: with acks=0, its last requests may still be in the buffer.</summary>
     private async Task ReceiveAllAsync(CancellationToken stopping)
     {
-        var input = new FrameInput(transport.Input, uploads, session.Abort);
+        var input = new FrameInput(transport.Input, uploads, produce.Mute, session.Abort);
         session.Seen = new(input);
         for (var before = Task.CompletedTask; await NextFrameAsync(input, stopping) is { } frame;)
         {

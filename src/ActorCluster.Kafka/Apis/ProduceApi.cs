@@ -7,10 +7,12 @@ using Akka.Event;
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>Stores one connection's batches. Every value of acks waits for a majority's disks.</summary>
-internal sealed class ProduceApi(Session session, SpacePartitions home, KafkaLimits limits, ILoggingAdapter logger)
+internal sealed class ProduceApi(Session session, SpacePartitions home, KafkaLimits limits, Mute mute, ILoggingAdapter logger)
 {
     /// <summary>By the space of a spread topic's partition; "" for the connection's own.</summary>
     private readonly Dictionary<string, ProduceQueue> _queues = [];
+
+    public Mute Mute => mute;
 
     /// <summary>The batches have their place in the order when this returns.</summary>
     /// <returns>Null for acks=0.</returns>
@@ -25,7 +27,7 @@ internal sealed class ProduceApi(Session session, SpacePartitions home, KafkaLim
         await Task.WhenAll(stored.Flat().Select(each => each.Outcome));
         if (request.Acks != 0)
         {
-            return new(stored.Map((_, each) => ResponseOf(each.Index, each.Outcome.Result)));
+            return new(stored.Map((_, each) => ResponseOf(each.Index, each.Outcome.Result)), mute.LeftMs);
         }
 
         return stored.Flat().Select(each => each.Outcome.Result).FirstOrDefault(each => each.Error != KafkaError.None) is { } failed
@@ -49,7 +51,7 @@ internal sealed class ProduceApi(Session session, SpacePartitions home, KafkaLim
         var (space, partition) = home.PlaceOf(topic, batch.Index);
         if (!_queues.TryGetValue(space ?? "", out var queue))
         {
-            _queues[space ?? ""] = queue = new(session, space, limits, logger);
+            _queues[space ?? ""] = queue = new(session, space, limits, mute, logger);
         }
 
         return queue.Add(topic, batch with { Index = partition });

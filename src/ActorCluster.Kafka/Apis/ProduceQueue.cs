@@ -12,10 +12,12 @@ namespace ActorCluster.Kafka.Apis;
 /// Stores one connection's batches for one log in their order. Commands can overtake each other during a failover, so only one is under
 /// way, and the batches that arrive meanwhile share the next one. The space is null for the connection's own log.
 /// </summary>
-internal sealed class ProduceQueue(Session session, string? space, KafkaLimits limits, ILoggingAdapter logger)
+internal sealed class ProduceQueue(Session session, string? space, KafkaLimits limits, Mute mute, ILoggingAdapter logger)
 {
     /// <summary>For a batch's topic and numbers, and the command around it.</summary>
     private const int OverheadBytes = 512;
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     private readonly Queue<Waiting> _waiting = [];
     private readonly RetriedBatches _retried = new();
@@ -93,8 +95,7 @@ internal sealed class ProduceQueue(Session session, string? space, KafkaLimits l
         try
         {
             ReadOnlyMemory<byte>[] content = [.. command.SelectMany(each => new[] { each.Records.Head, each.Records.Records })];
-            var log = (await session.Parts.OfAsync(space)).Log;
-            var outcomes = await log.ExecuteAsync<Outcomes>(LogKind.KafkaProduce, content, CancellationToken.None);
+            var outcomes = await ExecuteAsync(content);
             foreach (var (each, outcome) in command.Zip(outcomes.Parts))
             {
                 if (outcome.RefusedIndex > 0)
@@ -112,6 +113,26 @@ internal sealed class ProduceQueue(Session session, string? space, KafkaLimits l
         catch (Exception cause)
         {
             command.ForEach(each => each.Waiting.Fail(cause));
+        }
+    }
+
+    /// <summary>Kafka has no error for overload. The batches wait for as long as their client does.</summary>
+    private async Task<Outcomes> ExecuteAsync(ReadOnlyMemory<byte>[] content)
+    {
+        var target = await session.Parts.OfAsync(space);
+        while (true)
+        {
+            try
+            {
+                var outcomes = await target.Log.ExecuteAsync<Outcomes>(LogKind.KafkaProduce, content, CancellationToken.None);
+                mute.LastAtLeast(target.ThrottleTime);
+                return outcomes;
+            }
+            catch (KafkaException refusal) when (refusal.IsOverload && !session.Closed.IsCancellationRequested)
+            {
+                mute.LastAtLeast(RetryAfter);
+                await mute.WaitAsync(CancellationToken.None);
+            }
         }
     }
 

@@ -10,6 +10,9 @@ internal sealed class KafkaException(KafkaError error, string message) : Excepti
     /// <summary>Whether the cluster has no leader, or is too busy.</summary>
     public bool IsTransient => error is KafkaError.NotLeaderOrFollower or KafkaError.RequestTimedOut;
 
+    /// <summary>Whether the log had no room, so that nothing was applied.</summary>
+    public bool IsOverload { get; init; }
+
     /// <summary>The code in a response about a group. Clients then look for a coordinator again.</summary>
     public KafkaError GroupError => IsTransient ? KafkaError.NotCoordinator : error;
 

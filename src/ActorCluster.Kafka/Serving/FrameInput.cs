@@ -24,7 +24,7 @@ internal sealed class Frame(byte[] buffer, int length, IDisposable? claim) : IDi
 }
 
 /// <summary>Reads a connection's frames. A large one waits for room, and is aborted if it then stalls while others wait.</summary>
-internal sealed class FrameInput(PipeReader input, Uploads uploads, Action abort)
+internal sealed class FrameInput(PipeReader input, Uploads uploads, Mute mute, Action abort)
 {
     private readonly Lock _gate = new();
     private long _takenBytes;
@@ -67,6 +67,7 @@ internal sealed class FrameInput(PipeReader input, Uploads uploads, Action abort
                 : $"it announces a request of {(uint)length} bytes; the limit is {maxBytes()}");
         }
 
+        await mute.WaitAsync(cancellation);
         var claim = length > MemoryBudget.SmallBytes ? await uploads.AdmitAsync(length, abort, cancellation) : null;
         var (frame, isWhole) = (new Frame(ArrayPool<byte>.Shared.Rent(length), length, claim), false);
         try

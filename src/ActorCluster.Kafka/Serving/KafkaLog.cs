@@ -21,7 +21,12 @@ internal sealed class KafkaLog(IReplica log, TimeProvider time)
     public async Task<Machine.Wire.OperationResult> ExecuteAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation)
     {
         var answer = await log.ExecuteAsync(command, cancellation);
-        return answer.Failure is { } failure ? throw new KafkaException(ErrorOf(failure.Code), failure.Message) : answer.Results[0];
+        if (answer.Failure is { } failure)
+        {
+            throw new KafkaException(ErrorOf(failure.Code), failure.Message) { IsOverload = failure.Code == Code.TooManyRequests };
+        }
+
+        return answer.Results[0];
     }
 
     /// <summary>Sees every acknowledged write.</summary>

@@ -1,15 +1,19 @@
 using ActorCluster.Events;
+using ActorCluster.Replication.Requests;
 
 namespace ActorCluster.Kafka.Serving;
 
 /// <summary>One space's partitions at this node.</summary>
-internal sealed class SpacePartitions(KafkaLog log, TopicService topics, NodeView view)
+internal sealed class SpacePartitions(KafkaLog log, TopicService topics, NodeView view, WriteThrottle throttle)
 {
     private static readonly TimeSpan CutOffAfter = TimeSpan.FromSeconds(3);
 
     public KafkaLog Log => log;
 
     public bool IsCutOff => view.WithoutLeader > CutOffAfter;
+
+    /// <inheritdoc cref="WriteThrottle.ThrottleTime"/>
+    public TimeSpan ThrottleTime => throttle.ThrottleTime;
 
     public bool IsStopped => topics.IsStopped;
 

@@ -44,7 +44,7 @@ internal sealed class ClientPipeline
         _crossSite = new CrossSiteGuard(settings.Auth.TrustedOrigins);
         _router = new SpaceRouter(plans, spaces, ofDefault.Gate, ofDefault.View.Auth, AnswerHereAsync);
         var services = CreateServices();
-        var direct = new GrpcEndpoint(settings, _default.Metrics.Grpc, ofDefault.Uploads, ofDefault.Log);
+        var direct = new GrpcEndpoint(settings, _default.Metrics.Grpc, ofDefault.Log);
         var bound = new GrpcServices(services);
         _guard = new RequestGuard((call, method, target) =>
             method.Service is null ? direct.AnswerAsync(call, method, target) : bound.AnswerAsync(call, method, target));
@@ -146,7 +146,7 @@ internal sealed class ClientPipeline
     }
 
     private Task AnswerJsonAsync(HttpContext context, GrpcRoute method, RequestTarget target) =>
-        JsonGateway.AnswerAsync(context, method, call => _guard.PassGrpcAsync(call, method, target));
+        JsonGateway.AnswerAsync(context, method, target.Served.Uploads, call => _guard.PassGrpcAsync(call, method, target));
 
     private ServiceProvider CreateServices()
     {

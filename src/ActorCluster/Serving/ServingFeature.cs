@@ -21,8 +21,9 @@ internal sealed class ServingFeature : ServedFeature
         var audit = new RequestAudit(replica.Audit, ofLogins, replica.AuditWriter.WriteAheadAsync);
         var gate = new AccessGate(replica.Users, replica.View, replica, replica.Node.Operations, logins) { Audit = audit };
         var maxBytes = replica.Settings.Requests.MaxBytes;
+        var uploads = new Uploads(replica.Node.Uploads, replica.Log.Requests.Throttle, replica.UpkeepTime);
         replica.Services.Add(
-            new ServedReplica(gate, replica.View, replica.Scope, replica.Metrics, replica.Node.Uploads, maxBytes, make => make(replica)));
+            new ServedReplica(gate, replica.View, replica.Scope, replica.Metrics, uploads, maxBytes, make => make(replica)));
     }
 
     public override void Declare(RouteTable routes) => routes.Http(RouteScope.Cluster, _ => routes).Route(

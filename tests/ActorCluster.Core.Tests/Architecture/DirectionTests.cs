@@ -12,7 +12,7 @@ public sealed class DirectionTests
 {
     private static readonly string[][] Core =
     [
-        [SourceFolders.Top, "Formats", "Repair"], ["Records"], ["Raft"], ["Storage"], ["Features", "Leaderless"],
+        [SourceFolders.Top, "Formats", "Overload", "Repair"], ["Records"], ["Raft"], ["Storage"], ["Features", "Leaderless"],
         ["Linearizability", "StateMachine"],
     ];
 

@@ -69,6 +69,7 @@ internal static class AuditCases
         DELETE /v1/cluster/pause | cluster.resume
         PUT /v1/spaces/{space} | space.create space
         PUT /v1/spaces/{space}/quota | space.set-quota other to 1000000 bytes
+        PUT /v1/spaces/{space}/rate-limit | space.set-rate-limit other to 1000000 writes/s, unchanged bytes/s
         PUT /v1/spaces/{space}/pause | space.pause other
         DELETE /v1/spaces/{space}/pause | space.resume other
         DELETE /v1/spaces/{space} | role.revoke-permission the prefix '+spaces/other/' from eve; space.delete other
@@ -157,6 +158,7 @@ internal static class AuditCases
         GrantPermission | role.grant-permission read for 'k' to r
         RevokePermission | role.revoke-permission 'k' from r
         SetSpaceQuota | space.set-quota none to 1 bytes
+        SetRateLimit | space.set-rate-limit none to 1 writes/s, 2 bytes/s
         """);
 
     private static ILookup<string, string> Parse(string lines) =>

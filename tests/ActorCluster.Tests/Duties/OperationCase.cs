@@ -208,6 +208,7 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Data, SpaceKinds.ToWire(new RefoundSpace(new("not a name!", 3, 0, 9), new(new("n1"), 1), Id: 0, Group: 0))),
         new(Data, SpaceKinds.ToWire(new SpreadTopic("spread", 1, ["none"]))),
         new(Nothing, SpaceKinds.ToWire(new SetSpaceQuota("none", 1))),
+        new(Nothing, WireOperations.Of(new SetRateLimit("none", 1, 2))),
         new(Nothing, SpaceKinds.ToWire(new PlaceSpace("none", 1, new(1, 1, 1, SpaceStage.Moving, [new(new("n1"), 1)], [], new("n1"))))),
         new(Nothing, SpaceKinds.ToWire(new SetDraining("n9", IsDraining: false))),
         new(Nothing, SpaceKinds.ToWire(new SetPause("none", IsPaused: true))),

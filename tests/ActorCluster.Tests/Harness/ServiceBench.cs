@@ -7,6 +7,7 @@ using ActorCluster.Grpc;
 using ActorCluster.Hosting;
 using ActorCluster.Machine;
 using ActorCluster.Machine.Wire;
+using ActorCluster.Replication.Requests;
 using ActorCluster.Routing;
 using ActorCluster.Settings;
 using ActorCluster.StateMachine;
@@ -30,8 +31,10 @@ internal sealed class ServiceBench : IClientCommands
         var trail = new AuditTrail(Name, "default", Settings.Audit, TimeProvider.System, system.Log);
         var audit = new RequestAudit(trail, new(trail, View.Auth, TimeProvider.System), _ => Task.CompletedTask);
         Gate = new AccessGate(new NodeUsers(this, View, Task.CompletedTask), View, this, FeatureList.Operations, logins) { Audit = audit };
+        var throttle = new InFlightRequests(Settings, View, system.Scheduler).Throttle;
+        var uploads = new Uploads(new(Settings.Memory.TransferBytes, TimeProvider.System), throttle, TimeProvider.System);
         var served = new ServedReplica(
-            Gate, View, LogScope.Of(system), new NodeMetrics(Name, null, () => []), new Uploads(Memory), Settings.Requests.MaxBytes,
+            Gate, View, LogScope.Of(system), new NodeMetrics(Name, null, () => []), uploads, Settings.Requests.MaxBytes,
             _ => throw new InvalidOperationException("a service has asked for the replica"));
         _target = new RequestTarget(served, CancellationToken.None);
         var agreement = WireOperations.Of(LogFormat.AgreementOn(LogFormat.Known), new ActorCluster.Events.Wire.Nothing());

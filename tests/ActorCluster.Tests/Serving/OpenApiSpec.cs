@@ -136,6 +136,7 @@ public sealed partial class OpenApiSpec(EventNode node) : IClassFixture<EventNod
         409 POST /v1/time/reset {"nowUnixMs": 0}
         200 PUT /v1/spaces/s {"replicas": 3}
         200 PUT /v1/spaces/s/quota {"quotaBytes": 1000000}
+        200 PUT /v1/spaces/s/rate-limit {"writesPerSecond": 1000000}
         200 GET /v1/spaces
         200 PUT /v1/topics/copy/forwards/s/source {"fromFirst": true}
         200 GET /v1/forwards

@@ -1,3 +1,5 @@
+using ActorCluster.Core.Overload;
+
 namespace ActorCluster.Core.Spaces;
 
 /// <summary>A named Raft group, as the default log records it.</summary>
@@ -12,6 +14,9 @@ internal sealed record Space(long Id, string Name, int ReplicaCount, long QuotaB
     public const string Default = "default";
 
     public const int MaxNameLength = 40;
+
+    /// <summary>It has a row of its own, which only <see cref="SetRateLimit"/> writes.</summary>
+    public RateLimit RateLimit { get; init; }
 
     /// <summary>The data that a restored or rebuilt space begins with; null once it serves.</summary>
     public SpaceSeed? Seed { get; init; }

@@ -1,4 +1,5 @@
 using System.Text;
+using ActorCluster.Core.Overload;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
 
@@ -16,12 +17,15 @@ internal static class SpaceTable
     /// <summary>The name of a space that was deleted and not created again → its <see cref="Space.TenantSinceUnixMs"/>, unless 0.</summary>
     private static readonly Table Deleted = new(211);
 
-    public static Space? Find(IStoreReader store, string name) => store.Get(Spaces, KeyOf(name)) is { } row ? SpaceCoding.Read(row) : null;
+    /// <summary>Name → <see cref="RateLimit"/>.</summary>
+    private static readonly Table RateLimits = new(213);
+
+    public static Space? Find(IStoreReader store, string name) => store.Get(Spaces, KeyOf(name)) is { } row ? Read(store, row) : null;
 
     public static int Count(IStoreReader store) => store.Rows(Spaces, [], []).Count();
 
     public static SpacePlan Plan(IStoreReader store) => new(
-        [.. store.Rows(Spaces, [], []).Select(row => SpaceCoding.Read(row.Value))],
+        [.. store.Rows(Spaces, [], []).Select(row => Read(store, row.Value))],
         [.. store.Rows(Draining, [], []).Select(row => new NodeId(Encoding.UTF8.GetString(row.Key)))],
         store.Rows(Deleted, [], []).Select(row => Encoding.UTF8.GetString(row.Key)).ToHashSet(StringComparer.Ordinal));
 
@@ -43,6 +47,14 @@ internal static class SpaceTable
         return Changed(context);
     }
 
+    public static PlanChanged PutRateLimit(RuleContext context, string name, RateLimit limit)
+    {
+        var row = new RecordWriter();
+        row.Numbers(limit.WritesPerSecond, limit.BytesPerSecond);
+        context.Store.Put(RateLimits, KeyOf(name), row.Written.Span);
+        return Changed(context);
+    }
+
     public static PlanChanged Delete(RuleContext context, string name)
     {
         var tenant = new RecordWriter();
@@ -53,6 +65,7 @@ internal static class SpaceTable
 
         context.Open<PauseTable>().Set(name, isPaused: false);
         context.Store.Delete(Spaces, KeyOf(name));
+        context.Store.Delete(RateLimits, KeyOf(name));
         context.Store.Put(Deleted, KeyOf(name), tenant.Written.Span);
         return Changed(context);
     }
@@ -69,6 +82,18 @@ internal static class SpaceTable
         }
 
         return Changed(context);
+    }
+
+    private static Space Read(IStoreReader store, byte[] row)
+    {
+        var space = SpaceCoding.Read(row);
+        if (store.Get(RateLimits, KeyOf(space.Name)) is not { } limit)
+        {
+            return space;
+        }
+
+        var reader = new CompactReader(limit);
+        return space with { RateLimit = new(reader.Number(), reader.Number()) };
     }
 
     /// <summary>Null if no space has had the name.</summary>

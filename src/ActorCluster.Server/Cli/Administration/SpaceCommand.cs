@@ -20,7 +20,7 @@ internal static class SpaceCommand
         New(),
         new Command("list", "Shows the spaces, their replicas and the load of each node")
             .Calling((cluster, _) => cluster.Spaces.ListAsync(), Print),
-        Quota(),
+        Update(),
         new Command("delete", "Deletes a space with all its data and permissions") { Name, Confirmation.Yes }.Printing(DeleteAsync),
         PauseCommands.PauseSpace(),
         PauseCommands.ResumeSpace(),
@@ -62,25 +62,54 @@ internal static class SpaceCommand
     {
         var replicas = new Option<int>("--replicas") { Description = "How many nodes hold it: 3 or 5", DefaultValueFactory = _ => 3 };
         var quota = EventOptions.Text("--quota", "The limit of all its data, like 10GiB");
-        var command = new Command("create", "Creates a space, and waits until it serves") { Name, replicas, quota };
+        var command = new Command("create", "Creates a space, and waits until it serves")
+        {
+            Name, replicas, quota, RateOptions.Writes, RateOptions.Bytes,
+        };
         return command.Printing(async (client, parsed, cancellation) =>
         {
-            var space = await new SpacesClient(client)
-                .CreateAsync(parsed.GetValue(Name)!, parsed.GetValue(replicas), parsed.Size(quota) ?? 0, cancellation);
+            var rate = RateOptions.LimitIn(parsed);
+            var body = new NewSpaceBody(parsed.GetValue(replicas), parsed.Size(quota) ?? 0, rate?.WritesPerSecond, rate?.BytesPerSecond);
+            var space = await new SpacesClient(client).CreateAsync(parsed.GetValue(Name)!, body, cancellation);
             return new Printout(new { space.Name, space.Nodes }, $"space {space.Name} is on {string.Join(", ", space.Nodes)}");
         });
     }
 
-    private static Command Quota()
+    private static Command Update()
     {
         var quota = EventOptions.Text("--quota", "The limit of all its data, like 10GiB; 0 for none");
-        quota.Required = true;
-        return new Command("update", "Changes a space's quota") { Name, quota }.Printing(async (client, parsed, cancellation) =>
+        var command = new Command("update", "Changes a space's quota or rate limit") { Name, quota, RateOptions.Writes, RateOptions.Bytes };
+        return command.Printing(async (client, parsed, cancellation) =>
         {
-            await new SpacesClient(client).SetQuotaAsync(parsed.GetValue(Name)!, parsed.Size(quota) ?? 0, cancellation);
+            var spaces = new SpacesClient(client);
+            var quotaBytes = parsed.Size(quota);
+            var rate = RateOptions.LimitIn(parsed);
+            if (quotaBytes is null && rate is null)
+            {
+                throw new FormatException("give at least one of --quota, --writes-per-second and --bytes-per-second");
+            }
+
+            if (rate is not null)
+            {
+                await spaces.SetRateLimitAsync(parsed.GetValue(Name)!, rate, cancellation);
+            }
+
+            if (quotaBytes is { } bytes)
+            {
+                await spaces.SetQuotaAsync(parsed.GetValue(Name)!, bytes, cancellation);
+            }
+
             return Printout.Done($"space {parsed.GetValue(Name)} updated");
         });
     }
+
+    private static string RateOf(SpaceReply space) => (space.WritesPerSecond, space.BytesPerSecond) switch
+    {
+        (0, 0) => "-",
+        (var writes, 0) => $"{writes} writes/s",
+        (0, var bytes) => $"{SizeText.Of(bytes)}/s",
+        var (writes, bytes) => $"{writes} writes/s, {SizeText.Of(bytes)}/s",
+    };
 
     private static void Print(JsonElement json)
     {
@@ -91,11 +120,12 @@ internal static class SpaceCommand
             return;
         }
 
-        Tables.Print(["space", "state", "leader", "nodes", "size", "quota"], spaces, space =>
+        Tables.Print(["space", "state", "leader", "nodes", "size", "quota", "rate limit"], spaces, space =>
         {
             var replicas = string.Join(", ", space.Replicas.Select(replica => Shown(replica, space)));
             var (size, quota) = (space.Bytes is { } bytes ? $"{bytes}" : "-", space.QuotaBytes > 0 ? SizeText.Of(space.QuotaBytes) : "-");
-            return [space.Name, space.State + (space.IsPaused ? ", paused" : ""), space.Leader ?? "-", replicas, size, quota];
+            var state = space.State + (space.IsPaused ? ", paused" : "");
+            return [space.Name, state, space.Leader ?? "-", replicas, size, quota, RateOf(space)];
         });
         Tables.Print(["node", "zone", "state", "replicas", "leaders"], nodes, node =>
         {

@@ -32,7 +32,7 @@ internal static class SpaceRecoveryCommands
         EventOptions.Text("--quota", "The limit of all its data, like 10GiB. Default: as in the replaced space, else none");
 
     /// <summary>The options that <see cref="ConfirmedOptions"/> reads.</summary>
-    public static Option[] TargetOptions => [Replace, Replicas, Quota, Gone, Confirmation.Yes];
+    public static Option[] TargetOptions => [Replace, Replicas, Quota, RateOptions.Writes, RateOptions.Bytes, Gone, Confirmation.Yes];
 
     public static Option<string?> Gone { get; } = new("--gone")
     {
@@ -47,7 +47,7 @@ internal static class SpaceRecoveryCommands
         var from = EventOptions.Text("--from-space", "The space's name in the backup, if that is another one");
         var command = new Command("restore", "Restores one space from a backup into the running cluster")
         {
-            Name, file, from, Replace, Replicas, Quota, Paused, Resume, Bump, Gone, Confirmation.Yes,
+            Name, file, from, Replace, Replicas, Quota, RateOptions.Writes, RateOptions.Bytes, Paused, Resume, Bump, Gone, Confirmation.Yes,
         };
         return command.Printing(async (client, parsed, cancellation) =>
         {
@@ -76,6 +76,7 @@ internal static class SpaceRecoveryCommands
             Paused = isPaused,
             Replicas = parsed.GetValue(Replicas),
             QuotaBytes = parsed.Size(Quota),
+            RateLimit = RateOptions.LimitIn(parsed),
             BumpRevision = bumpRevision,
         };
         if (options.Replace && Confirmation.IsNeeded(parsed))

@@ -1,4 +1,5 @@
 using ActorCluster.Background;
+using ActorCluster.Client.Administration;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Machine;
 
@@ -81,10 +82,27 @@ internal sealed class PlanView(IReplica log, ReplicaGroup cluster, Task whenServ
     public Task ChangeAsync(SpaceOperation change, CancellationToken cancellation = default) =>
         ExecuteAsync([SpaceKinds.ToWire(change)], cancellation);
 
-    /// <summary>Changes a space and its pause in one entry.</summary>
+    /// <summary>Changes a space, and in the same entry its pause and its rate limit unless they are null.</summary>
     /// <inheritdoc cref="ChangeAsync"/>
-    public Task ChangeWithPauseAsync(SpaceOperation change, bool isPaused) =>
-        ExecuteAsync([SpaceKinds.ToWire(change), SpaceKinds.ToWire(new SetPause(change.Name, isPaused))], CancellationToken.None);
+    public Task ChangeWithAsync(SpaceOperation change, bool? isPaused, SpaceRateLimit? limit)
+    {
+        List<Machine.Wire.Operation> operations = [SpaceKinds.ToWire(change)];
+        if (isPaused is { } pauses)
+        {
+            operations.Add(SpaceKinds.ToWire(new SetPause(change.Name, pauses)));
+        }
+
+        if (limit is not null)
+        {
+            operations.Add(ToWire(change.Name, limit));
+        }
+
+        return ExecuteAsync([.. operations], CancellationToken.None);
+    }
+
+    /// <inheritdoc cref="ChangeAsync"/>
+    public Task SetRateLimitAsync(string space, SpaceRateLimit limit, CancellationToken cancellation) =>
+        ExecuteAsync([ToWire(space, limit)], cancellation);
 
     /// <summary>Pauses or resumes a space, or for null the cluster.</summary>
     /// <inheritdoc cref="ChangeAsync"/>
@@ -105,6 +123,9 @@ internal sealed class PlanView(IReplica log, ReplicaGroup cluster, Task whenServ
             return false;
         }
     }
+
+    private static Machine.Wire.Operation ToWire(string space, SpaceRateLimit limit) =>
+        WireOperations.Of(new SetRateLimit(space, limit.WritesPerSecond, limit.BytesPerSecond));
 
     private async Task ExecuteAsync(Machine.Wire.Operation[] operations, CancellationToken cancellation) =>
         (await log.ExecuteAsync(CommandBytes.Of(time.GetUtcNow(), operations), cancellation)).EnsureSuccess();

@@ -34,7 +34,10 @@ internal sealed class SpaceHostingFeature : Feature
         var time = root.UpkeepTime;
         var plans = services.Add(new PlanView(root, root.Group, root.WhenServing, root.Time));
         var held = services.Add(new HostedSpaces());
-        var courier = services.Add(new Courier(root.Group, root.Peers, root.Platform.Random, root.Platform.Queue));
+        var courier = services.Add(new Courier(root.Group, root.Peers, root.Platform.Random, root.Platform.Queue)
+        {
+            QueueFlush = root.Platform.QueueUrgent,
+        });
         var beats = services.Add(new NodeBeats(root.Group, courier, time));
         var relay = services.Add(new Relay(courier, beats, root.Platform.Random));
         var pauses = services.Add(new PauseWatch(() => time.NowMs, () => plans.ReadAsync(Consistency.Linearizable)));
@@ -115,6 +118,7 @@ internal sealed class SpaceHostingFeature : Feature
         {
             Lookup = (asking, stopping) => node.GroupLookup.LookUpAsync(space, hosted.Seat.MemberId, asking.HasJoined, stopping),
             QuotaBytes = () => hosted.Space.QuotaBytes,
+            RateLimit = () => hosted.Space.RateLimit,
         });
         replica.View.Heap.Set(HeapKind.AwakeSpaces, ReplicaRoom.HeapBytes);
         return replica;

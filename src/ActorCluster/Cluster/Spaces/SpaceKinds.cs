@@ -18,11 +18,14 @@ internal sealed class SpaceKinds : IOperationSet
         new HandCodedKind<RefoundSpace>(LogKind.RefoundSpace, RefoundSpace.Decode, CostOf),
         new HandCodedKind<SetPause>(LogKind.SetPause, SetPause.Decode, _ => StoresNothing),
         new HandCodedKind<CopyPause>(LogKind.CopyPause, CopyPause.Decode, _ => StoresNothing),
+        new HandCodedKind<SetRateLimit>(LogKind.SetRateLimit, SetRateLimit.Decode, _ => StoresNothing),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
     {
         SetSpaceQuota quota => new("space.set-quota", $"{quota.Name} to {quota.QuotaBytes} bytes"),
+        SetRateLimit limit => new(
+            "space.set-rate-limit", $"{limit.Name} to {Shown(limit.WritesPerSecond)} writes/s, {Shown(limit.BytesPerSecond)} bytes/s"),
         _ => null,
     };
 
@@ -35,10 +38,12 @@ internal sealed class SpaceKinds : IOperationSet
     public static Machine.Wire.Operation ToWire(ForwardOperation operation) =>
         WireOperations.Of(LogKind.Forward, ForwardTable.Encode(operation).Span);
 
+    private static string Shown(long? rate) => rate is null ? "unchanged" : $"{rate}";
+
     private static OperationCost CostOf(SpaceOperation operation) => operation switch
     {
-        CreateSpace or RefoundSpace => Data,
-        SpreadTopic spread => Data with { Topic = spread.Name, Heap = KafkaKinds.PartitionsOf(spread.Name, spread.Partitions) },
+        CreateSpace or RefoundSpace => Setup,
+        SpreadTopic spread => Setup with { Topic = spread.Name, Heap = KafkaKinds.PartitionsOf(spread.Name, spread.Partitions) },
         SetSpaceQuota or PlaceSpace or SetDraining => StoresNothing,
         DeleteSpace => FreesSpace,
         _ => throw Undeclared(operation),
@@ -46,8 +51,8 @@ internal sealed class SpaceKinds : IOperationSet
 
     private static OperationCost CostOf(ForwardOperation operation) => operation switch
     {
-        PutForward => Data with { Heap = new(HeapKind.Forwards, ForwardTable.Rules.RowBytes) },
-        AdvanceForward => StoresNothing,
+        PutForward => Setup with { Heap = new(HeapKind.Forwards, ForwardTable.Rules.RowBytes) },
+        AdvanceForward => StoresNothing with { Throttling = Throttling.ExemptsCommand },
         DeleteForward => FreesSpace,
         _ => throw Undeclared(operation),
     };

@@ -24,6 +24,11 @@ internal sealed class SpaceMetrics(PlanView plans, SpaceHealth health, HostedSpa
             from hosted in held.All
             where hosted.Space.QuotaBytes > 0
             select new Sample(hosted.Space.QuotaBytes, new Tag("space", hosted.Space.Name)), "space"),
+        Metric.Gauges("space.rate_limit", null, "The writes or bytes per second of a limited space.", RateLimits, "space", "of"),
+        Metric.Gauges("space.writes.queued", "{write}", "Writes that wait for room in a space's log.",
+            () => OfAwake(replica => replica.Throttle.QueuedCount), "space"),
+        Metric.Counters("space.writes.refused", "{write}", "Writes that a space has refused as overload or over its rate limit.",
+            () => OfAwake(replica => replica.Throttle.Refusals), "space"),
         Metric.Gauge("spaces.missing_replicas", "{replica}", "Replicas of all spaces that have failed, or whose node is silent.",
             () => plans.Current.Spaces.Sum(space => health.MissingOf(space).Count)),
         Metric.Gauge("spaces.majority_in_one_zone", "{space}", "Spaces with most of their replicas in one zone.",
@@ -35,6 +40,13 @@ internal sealed class SpaceMetrics(PlanView plans, SpaceHealth health, HostedSpa
         var states = plans.Current.Spaces.Select(health.StateOf).ToList();
         return states is [_, ..] ? SpaceHealth.States.Select(state => new Sample(states.Count(state.Equals), new Tag("state", state))) : [];
     }
+
+    private IEnumerable<Sample> RateLimits() =>
+        from hosted in held.All
+        let limit = hosted.Space.RateLimit
+        from part in new[] { (Of: "writes", Rate: limit.WritesPerSecond), (Of: "bytes", Rate: limit.BytesPerSecond) }
+        where part.Rate > 0
+        select new Sample(part.Rate, new Tag("space", hosted.Space.Name), new Tag("of", part.Of));
 
     private IEnumerable<Sample> OfAwake(Func<RunningReplica, double> read) =>
         from hosted in held.All

@@ -43,7 +43,7 @@ internal sealed class AuthKinds : IOperationSet
 
     private static OperationCost CostOf(AuthOperation operation) => operation switch
     {
-        AddUser or AddRole or GrantRole or GrantPermission => Data with { Heap = GrowthBy(operation) },
+        AddUser or AddRole or GrantRole or GrantPermission => Setup with { Heap = GrowthBy(operation) },
         Enable or Disable or ChangePassword => SteersWork with { Heap = GrowthBy(operation) },
         DeleteUser or DeleteRole or RevokeRole or RevokePermission => FreesSpace,
         _ => throw Undeclared(operation),

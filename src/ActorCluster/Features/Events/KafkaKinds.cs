@@ -63,8 +63,8 @@ internal sealed class KafkaKinds : IOperationSet
     private static OperationCost CostOf(KafkaOperation operation) => operation switch
     {
         ProduceBatches => BulkData,
-        ShapeTopic { IsNew: true } shape => Data with { Topic = shape.Topic, Heap = PartitionsOf(shape.Topic, shape.Partitions ?? 1) },
-        ShapeTopic shape => shape.Partitions is { } count ? Data with { Heap = PartitionsOf(shape.Topic, count) } : SteersWork,
+        ShapeTopic { IsNew: true } shape => Setup with { Topic = shape.Topic, Heap = PartitionsOf(shape.Topic, shape.Partitions ?? 1) },
+        ShapeTopic shape => shape.Partitions is { } count ? Setup with { Heap = PartitionsOf(shape.Topic, count) } : SteersWork,
         JoinMember join =>
             ContinuesWork with { KafkaGroup = join.Group, Heap = Members(join.Member.Protocols.Sum(each => each.Metadata.Length)) },
         HearMember { Assignments: { } all } => ContinuesWork with { Heap = Members(all.Sum(each => each.Assignment.Length)) },

@@ -114,7 +114,7 @@ internal sealed class TopicKinds : IOperationSet
             Heap = new(HeapKind.GroupMembers, counts =>
                 EventWeights.Member + (EventWeights.Unsettled * (counts.FindGroup(change.Topic, receive.Group)?.NextScan ?? 0))),
         },
-        RedriveGroup redrive => redrive.Discard ? FreesSpace : Data,
+        RedriveGroup redrive => redrive.Discard ? FreesSpace : Setup,
         PauseGroup or SeekGroup or LeaveGroup => StoresNothing,
         SettleEvents or MaintainTopic or DeleteTopic or DeleteGroup => FreesSpace,
         _ => throw Undeclared(change),

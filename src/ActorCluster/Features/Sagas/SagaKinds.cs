@@ -22,7 +22,7 @@ internal sealed class SagaKinds : IOperationSet
         new ProtobufKind<Proto.AdvanceSaga, AdvanceSaga>(
             LogKind.AdvanceSaga,
             wire => SagasTranslation.ToCore(wire) ?? throw new FormatException("a saga's step without an outcome"),
-            _ => SteersWork)
+            _ => SteersWork with { Throttling = Throttling.ExemptsCommand })
         {
             UnknownValue = advance =>
                 advance.Outcome is StepOutcome.Waiting wait && !Enum.IsDefined(wait.For) ? $"Waiting.kind has no value {wait.For}" : null,

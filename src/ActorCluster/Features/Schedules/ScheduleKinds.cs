@@ -22,8 +22,9 @@ internal sealed class ScheduleKinds : IOperationSet
     /// <summary>A run is a second operation in the same command, and has its own cost.</summary>
     private static OperationCost CostOf(ScheduleOperation operation) => operation switch
     {
-        PutSchedule => Data,
-        PauseSchedule or TriggerSchedule or AdvanceSchedule => StoresNothing,
+        PutSchedule => Setup,
+        PauseSchedule or TriggerSchedule => StoresNothing,
+        AdvanceSchedule => StoresNothing with { Throttling = Throttling.ExemptsCommand },
         DeleteSchedule => FreesSpace,
         _ => throw Undeclared(operation),
     };

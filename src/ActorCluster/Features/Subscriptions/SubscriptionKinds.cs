@@ -22,13 +22,15 @@ internal sealed class SubscriptionKinds : IOperationSet
 
     private static OperationCost CostOf(SubscriptionOperation operation) => operation switch
     {
-        PutSubscription put => Data with
+        PutSubscription put => Setup with
         {
             Topic = put.Topic,
             Group = (put.Topic, put.Group),
             Heap = new(HeapKind.Subscriptions, SubscriptionTable.Rows.RowBytes),
         },
-        HandOverEvents batch => batch.Events.Any(each => each.Effect is not null) ? Data : FreesSpace,
+        HandOverEvents batch => batch.Events.Any(each => each.Effect is not null)
+            ? Data with { Throttling = Throttling.ExemptsCommand }
+            : FreesSpace,
         DeleteSubscription => FreesSpace,
         _ => throw Undeclared(operation),
     };

@@ -70,7 +70,7 @@ internal sealed class ActorChain
         }
         else
         {
-            ThreadPool.UnsafeQueueUserWorkItem(static first => Run(first, static each => each.Execute()), work, preferLocal: !IsOpen);
+            UrgentWork.OfProcess.Queue(static first => Run(first, static each => each.Execute()), work, preferLocal: !IsOpen);
         }
     }
 

@@ -41,7 +41,8 @@ internal sealed class BlockingThreads : TaskScheduler
 
     protected override IEnumerable<Task> GetScheduledTasks() => [];
 
-    private static void Start(Action work)
+    /// <summary>As on the thread pool, an exception of the work ends the process.</summary>
+    public static void Start(Action work)
     {
         Worker? idle = null;
         lock (Gate)

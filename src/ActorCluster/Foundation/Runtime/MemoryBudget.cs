@@ -123,7 +123,12 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
     {
         lock (_gate)
         {
-            _bytes -= _claims.Remove(claim) ? claim.Bytes : 0;
+            if (_claims.Remove(claim))
+            {
+                _bytes -= claim.Bytes;
+                claim.Released?.Invoke();
+            }
+
             _released?.SetResult();
             _released = null;
         }
@@ -140,6 +145,9 @@ internal sealed class MemoryBudget(long maxBytes, TimeProvider time)
 
         /// <summary>Aborts the transfer; null if the transfer is not waiting for its peer, or has its own time limit.</summary>
         public Action? Abort { get; set; }
+
+        /// <summary>Is called once, under the budget's lock.</summary>
+        public Action? Released { get; set; }
 
         public void Moved() => MovedAt = time.GetTimestamp();
 

@@ -43,6 +43,14 @@ public static class Failures
         $"too many commands wait for an answer at this node (max-waiting {maxWaiting}, max-waiting-bytes {maxWaitingBytes}): "
         + "nothing was applied; repeat it later");
 
+    internal static Answer Overloaded() => Of(
+        Failure.Types.Code.TooManyRequests,
+        "writes arrive faster than the cluster can store them: nothing was applied; repeat it later");
+
+    internal static Answer OverRateLimit(string space) => Of(
+        Failure.Types.Code.TooManyRequests,
+        $"space '{space}' exceeds its rate limit: nothing was applied; repeat it later, or raise the limit");
+
     internal static Answer AnswerTooLarge(Core.Raft.EntryId id, Core.Kv.Revision revision, long maxBytes)
     {
         var answer = Of(

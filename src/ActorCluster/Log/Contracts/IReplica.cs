@@ -17,7 +17,8 @@ public interface IReplica
 
     /// <summary>
     /// Replicates and applies a command, whichever node is the leader. Completes when this node has applied the command, or with a
-    /// <see cref="Failure"/> in the answer, at the latest after <c>actorcluster.requests.timeout</c>.
+    /// <see cref="Failure"/> in the answer, after <c>actorcluster.requests.timeout</c>. Under overload, new data may first wait
+    /// almost as long for its admission.
     /// </summary>
     /// <param name="command">
     /// A serialized <see cref="Command"/>. The bytes become the entry's payload as they are, so they must not change afterwards.

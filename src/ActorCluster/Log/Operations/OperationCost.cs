@@ -29,6 +29,18 @@ internal enum Limits
     Counts = 32,
 }
 
+/// <summary>What overload and rate limits do to an operation. In a command, the highest value decides.</summary>
+internal enum Throttling : byte
+{
+    None,
+
+    /// <summary>It waits for room in the log, and may be refused.</summary>
+    Waits,
+
+    /// <summary>It is a step of accepted work, so the new data in its command does not wait either.</summary>
+    ExemptsCommand,
+}
+
 /// <summary>The most bytes of a kind that an operation keeps in the heap, given what exists already.</summary>
 internal sealed record HeapGrowth(HeapKind Kind, Func<StateCounts, long> BytesIn)
 {
@@ -51,13 +63,16 @@ internal readonly record struct OperationCost
     }
 
     /// <summary>A stream of data. It is refused first, so that keys and workflows keep working.</summary>
-    public static OperationCost BulkData { get; } = Always(Limits.Reserve | Limits.Storage | Limits.Heap);
+    public static OperationCost BulkData { get; } = NewData(Limits.Reserve | Limits.Storage | Limits.Heap);
 
     /// <summary>New data, or new work.</summary>
-    public static OperationCost Data { get; } = Always(Limits.Storage | Limits.Heap);
+    public static OperationCost Data { get; } = NewData(Limits.Storage | Limits.Heap);
+
+    /// <summary>Data that an operator adds, such as a user. It needs room, but passes during overload.</summary>
+    public static OperationCost Setup { get; } = Data with { Throttling = Throttling.None };
 
     /// <summary>New data that the quota of the keys counts. That quota also bounds their share of the heap.</summary>
-    public static OperationCost KeyData { get; } = Always(Limits.Storage | Limits.Keys);
+    public static OperationCost KeyData { get; } = NewData(Limits.Storage | Limits.Keys);
 
     /// <summary>A result that accepted work needs in order to end. A large one waits when the overdraft is used up.</summary>
     public static OperationCost ContinuesWork { get; } = new(Limits.None, Limits.Overdraft);
@@ -86,6 +101,8 @@ internal readonly record struct OperationCost
     /// <summary>What the operation adds to the heap, besides a new <see cref="Topic"/> or <see cref="Group"/>.</summary>
     public HeapGrowth? Heap { get; init; }
 
+    public Throttling Throttling { get; init; }
+
     private Limits WhenSmall { get; }
 
     private Limits WhenLarge { get; }
@@ -96,4 +113,6 @@ internal readonly record struct OperationCost
     public Limits LimitsFor(int bytes) => bytes <= SmallBytes ? WhenSmall : WhenLarge;
 
     private static OperationCost Always(Limits limits) => new(limits, limits);
+
+    private static OperationCost NewData(Limits limits) => Always(limits) with { Throttling = Throttling.Waits };
 }

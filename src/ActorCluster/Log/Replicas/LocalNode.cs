@@ -37,7 +37,7 @@ internal sealed class LocalNode
         Fence = new(settings.DataDirectory);
         Heap = new(settings.Memory.StateBytes);
         Buffers = new(settings.Memory.BufferBytes);
-        Uploads = new Uploads(new MemoryBudget(settings.Memory.TransferBytes, Time));
+        Uploads = new UploadMemory(settings.Memory.TransferBytes, Time);
         Subscribers = new MemoryBudget(settings.Memory.TransferBytes, Time);
     }
 
@@ -72,7 +72,7 @@ internal sealed class LocalNode
     public BufferBudget Buffers { get; }
 
     /// <summary>The memory budget for large requests while they arrive.</summary>
-    public Uploads Uploads { get; }
+    public UploadMemory Uploads { get; }
 
     /// <summary>The memory budget for events on their way to subscribers.</summary>
     public MemoryBudget Subscribers { get; }

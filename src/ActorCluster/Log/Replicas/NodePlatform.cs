@@ -15,10 +15,14 @@ internal sealed record NodePlatform(INodeDisk Disk, Func<ActorSystem, PeerAccess
     public static NodePlatform OfProcess { get; } = new(new LocalDisk(), PeerAccess.ByRemoting, TimeProvider.System, Random.Shared)
     {
         Wake = InFlightRequests.WakeAfterQueuedWork,
+        QueueUrgent = work => UrgentWork.OfProcess.Queue(static run => run(), work, preferLocal: false),
     };
 
     /// <summary>Runs work after all that is queued already.</summary>
     public Action<Action> Queue { get; init; } = work => ThreadPool.UnsafeQueueUserWorkItem(static run => run(), work, preferLocal: false);
+
+    /// <summary>Like <see cref="Queue"/>, but a long queue delays the work only briefly.</summary>
+    public Action<Action> QueueUrgent { get => field ?? Queue; init; }
 
     /// <summary>Tells the role's actor that requests are waiting. If null, the actor is told at once.</summary>
     public Action<IActorRef>? Wake { get; init; }

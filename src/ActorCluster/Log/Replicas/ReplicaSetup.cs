@@ -1,3 +1,4 @@
+using ActorCluster.Core.Overload;
 using ActorCluster.Replication.Peers;
 using ActorCluster.Settings;
 using ActorCluster.Snapshots;
@@ -17,6 +18,9 @@ internal sealed record ReplicaSetup(NodeSettings Settings, LogScope Scope, PeerA
 
     /// <summary>Returns a named space's current quota; 0 for none.</summary>
     public Func<long>? QuotaBytes { get; init; }
+
+    /// <summary>Returns a named space's current rate limit.</summary>
+    public Func<RateLimit>? RateLimit { get; init; }
 
     /// <summary>Problems from before the actors' start. The status shows them until the replica stops.</summary>
     public IReadOnlyList<string> StartWarnings { get; init; } = [];

@@ -34,7 +34,10 @@ internal sealed class ReplicatedLog : IReplica
         View = replica.View;
         WhenServing = _firstRead.Task.Unwrap();
         Actors = new(scope);
-        Requests = new InFlightRequests(settings, View, scope.System.Scheduler, platform.Wake);
+        Requests = new InFlightRequests(settings, View, scope.System.Scheduler, platform.Wake)
+        {
+            Rate = _setup.RateLimit is { } limit ? new(limit, entry => CountsTowardsRate(replica.Node.Operations, entry)) : null,
+        };
         scope.OnStop(() => Requests.Close(Failures.Stopped()));
         Disk = new(View, () => platform.Disk.SpaceOf(settings.DataDirectory), platform.UpkeepTime)
         {
@@ -100,6 +103,7 @@ internal sealed class ReplicatedLog : IReplica
             return Task.FromResult(refusal);
         }
 
+        parsed.ExemptFromThrottling();
         var ofKeys = obeysKeyQuota ? parsed.FindLimits() & Limits.Keys : Limits.None;
         return Admission.Capacity.ExecuteAsync(parsed, OperationCost.ContinuesWork.LimitsFor(command.Length) | ofKeys, cancellation);
     }
@@ -133,6 +137,10 @@ internal sealed class ReplicatedLog : IReplica
             }
         }
     }
+
+    /// <summary>The entries that a starting replica replays are old.</summary>
+    private bool CountsTowardsRate(OperationCatalog operations, ReadOnlyMemory<byte> entry) =>
+        WhenServing.IsCompleted && ParsedCommand.TryParse(operations, entry, out var command, out _) && command.IsThrottled;
 
     private LogAdmission AdmissionOf(Replica replica)
     {

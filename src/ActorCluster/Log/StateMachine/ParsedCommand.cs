@@ -18,6 +18,7 @@ internal sealed class ParsedCommand : IAdmittedCommand
     private readonly OperationCatalog _catalog;
     private readonly long _atUnixMs;
     private readonly string? _unknown;
+    private Throttling? _throttling;
 
     private ParsedCommand(OperationCatalog catalog, ReadOnlyMemory<byte> bytes)
     {
@@ -43,6 +44,8 @@ internal sealed class ParsedCommand : IAdmittedCommand
 
     /// <summary>The lowest <see cref="LogFormat"/> that has all the operations.</summary>
     public int Format { get; }
+
+    public bool IsThrottled => (_throttling ??= SumCosts().Throttling) == Throttling.Waits;
 
     /// <summary>Drops unknown fields, as protobuf clients expect. Refuses unknown kinds and enum values, and malformed bytes.</summary>
     public static bool TryParse(
@@ -74,14 +77,13 @@ internal sealed class ParsedCommand : IAdmittedCommand
     /// <summary>The limits of all operations together.</summary>
     public Limits FindLimits()
     {
-        var limits = Limits.Counts;
-        foreach (var operation in Operations)
-        {
-            limits |= operation.Cost.LimitsFor(operation.Content.Length);
-        }
-
+        var (limits, throttling) = SumCosts();
+        _throttling ??= throttling;
         return limits;
     }
+
+    /// <summary>For a command that the node has built for running work.</summary>
+    public void ExemptFromThrottling() => _throttling = Throttling.ExemptsCommand;
 
     /// <summary>An operation without a topic keeps its order among those of its kind, and a put among the puts of its key.</summary>
     public string[] FindSubjects() => Array.ConvertAll(Operations, operation => operation.Value is Put put
@@ -116,15 +118,29 @@ internal sealed class ParsedCommand : IAdmittedCommand
         var content = new RecordWriter();
         operation.Write(content);
         var all = Operations.Select(each => (each.Kind.Number, each.Content)).Append((operation.Kind, content.Written));
-        return new(_catalog, CommandBytes.Join(_atUnixMs, all));
+        return new(_catalog, CommandBytes.Join(_atUnixMs, all)) { _throttling = _throttling };
     }
 
     private static ReadOnlyMemory<byte> KnownFieldsOf(ParsedOperation operation) => operation.Kind.Parser is { } parser
         ? parser.WithDiscardUnknownFields(true).ParseFrom(operation.Content.Span).ToByteArray()
         : operation.Content;
 
+    private (Limits Limits, Throttling Throttling) SumCosts()
+    {
+        var limits = Limits.Counts;
+        var throttling = Throttling.None;
+        foreach (var operation in Operations)
+        {
+            var cost = operation.Cost;
+            limits |= cost.LimitsFor(operation.Content.Length);
+            throttling = cost.Throttling > throttling ? cost.Throttling : throttling;
+        }
+
+        return (limits, throttling);
+    }
+
     private ParsedCommand Rewrite(Func<ParsedOperation, (int, ReadOnlyMemory<byte>)> encode) =>
-        new(_catalog, CommandBytes.Join(_atUnixMs, Operations.Select(encode)));
+        new(_catalog, CommandBytes.Join(_atUnixMs, Operations.Select(encode))) { _throttling = _throttling };
 
     /// <summary>Clients of etcd recognize errors, such as an invalid sort option, by their text.</summary>
     private Answer? RefusalByKeyRules() =>

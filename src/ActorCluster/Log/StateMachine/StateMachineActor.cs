@@ -330,6 +330,7 @@ internal sealed class StateMachineActor(
         switch (entry.Kind)
         {
             case EntryKind.Command when Decode(entry) is { } command:
+                requests.CountForeign(command.Request, entry.Payload);
                 var maxAnswerBytes = requests.Awaits(command.Request) ? requests.MaxAnswerBytes : 0;
                 var result = _state.Apply(entry.Id, command, maxAnswerBytes, out var isWhole);
                 if (result.Rejection is { } rejection && _state.IsReplayingOverLoss && !TryPassRejection(entry, command, rejection))

@@ -15,11 +15,17 @@ internal static class JsonGateway
     public static string? PathOf(HttpRequest request) =>
         request.Path.Value is ['/', 'v', '3', ..] path && path.Split('/', 3) is [_, "v3" or "v3beta" or "v3alpha", var rest] ? rest : null;
 
-    public static async Task AnswerAsync(HttpContext context, GrpcRoute route, RequestDelegate next)
+    public static async Task AnswerAsync(HttpContext context, GrpcRoute route, Uploads uploads, RequestDelegate next)
     {
         context.Response.ContentType = "application/json";
         try
         {
+            if (context.Request.ContentLength > MemoryBudget.SmallBytes && uploads.Check(context) is { } refusal)
+            {
+                await uploads.DelayRefusalAsync(context);
+                throw GrpcErrors.Of(refusal);
+            }
+
             var call = new GatewayCall(context, route, next);
             if (route.GivesMany)
             {

@@ -19,7 +19,7 @@ namespace ActorCluster.Grpc;
 internal delegate ValueTask<IMessage?> GrpcMethod(ReadOnlySequence<byte> request, HttpContext context);
 
 /// <summary>Serves the direct gRPC methods on HTTP/2 (grpc/grpc, PROTOCOL-HTTP2.md), and answers unknown ones UNIMPLEMENTED.</summary>
-internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durations, Uploads uploads, ILoggingAdapter log)
+internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durations, ILoggingAdapter log)
 {
     private const string MediaType = "application/grpc";
 
@@ -59,7 +59,7 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
             span = RequestSpans.BeginGrpc(context, route.Path);
             var maxBytes = RaiseLimit(context, route) ?? target.Served.MaxBodyBytes;
             var reader = context.Request.BodyReader;
-            var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxBytes, uploads);
+            var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxBytes, UploadsOf(route, target));
             var call = method(request, context);
             reader.AdvanceTo(end);
             if (await call is { } response)
@@ -114,6 +114,10 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
             ? method
             : throw new GrpcException(GrpcStatusCode.Unimplemented, "gRPC needs HTTP/2 all the way: in nginx, use grpc_pass");
     }
+
+    /// <summary>The methods with a limit of their own take workers' results.</summary>
+    private static Uploads UploadsOf(GrpcRoute route, RequestTarget target) =>
+        route.MaxBytes is null ? target.Served.Uploads : target.Served.Uploads.OfResults;
 
     /// <returns>The method's own limit for a request; null if it has none.</returns>
     private int? RaiseLimit(HttpContext context, GrpcRoute route)

@@ -45,6 +45,12 @@ internal static class GrpcFrame
                 {
                     Uploads.Arrived(context);
                 }
+                else if (length > MemoryBudget.SmallBytes && uploads?.Check(context) is { } unwanted)
+                {
+                    reader.AdvanceTo(message.End);
+                    await uploads.DelayRefusalAsync(context);
+                    throw GrpcErrors.Of(unwanted);
+                }
 
                 var whole = isCompressed ? Decompress(message.ToArray(), context.Request.Headers.GrpcEncoding, maxBytes) : message;
                 return (whole, message.End);
@@ -54,9 +60,10 @@ internal static class GrpcFrame
                 throw new GrpcException(GrpcStatusCode.Internal, $"the message ended after {read.Buffer.Length} bytes, before its announced length");
             isLarge = read.Buffer.Length > MemoryBudget.SmallBytes;
             reader.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-            if (isLarge && uploads?.TryAdmit(context, length) == false)
+            if (isLarge && uploads is not null && await uploads.AdmitAsync(context, length) is { } refusal)
             {
-                throw GrpcErrors.Of(Uploads.Refusal);
+                await uploads.DelayRefusalAsync(context);
+                throw GrpcErrors.Of(refusal);
             }
         }
     }

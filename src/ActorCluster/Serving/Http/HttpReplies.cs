@@ -28,7 +28,7 @@ internal static class HttpReplies
 
     public static Task FailAsync(HttpContext context, Problem problem)
     {
-        if (problem.Status == StatusCodes.Status503ServiceUnavailable)
+        if (problem.Status is StatusCodes.Status503ServiceUnavailable or StatusCodes.Status429TooManyRequests)
         {
             context.Response.Headers.RetryAfter = "1";
         }

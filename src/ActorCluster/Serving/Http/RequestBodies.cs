@@ -27,7 +27,7 @@ internal static class RequestBodies
             body.Advance(count);
             if (body.WrittenCount > MemoryBudget.SmallBytes)
             {
-                Admit(context, announced ?? body.WrittenCount);
+                await AdmitAsync(context, announced ?? body.WrittenCount);
                 body.GetMemory((int)Math.Clamp((announced ?? 0) - body.WrittenCount + 1, 1, MaxAheadBytes));
             }
         }
@@ -50,11 +50,16 @@ internal static class RequestBodies
         context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: true }
         && context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: true };
 
-    private static void Admit(HttpContext context, long bytes)
+    private static async ValueTask AdmitAsync(HttpContext context, long bytes)
     {
-        if (context.Features.Get<Uploads>()?.TryAdmit(context, bytes) == false)
+        if (context.Features.Get<Uploads>() is { } uploads && await uploads.AdmitAsync(context, bytes) is { } refusal)
         {
-            throw new BadRequestException(Uploads.Refusal.Message, StatusCodes.Status429TooManyRequests);
+            if (HttpProtocol.IsHttp2(context.Request.Protocol))
+            {
+                await uploads.DelayRefusalAsync(context);
+            }
+
+            throw new BadRequestException(refusal.Message, StatusCodes.Status429TooManyRequests);
         }
     }
 }

@@ -129,7 +129,8 @@ public sealed partial class NodeMetricsSpec
             "actorcluster_archive_lag_seconds", "actorcluster_archive_gap_age_seconds",
             "actorcluster_backup_age_seconds", "actorcluster_tls_expiry_timestamp_seconds", "actorcluster_saga_step_failures",
             "actorcluster_spaces", "actorcluster_space_has_leader", "actorcluster_space_is_leader", "actorcluster_space_applied_index",
-            "actorcluster_space_quota_bytes",
+            "actorcluster_space_quota_bytes", "actorcluster_space_rate_limit", "actorcluster_space_writes_queued",
+            "actorcluster_space_writes_refused_total",
             "actorcluster_space_size_bytes", "actorcluster_workflow_queue_age_seconds", "actorcluster_workflow_activity_age_seconds",
         ];
         Assert.Equal(idle.Order(), after.Types.Keys.Where(name => after.Types[name] != "histogram" && after.Of(name).Count == 0).Order());

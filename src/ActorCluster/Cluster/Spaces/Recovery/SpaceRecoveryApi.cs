@@ -28,6 +28,7 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
                 Query =
                 [
                     "fromSpace", new("replace", typeof(bool)), new("replicas", typeof(int)), new("quotaBytes", typeof(long)), Bump, Gone,
+                    new("writesPerSecond", typeof(long)), new("bytesPerSecond", typeof(long)),
                     new("paused", typeof(bool)) { Description = "Whether it begins paused. Default: if it is a copy of an existing space" },
                     new("extractOf", typeof(string)) { Description = "The space's original name, if the body no longer has it" },
                 ],
@@ -55,6 +56,8 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
             Paused = QueryParameters.Flag(context.Request, "paused"),
             Replicas = (int?)NumberOf(context, "replicas", int.MaxValue),
             QuotaBytes = NumberOf(context, "quotaBytes", long.MaxValue),
+            RateLimit = SpaceRateLimit.OrNull(
+                NumberOf(context, "writesPerSecond", long.MaxValue), NumberOf(context, "bytesPerSecond", long.MaxValue)),
             BumpRevision = NumberOf(context, Bump.Name, RevisionBump.MaxRevision) ?? 0,
         };
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)

@@ -40,7 +40,7 @@ internal sealed class SpaceRestorer(
 
             // An etcd snapshot records no write, and has no original here.
             var isCopy = original != name && lastWrite is not null && (original == Space.Default || plan.Find(original) is not null);
-            await RecordAsync(refound, options.Paused, isCopy);
+            await RecordAsync(refound, options, isCopy);
             await (old is null ? Task.CompletedTask : retirement.ConfirmAsync(old, options.GoneNodes, cancellation));
         }
 
@@ -49,11 +49,11 @@ internal sealed class SpaceRestorer(
     }
 
     /// <summary>Leaves an unchanged pause out, so that a restore also works beside members of the previous release.</summary>
-    private Task RecordAsync(RefoundSpace refound, bool? askedPause, bool isCopy)
+    private Task RecordAsync(RefoundSpace refound, SpaceRestoreOptions options, bool isCopy)
     {
         var wasPaused = pause.Spaces.Contains(refound.Name);
-        var isPaused = askedPause ?? (isCopy || wasPaused);
-        return isPaused == wasPaused ? plans.ChangeAsync(refound) : plans.ChangeWithPauseAsync(refound, isPaused);
+        var isPaused = options.Paused ?? (isCopy || wasPaused);
+        return plans.ChangeWithAsync(refound, isPaused == wasPaused ? null : isPaused, options.RateLimit);
     }
 
     /// <returns>The space's name in its backup, and the time of its last write.</returns>

@@ -15,6 +15,8 @@ internal sealed class RunningReplica(
 
     public ServedReplica Served => served;
 
+    public WriteThrottle Throttle => requests.Throttle;
+
     public bool IsLoading => view.Counts is null;
 
     public bool IsServing => whenServing.IsCompletedSuccessfully;

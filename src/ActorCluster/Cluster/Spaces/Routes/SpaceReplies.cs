@@ -36,6 +36,7 @@ internal sealed class SpaceReplies(PlanView plans, NodeBeats beats, SpaceHealth 
         var bytes = reports.Max(each => each.Report?.Bytes) ?? reports.Max(each => beats.SleptBytesOf(each.Replica.Node, layout.Group));
         return new(
             space.Name, health.StateOf(space), space.ReplicaCount, space.QuotaBytes, bytes,
-            beats.LeaderOf(layout)?.Name, [.. replicas], [.. warnings, .. health.RisksOf(space)], pause.Covers(space.Name));
+            beats.LeaderOf(layout)?.Name, [.. replicas], [.. warnings, .. health.RisksOf(space)], pause.Covers(space.Name),
+            space.RateLimit.WritesPerSecond, space.RateLimit.BytesPerSecond);
     }
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Administration;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Spaces;
@@ -33,6 +34,8 @@ internal sealed class SpacesApi(
             });
         web.Strict("PUT", "/v1/spaces/{space}/quota", api => api.SetQuotaAsync, Root, Audited.As("space.set-quota"),
             new("setSpaceQuota", "Changes a space's quota", typeof(SpaceReply), typeof(QuotaBody)));
+        web.Strict("PUT", "/v1/spaces/{space}/rate-limit", api => api.SetRateLimitAsync, Root, Audited.As("space.set-rate-limit"),
+            new("setSpaceRateLimit", "Changes a space's rate limit", typeof(SpaceReply), typeof(SpaceRateLimit)));
         web.Strict("DELETE", "/v1/spaces/{space}", api => api.DeleteAsync, Root, Audited.As("space.delete"),
             new("deleteSpace", "Deletes a space with all its data and permissions", typeof(SpaceDeleted))
             {
@@ -58,7 +61,7 @@ internal sealed class SpacesApi(
     {
         var (name, body) = (context.NameInPath("space"), await context.BodyAsync<NewSpaceBody>());
         var create = new CreateSpace(name, body.Replicas, body.QuotaBytes, settings.MaxCount);
-        await plans.ChangeAsync(create, context.RequestAborted);
+        await plans.ChangeWithAsync(create, isPaused: null, SpaceRateLimit.OrNull(body.WritesPerSecond, body.BytesPerSecond));
         await plans.ReadAsync(Consistency.Local, context.RequestAborted);
         for (var waited = TimeSpan.Zero; !plans.IsServed(replies.Find(name).Layout); waited += LookAgain)
         {
@@ -77,6 +80,32 @@ internal sealed class SpacesApi(
     {
         var (name, body) = (context.NameInPath("space"), await context.BodyAsync<QuotaBody>());
         await plans.ChangeAsync(new SetSpaceQuota(name, body.QuotaBytes), context.RequestAborted);
+        await plans.ReadAsync(Consistency.Local, context.RequestAborted);
+        await HttpReplies.WriteAsync(context, replies.Of(name));
+    }
+
+    private async Task SetRateLimitAsync(HttpContext context)
+    {
+        var name = context.NameInPath("space");
+        var limit = await context.BodyAsync<SpaceRateLimit>();
+        if (name == Space.Default)
+        {
+            throw new BadRequestException("only a named space can have a rate limit");
+        }
+
+        if (limit is { WritesPerSecond: null, BytesPerSecond: null })
+        {
+            throw new BadRequestException("give writesPerSecond, bytesPerSecond or both; 0 removes a limit");
+        }
+
+        var plan = await plans.ReadAsync(Consistency.Linearizable, context.RequestAborted);
+        if (plan.Find(name) is null)
+        {
+            await HttpReplies.FailAsync(context, new Rejection(RejectionReason.NotFound, plan.AbsenceOf(name)));
+            return;
+        }
+
+        await plans.SetRateLimitAsync(name, limit, context.RequestAborted);
         await plans.ReadAsync(Consistency.Local, context.RequestAborted);
         await HttpReplies.WriteAsync(context, replies.Of(name));
     }

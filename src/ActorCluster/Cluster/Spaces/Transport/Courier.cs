@@ -20,11 +20,14 @@ internal sealed class Courier(ReplicaGroup cluster, PeerDirectory peers, Random 
     private ulong _lastGroup;
     private long _inRow;
 
+    /// <summary>Parcels carry heartbeats: see <see cref="NodePlatform.QueueUrgent"/>.</summary>
+    public Action<Action> QueueFlush { get => field ?? queue; init; }
+
     /// <summary>Whether a parcel is the first that its sender's process has sent to this node.</summary>
     public static bool IsFirst(long number) => (number & ((1L << NumberBits) - 1)) == 0;
 
     /// <summary>Starts the <see cref="ParcelInbox"/>. Call this before anything is sent.</summary>
-    public void Start(LogScope scope, Props inbox) => _inbox = scope.ActorOf(inbox, Name);
+    public void Start(LogScope scope, Props inbox) => _inbox = scope.ActorOf(ActorChain.Join(inbox, scope.System), Name);
 
     /// <inheritdoc cref="NodePlatform.Queue"/>
     public void Queue(Action work) => queue(work);
@@ -74,7 +77,7 @@ internal sealed class Courier(ReplicaGroup cluster, PeerDirectory peers, Random 
                 }
                 else if (_items.Count == 1)
                 {
-                    courier.Queue(FlushQueued);
+                    courier.QueueFlush(FlushQueued);
                 }
             }
         }

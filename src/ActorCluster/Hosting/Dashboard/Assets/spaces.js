@@ -25,6 +25,8 @@ export const spaces = {
       ['Nodes', each => each.replicas.map(one => replica(one, each.replicas))],
       ['Size', each => bytes(each.bytes), 'number'],
       ['Quota', each => bytes(each.quotaBytes || null), 'number'],
+      ['Writes/s limit', each => number(each.writesPerSecond || null), 'number'],
+      ['Bytes/s limit', each => bytes(each.bytesPerSecond || null), 'number'],
       ['Warnings', each => each.warnings.map(text => h('div', {}, text)), 'text'],
     ], data.spaces, each => each.name, 'There is only the default space.'),
     data.nodes.length > 0 && section('Nodes', table([

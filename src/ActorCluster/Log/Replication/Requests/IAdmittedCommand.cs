@@ -5,6 +5,9 @@ namespace ActorCluster.Replication.Requests;
 /// <summary>What admission has learned of a command by decoding it.</summary>
 internal interface IAdmittedCommand
 {
+    /// <summary>Whether it waits for room in the log, and counts towards a rate limit.</summary>
+    bool IsThrottled { get; }
+
     /// <summary>Names such as topics. A node's commands that share a subject enter the log in the order of their arrival.</summary>
     string[] FindSubjects();
 

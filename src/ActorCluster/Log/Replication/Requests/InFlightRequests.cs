@@ -52,12 +52,19 @@ internal sealed class InFlightRequests
         (_limits, _maxUncommittedBytes, _view, _scheduler) = (settings.Requests, settings.Raft.MaxUncommittedBytes, view, scheduler);
         _numbers = new RequestIds(scheduler.Now.ToUnixTimeMilliseconds());
         _timeouts = new RequestTimeouts(this, settings, view, scheduler);
+        Throttle = new WriteThrottle(this, settings, view, scheduler);
         Commands = new Inbox<PendingCommand>(WakeRole);
         Reads = new Inbox<ReadRequest>(WakeRole);
     }
 
     /// <summary>Commands that wait to be handed to a leader.</summary>
     public Inbox<PendingCommand> Commands { get; }
+
+    /// <summary>Holds new data back from <see cref="Commands"/> while the log has no room.</summary>
+    public WriteThrottle Throttle { get; }
+
+    /// <summary>Null in the default space.</summary>
+    public SpaceRate? Rate { get; init; }
 
     public PayloadSlabs Slabs { get; } = new();
 
@@ -93,7 +100,7 @@ internal sealed class InFlightRequests
         }
         else
         {
-            ThreadPool.UnsafeQueueUserWorkItem(static woken => ActorChain.Run(woken, TellAtOnce), role, preferLocal: false);
+            UrgentWork.OfProcess.Queue(static woken => ActorChain.Run(woken, TellAtOnce), role, preferLocal: false);
         }
     }
 
@@ -114,22 +121,37 @@ internal sealed class InFlightRequests
     public Task<Answer> ExecuteAsync(
         ReadOnlyMemory<byte> command, CancellationToken cancellationToken, bool isStrict = false, IAdmittedCommand? admitted = null)
     {
-        if (Refusal(command.Length) is { } refusal)
+        var isThrottled = admitted is { IsThrottled: true };
+        if (Refusal(command.Length, isThrottled) is { } refusal)
         {
             return Task.FromResult(refusal);
         }
 
         var number = _numbers.Take(1);
         var bytes = CommandBytes.Named(command, new RequestName(_origin, number), isStrict, Slabs);
-        var pending = new PendingCommand(number, bytes, command.Length, _scheduler.HighResMonotonicClock)
+        var pending = new PendingCommand(number, bytes, command.Length)
         {
+            IsThrottled = isThrottled,
+
             // The decoded form of a large command may hold further copies of it.
             Admitted = command.Length <= PayloadSlabs.SmallBytes ? admitted : null,
             BulkSubjects = admitted is null ? null : _bulk.Enter(admitted, command.Length),
         };
         _commands[number] = pending;
         pending.CancelWith(cancellationToken, ended => Forget(ended.Number));
-        if (_closed is { } reason || !_timeouts.TryWatch(pending))
+        if (!isThrottled || _closed is not null || Throttle.Enter(pending))
+        {
+            Submit(pending, _scheduler.HighResMonotonicClock);
+        }
+
+        return pending.Task;
+    }
+
+    /// <summary>Starts a command's timeout, and offers it to the role.</summary>
+    public void Submit(PendingCommand pending, TimeSpan now)
+    {
+        pending.SubmittedAt = now;
+        if (_closed is not null || !_timeouts.TryWatch(pending))
         {
             Complete(pending, _closed ?? Failures.Stopped());
         }
@@ -137,8 +159,6 @@ internal sealed class InFlightRequests
         {
             Commands.Add(pending);
         }
-
-        return pending.Task;
     }
 
     /// <summary>Accepts a client's read. If the read needs no leader, it goes straight to this node's state machine.</summary>
@@ -198,7 +218,30 @@ internal sealed class InFlightRequests
     }
 
     /// <summary>Removes and returns the command that the state machine has applied; null if no client of this node waits for it.</summary>
-    public PendingCommand? Applied(RequestName name) => name.Origin == _origin ? Forget(name.Number) : null;
+    public PendingCommand? Applied(RequestName name)
+    {
+        if (name.Origin != _origin)
+        {
+            return null;
+        }
+
+        var pending = Forget(name.Number, isApplied: true);
+        if (pending is null)
+        {
+            Throttle.LeaveAbandoned(name.Number);
+        }
+
+        return pending;
+    }
+
+    /// <summary>Counts a committed entry towards the space's rate limit, if another node has admitted it.</summary>
+    public void CountForeign(RequestName name, ReadOnlyMemory<byte> entry)
+    {
+        if (Rate is { } rate && name.Origin != _origin && rate.Limit().IsSet && rate.Counts(entry))
+        {
+            Throttle.CountForeign(entry.Length);
+        }
+    }
 
     /// <summary>
     /// Called before the first entry of a term is applied. Queues again the commands that earlier leaders were handed and that are not
@@ -270,7 +313,8 @@ internal sealed class InFlightRequests
         _closed ??= late;
         foreach (var pending in _commands.Values)
         {
-            Complete(pending, Failures.Stopping());
+            var wasQueued = pending.Place is not null && pending.TryWithdraw();
+            Complete(pending, wasQueued ? _closed : Failures.Stopping());
         }
 
         _timeouts.FailReads(_closed.Failure.Message);
@@ -280,7 +324,7 @@ internal sealed class InFlightRequests
         }
     }
 
-    private Answer? Refusal(int length)
+    private Answer? Refusal(int length, bool isThrottled)
     {
         if (_closed is { } closed)
         {
@@ -293,12 +337,20 @@ internal sealed class InFlightRequests
         }
 
         var (count, bytes) = (Interlocked.Increment(ref _count), Interlocked.Add(ref _bytes, length));
+        if (!isThrottled)
+        {
+            // A backlog of new data must not lock out renewals, acknowledgements and operators.
+            count -= Throttle.QueuedCount;
+            bytes -= Throttle.QueuedBytes;
+        }
+
         if (count <= _limits.MaxWaiting && bytes <= Math.Max(_limits.MaxWaitingBytes, length))
         {
             return null;
         }
 
         Leave(length);
+        Throttle.NoteRefusal(isBulk: length > PayloadSlabs.SmallBytes);
         return Failures.TooMany(_limits.MaxWaiting, _limits.MaxWaitingBytes);
     }
 
@@ -314,7 +366,7 @@ internal sealed class InFlightRequests
         }
     }
 
-    private PendingCommand? Forget(long number)
+    private PendingCommand? Forget(long number, bool isApplied = false)
     {
         if (_commands.TryRemove(number, out var pending))
         {
@@ -322,6 +374,11 @@ internal sealed class InFlightRequests
             if (pending.BulkSubjects is { } subjects)
             {
                 _bulk.Leave(subjects);
+            }
+
+            if (pending.IsThrottled)
+            {
+                Throttle.Leave(pending, isApplied);
             }
         }
 

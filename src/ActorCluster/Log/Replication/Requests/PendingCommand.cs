@@ -1,3 +1,4 @@
+using ActorCluster.Core.Overload;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine.Wire;
 
@@ -7,8 +8,7 @@ namespace ActorCluster.Replication.Requests;
 /// <param name="number">The request number. Together with this node's ID, it names the command in the log.</param>
 /// <param name="bytes">The payload of the log entry: the client's command and its request name.</param>
 /// <param name="size">The size of the client's command in bytes.</param>
-/// <param name="arrivedAt">The arrival time, on the monotonic clock.</param>
-internal sealed class PendingCommand(long number, ReadOnlyMemory<byte> bytes, int size, TimeSpan arrivedAt)
+internal sealed class PendingCommand(long number, ReadOnlyMemory<byte> bytes, int size) : QueuedWrite
 {
     private const long Waiting = 0;
     private const long Withdrawn = -1;
@@ -27,11 +27,17 @@ internal sealed class PendingCommand(long number, ReadOnlyMemory<byte> bytes, in
     /// <summary>Null unless the command is bulk. See <see cref="Requests.BulkSubjects"/>.</summary>
     public string[]? BulkSubjects { get; init; }
 
-    public bool IsBulk => BulkSubjects is not null;
+    public override bool IsBulk => BulkSubjects is not null;
 
     public int Size => size;
 
-    public TimeSpan ArrivedAt => arrivedAt;
+    public override int EntryBytes => bytes.Length;
+
+    /// <inheritdoc cref="IAdmittedCommand.IsThrottled"/>
+    public bool IsThrottled { get; init; }
+
+    /// <summary>The start of its timeout, on the monotonic clock.</summary>
+    public TimeSpan SubmittedAt { get; set; }
 
     public Task<Answer> Task => _answer.Task;
 

@@ -81,7 +81,7 @@ internal sealed class RequestTimeouts(InFlightRequests requests, NodeSettings se
     {
         var now = scheduler.HighResMonotonicClock;
         var timeout = settings.Requests.Timeout;
-        while ((_oldest is not null || _commands.TryDequeue(out _oldest)) && (_oldest.IsCompleted || now - _oldest.ArrivedAt >= timeout))
+        while ((_oldest is not null || _commands.TryDequeue(out _oldest)) && (_oldest.IsCompleted || now - _oldest.SubmittedAt >= timeout))
         {
             var pending = _oldest;
             _oldest = null;
