@@ -133,11 +133,12 @@ public sealed class RateLimitTests : IAsyncLifetime
 
     private async Task StartAsync(int nodes, string settings = "")
     {
-        _cluster = new() { Count = nodes, Settings = settings };
+        _cluster = new() { Count = nodes, Settings = $"actorcluster.spaces.sleep-after = 1h\n{settings}" };
         await _cluster.InitializeAsync();
         await Eventually.HoldsAsync("the format is agreed", async () =>
             await _cluster.Nodes[0].Node.Replica.Formats.CanUseAsync(Core.Formats.LogFormat.Known, default));
         await RunAsync(0, "space", "create", "a", "--bytes-per-second", "1");
+        await Client.InSpace("a").Keys.GetAsync("wakes it");
         await Eventually.HoldsAsync("all replicas serve", () => Replicas.Count(replica => replica.WhenServing.IsCompleted) == nodes);
     }
 
