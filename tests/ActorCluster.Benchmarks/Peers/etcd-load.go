@@ -1,5 +1,5 @@
-// etcd-load ENDPOINTS PHASE... measures puts and linearizable gets with etcd's Go client. It prints one figure a line.
-// A phase is "put|get:CLIENTS:SECONDS:NAME". One without a name is a warm-up, and prints nothing.
+// etcd-load ENDPOINTS PHASE... measures a cluster with etcd's Go client. It prints one figure a line.
+// A phase is "LOAD:CALLERS:CONNECTIONS:SECONDS:NAME". One without a name is a warm-up, and prints nothing.
 package main
 
 import (
@@ -17,39 +17,71 @@ import (
 	"go.etcd.io/etcd/clientv3"
 )
 
-const keysPerClient, valueBytes = 1000, 256
+const keysPerCaller, valueBytes, leaseSeconds = 1000, 256, 600
 
-type request func(client *clientv3.Client, key string, random *rand.Rand) error
+// caller is the state of one closed loop.
+type caller struct {
+	number, calls int
+	random        *rand.Rand
+	lease         clientv3.LeaseID
+}
 
-func put(client *clientv3.Client, key string, random *rand.Rand) error {
+type load func(*caller, *clientv3.Client) error
+
+var loads = map[string]load{"put": (*caller).put, "create": (*caller).create, "get": (*caller).get, "renew": (*caller).renew}
+
+func (c *caller) key() string { return fmt.Sprintf("load/%d/%d", c.number, c.calls%keysPerCaller) }
+
+func (c *caller) put(client *clientv3.Client) error { return c.write(client, c.key()) }
+
+// create puts a key that no earlier call has written.
+func (c *caller) create(client *clientv3.Client) error {
+	return c.write(client, fmt.Sprintf("new/%d/%x", c.number, time.Now().UnixNano()))
+}
+
+func (c *caller) write(client *clientv3.Client, key string) error {
 	value := make([]byte, valueBytes)
-	random.Read(value)
+	c.random.Read(value)
 	_, err := client.Put(context.Background(), key, string(value))
 	return err
 }
 
-func get(client *clientv3.Client, key string, _ *rand.Rand) error {
-	_, err := client.Get(context.Background(), key)
+// get is linearizable, and reads the keys of put.
+func (c *caller) get(client *clientv3.Client) error {
+	_, err := client.Get(context.Background(), c.key())
 	return err
 }
 
-// measure runs closed loops, which are assigned to the nodes' connections in turn.
-func measure(name string, connections []*clientv3.Client, clients int, duration time.Duration, send request) {
+// renew opens a stream for each renewal. A caller's first call also grants its lease.
+func (c *caller) renew(client *clientv3.Client) error {
+	if c.lease == clientv3.NoLease {
+		granted, err := client.Grant(context.Background(), leaseSeconds)
+		if err != nil {
+			return err
+		}
+		c.lease = granted.ID
+	}
+	_, err := client.KeepAliveOnce(context.Background(), c.lease)
+	return err
+}
+
+// measure runs closed loops, each of which uses the connections in turn.
+func measure(name string, connections []*clientv3.Client, callers int, duration time.Duration, send load) {
 	var all []time.Duration
 	var lock sync.Mutex
 	var running sync.WaitGroup
 	start := time.Now()
-	for number := 0; number < clients; number++ {
+	for number := 0; number < callers; number++ {
 		running.Add(1)
 		go func(number int) {
 			defer running.Done()
-			random := rand.New(rand.NewSource(start.UnixNano() + int64(number)))
+			own := &caller{number: number, random: rand.New(rand.NewSource(start.UnixNano() + int64(number)))}
 			var latencies []time.Duration
 			for began := time.Now(); began.Sub(start) < duration; began = time.Now() {
-				key := fmt.Sprintf("load/%d/%d", number, len(latencies)%keysPerClient)
-				if err := send(connections[(number+len(latencies))%len(connections)], key, random); err != nil {
+				if err := send(own, connections[(number+own.calls)%len(connections)]); err != nil {
 					log.Fatal(err)
 				}
+				own.calls++
 				latencies = append(latencies, time.Since(began))
 			}
 			lock.Lock()
@@ -68,22 +100,27 @@ func measure(name string, connections []*clientv3.Client, clients int, duration 
 }
 
 func main() {
+	endpoints := strings.Split(os.Args[1], ",")
 	var connections []*clientv3.Client
-	for _, endpoint := range strings.Split(os.Args[1], ",") {
-		client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}})
-		if err != nil {
-			log.Fatal(err)
-		}
-		connections = append(connections, client)
-	}
-	requests := map[string]request{"put": put, "get": get}
 	for _, phase := range os.Args[2:] {
-		parts := strings.SplitN(phase, ":", 4)
-		if len(parts) < 4 || requests[parts[0]] == nil {
-			log.Fatalf("%q is not put|get:CLIENTS:SECONDS:NAME", phase)
+		parts := strings.SplitN(phase, ":", 5)
+		if len(parts) < 5 || loads[parts[0]] == nil {
+			log.Fatalf("%q is not put|create|get|renew:CALLERS:CONNECTIONS:SECONDS:NAME", phase)
 		}
-		measure(parts[3], connections, number(parts[1]), time.Duration(number(parts[2]))*time.Second, requests[parts[0]])
+		wanted := number(parts[2])
+		for len(connections) < wanted {
+			connections = append(connections, connect(endpoints[len(connections)%len(endpoints)]))
+		}
+		measure(parts[4], connections[:wanted], number(parts[1]), time.Duration(number(parts[3]))*time.Second, loads[parts[0]])
 	}
+}
+
+func connect(endpoint string) *clientv3.Client {
+	client, err := clientv3.New(clientv3.Config{Endpoints: []string{endpoint}})
+	if err != nil {
+		log.Fatal(err)
+	}
+	return client
 }
 
 func number(text string) int {
