@@ -10,6 +10,9 @@ namespace ActorCluster.Client;
 /// <inheritdoc cref="IKeyLease" />
 public sealed class KeyLease : IKeyLease
 {
+    /// <summary>Marks a renewal that a timer has sent. The node may delay it, so that many share an entry of the log.</summary>
+    internal const string BackgroundHeader = "actorcluster-background";
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(100);
 
     /// <summary>.NET's timers take no more than 49 days.</summary>
@@ -212,8 +215,9 @@ public sealed class KeyLease : IKeyLease
         useless.CancelAfter(TimeToLive < LongestWait ? TimeToLive : LongestWait);
         try
         {
+            var metadata = new GrpcMetadata([(BackgroundHeader, "1")]);
             var answer = await _calls.NodeAt(turn)
-                .CallAsync("/etcdserverpb.Lease/LeaseKeepAlive", request, LeaseResponse.Parser, level: null, useless.Token)
+                .CallWithMetadataAsync("/etcdserverpb.Lease/LeaseKeepAlive", request, LeaseResponse.Parser, metadata, useless.Token)
                 .ConfigureAwait(false);
             LastFailure = null;
             if (answer.Ttl <= 0)

@@ -5,20 +5,11 @@ using ActorCluster.Machine.Wire;
 
 namespace ActorCluster.Keys;
 
-/// <summary>
-/// Grants, renews and revokes leases for this node's clients. Renewals go through the log, so a leader that was deposed confirms none.
-/// All that wait become one entry. Safe for use by many threads at once.
-/// </summary>
+/// <summary>Grants, renews and revokes leases for this node's clients. Safe for use by many threads at once.</summary>
 /// <exception cref="CommandFailedException">From every task: the command was refused, or its outcome is unknown.</exception>
 internal sealed class KeyLeases(IReplica replica, LeaseDeadlines deadlines, TimeProvider time)
 {
-    private const int MaxRenewalsAtOnce = 4096;
-
-    /// <summary>While several clients renew, entries are this far apart. A single client does not wait.</summary>
-    private static readonly TimeSpan Gathering = TimeSpan.FromMilliseconds(50);
-
-    private readonly Queue<(long Id, TaskCompletionSource<long> Ttl)> _waiting = [];
-    private bool _isRenewing;
+    private readonly LeaseRenewals _renewals = new(replica, time);
 
     /// <param name="id">0: a random one.</param>
     /// <param name="ttlSeconds">How long it lasts.</param>
@@ -33,24 +24,8 @@ internal sealed class KeyLeases(IReplica replica, LeaseDeadlines deadlines, Time
     public async Task<Answer> RevokeAsync(long id, CancellationToken cancellationToken) =>
         (await ExecuteAsync(new ChangeLeases { Revoke = id }, cancellationToken)).EnsureSuccess();
 
-    /// <returns>The seconds that the lease lasts from now; 0 if there is no such lease.</returns>
-    public Task<long> RenewAsync(long id)
-    {
-        var ttl = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
-        lock (_waiting)
-        {
-            _waiting.Enqueue((id, ttl));
-            if (_isRenewing)
-            {
-                return ttl.Task;
-            }
-
-            _isRenewing = true;
-        }
-
-        RenewWaitingAsync().Observe("the renewal of leases");
-        return ttl.Task;
-    }
+    /// <inheritdoc cref="LeaseRenewals.RenewAsync"/>
+    public Task<long> RenewAsync(long id, bool isUrgent = false) => _renewals.RenewAsync(id, isUrgent);
 
     /// <summary>The time that a lease has left, as this node counts it.</summary>
     public TimeSpan Remaining(long id)
@@ -81,36 +56,6 @@ internal sealed class KeyLeases(IReplica replica, LeaseDeadlines deadlines, Time
                 var renewedAt = now + deadlines.Remaining(lease.Id, now) - TimeSpan.FromSeconds(lease.TtlSeconds);
                 deadlines.Applied(new LeaseResult([lease], HaveEnded: false), renewedAt - skipped);
             }
-        }
-    }
-
-    private async Task RenewWaitingAsync()
-    {
-        while (TakeWaiting() is { Length: > 0 } batch)
-        {
-            var ids = new LeaseIds { Ids = { batch.Select(renewal => renewal.Id).Distinct() } };
-            var answer = await ExecuteAsync(new ChangeLeases { Renew = ids }, CancellationToken.None);
-            if (answer.Failure is { } failure)
-            {
-                Array.ForEach(batch, renewal => renewal.Ttl.SetException(new CommandFailedException(failure)));
-                continue;
-            }
-
-            var renewed = answer.Results[0].Leases.Leases.ToDictionary(lease => lease.Id, lease => lease.TtlSeconds);
-            Array.ForEach(batch, renewal => renewal.Ttl.SetResult(renewed.GetValueOrDefault(renewal.Id)));
-            if (batch.Length is > 1 and < MaxRenewalsAtOnce)
-            {
-                await Task.Delay(Gathering, time);
-            }
-        }
-    }
-
-    private (long Id, TaskCompletionSource<long> Ttl)[] TakeWaiting()
-    {
-        lock (_waiting)
-        {
-            _isRenewing = _waiting.Count > 0;
-            return [.. Enumerable.Range(0, Math.Min(_waiting.Count, MaxRenewalsAtOnce)).Select(_ => _waiting.Dequeue())];
         }
     }
 

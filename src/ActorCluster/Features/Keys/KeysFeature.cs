@@ -62,7 +62,7 @@ internal sealed class KeysFeature : ServedFeature
             new(replica, view.KeyFeed, view.Heap, view.HeapBudget, replica.EtcdHeaders, settings, writer);
     }
 
-    private static LeaseService LeasesOf(Replica replica) => new(replica, replica.Leases, replica.EtcdHeaders, replica.Gate);
+    private static LeaseService LeasesOf(Replica replica) => new(replica, replica.Leases, replica.EtcdHeaders, replica.Gate, replica.Time);
 
     private static LockService LocksOf(Replica replica) => new(replica, ContendersOf(replica), replica.EtcdHeaders);
 

@@ -2,6 +2,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Http;
 using ActorCluster.Routing;
 using Grpc.Core;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Grpc;
 
@@ -48,6 +49,29 @@ internal static class LongCalls
                 throw;
             }
         }
+    }
+
+    /// <summary>
+    /// Reads a stream's next request; false also if the client has canceled the call. Some clients end every call that way, and an
+    /// exception that passes through all layers costs more than the rest of a short call.
+    /// </summary>
+    public static async ValueTask<bool> MoveNextAsync<T>(
+        IAsyncStreamReader<T> requests, ServerCallContext context, CancellationToken cancellationToken)
+    {
+        var body = context.GetHttpContext().Request.BodyReader;
+        var arriving = body.ReadAsync(cancellationToken).AsTask();
+        await ((Task)arriving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // Kestrel may fail the read before it cancels the call's token.
+        var isReset = arriving.Exception?.InnerException is IOException and not BadHttpRequestException;
+        if (isReset || (!arriving.IsCompletedSuccessfully && context.CancellationToken.IsCancellationRequested))
+        {
+            context.Status = Status.DefaultCancelled;
+            return false;
+        }
+
+        body.AdvanceTo((await arriving).Buffer.Start);
+        return await requests.MoveNext(cancellationToken);
     }
 
     private static async Task RequireLeaderAsync(NodeView view, CancellationToken cancellationToken)

@@ -32,7 +32,7 @@ public sealed class KeyServicesTests : PatientTestKit
     [Fact]
     public async Task A_key_is_readable_until_its_lease_is_revoked()
     {
-        var leases = new LeaseService(_bench, _leases, _bench.Headers, _bench.Gate);
+        var leases = new LeaseService(_bench, _leases, _bench.Headers, _bench.Gate, TimeProvider.System);
         var lease = await leases.LeaseGrant(new() { TTL = 60 }, _bench.Call());
 
         var put = await PutAsync(lease.ID);

@@ -9,7 +9,8 @@ using Grpc.Core;
 namespace ActorCluster.Keys.Protocol;
 
 /// <summary>etcd's Lease service.</summary>
-internal sealed class LeaseService(IReplica replica, KeyLeases leases, ResponseHeaders headers, AccessGate gate) : Lease.LeaseBase
+internal sealed class LeaseService(IReplica replica, KeyLeases leases, ResponseHeaders headers, AccessGate gate, TimeProvider time)
+    : Lease.LeaseBase
 {
     private const int MaxUnansweredRenewals = 8192;
 
@@ -30,25 +31,35 @@ internal sealed class LeaseService(IReplica replica, KeyLeases leases, ResponseH
     {
         var writer = await BatchedWriter.OpenAsync(context);
         var renewals = Channel.CreateBounded<(long Id, Task<long> Ttl)>(MaxUnansweredRenewals);
+        var urgency = new RenewalUrgency(time);
+        var isBackground = context.GetHttpContext().Request.Headers.ContainsKey(Client.KeyLease.BackgroundHeader);
         await LongCalls.RunAsync(context, ReceiveAsync, AnswerAsync);
 
         async Task ReceiveAsync(CancellationToken cancellationToken)
         {
-            await foreach (var request in requestStream.ReadAllAsync(cancellationToken))
+            try
             {
-                await (gate.IsOpen ? default : gate.CheckAsync(context.GetHttpContext(), WritesKeysOf(request.ID)));
-                await renewals.Writer.WriteAsync((request.ID, leases.RenewAsync(request.ID)), cancellationToken);
+                while (await LongCalls.MoveNextAsync(requestStream, context, cancellationToken))
+                {
+                    var id = requestStream.Current.ID;
+                    await (gate.IsOpen ? default : gate.CheckAsync(context.GetHttpContext(), WritesKeysOf(id)));
+                    var isUrgent = urgency.NoteRequest() && !isBackground;
+                    await renewals.Writer.WriteAsync((id, leases.RenewAsync(id, isUrgent)), cancellationToken);
+                }
             }
-
-            renewals.Writer.Complete();
+            finally
+            {
+                renewals.Writer.Complete();
+            }
         }
 
         async Task AnswerAsync(CancellationToken cancellationToken)
         {
-            await foreach (var (id, ttl) in renewals.Reader.ReadAllAsync(cancellationToken))
+            await foreach (var (id, ttl) in renewals.Reader.ReadAllAsync(CancellationToken.None))
             {
                 var response =
                     new LeaseKeepAliveResponse { ID = id, TTL = await ttl.WaitAsync(cancellationToken), Header = headers.Current() };
+                urgency.NoteResponse();
                 await writer.WriteAsync(response, cancellationToken);
                 if (!renewals.Reader.TryPeek(out var next) || !next.Ttl.IsCompleted)
                 {
