@@ -42,7 +42,7 @@ internal sealed class CallOrigin
     public static CallOrigin Host { get; } = new();
 
     /// <summary>A context with the call's request; null if Kestrel would never present such a path.</summary>
-    public HttpContext? ContextOf(CallRequest call)
+    public HttpContext? ContextOf(CallRequest call, int maxBodyBytes)
     {
         var queryAt = call.Path.IndexOf('?');
         if (Decode(queryAt < 0 ? call.Path : call.Path[..queryAt]) is not { } path)
@@ -56,11 +56,13 @@ internal sealed class CallOrigin
             Method = call.HttpMethod is "" ? HttpMethods.Post : call.HttpMethod,
             Path = path,
             QueryString = queryAt < 0 ? "" : call.Path[queryAt..],
+            MaxRequestBodySize = maxBodyBytes,
         };
         AddHeaders(call, request.Headers);
         var features = new FeatureCollection(initialCapacity: 16);
         features.Set<IHttpRequestFeature>(request);
         features.Set<IRequestBodyPipeFeature>(request);
+        features.Set<IHttpMaxRequestBodySizeFeature>(request);
         features.Set<IHttpConnectionFeature>(_connection);
         features.Set<ITlsConnectionFeature>(_tls);
         var context = new DefaultHttpContext(features);

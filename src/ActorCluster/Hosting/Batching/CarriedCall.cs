@@ -41,7 +41,7 @@ internal sealed class CarriedCall : HttpResponseFeature, IHttpResponseBodyFeatur
     {
         try
         {
-            if (origin.ContextOf(_request) is { } context)
+            if (origin.ContextOf(_request, target.Served.MaxBodyBytes) is { } context)
             {
                 context.Features.Set<IHttpRequestLifetimeFeature>(this);
                 context.Features.Set<IHttpResponseFeature>(this);

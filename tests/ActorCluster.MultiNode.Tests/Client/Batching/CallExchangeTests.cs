@@ -80,6 +80,16 @@ public sealed class CallExchangeTests(GuardedNode guarded) : IClassFixture<Guard
         Assert.Equal(80, (await own.Keys.GetAsync("k"))!.Version);
     }
 
+    [Fact]
+    public async Task A_stream_carries_a_call_of_the_JSON_gateway()
+    {
+        using var client = As("root");
+
+        await client.Calls.SendAsync(new(HttpMethod.Post, "/v3/kv/put", """{"key":"Zw==","value":"dg=="}"""u8.ToArray()), default);
+
+        Assert.Equal("v", await GetAsync(client.Calls, "g"));
+    }
+
     [Theory]
     [InlineData("v1/topics")]
     [InlineData("/v1/topics/%2E%2E")]
