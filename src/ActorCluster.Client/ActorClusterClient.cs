@@ -45,7 +45,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         Schedules = new SchedulesClient(calls);
         WorkflowSubscriptions = new WorkflowSubscriptionsClient(calls);
         Registers = new RegistersClient(unscoped);
-        ReadModels = new ReadModelsClient(calls.WithoutLeaders()); // Each node runs queries on its own copy.
+        ReadModels = new ReadModelsClient(calls);
         Shared = new SharedClient(unscoped);
         Members = new MembersClient(unscoped);
         Auth = new AuthClient(unscoped);

@@ -17,7 +17,10 @@ public sealed class ReadModelsClient : IReadModelsClient
     {
         var body = Json.Of(new { sql, parameters = Json.Parse("parameters", SqlValues.Of(_calls.Values).Write(parameters)), maxRows });
         var request = new ApiRequest(HttpMethod.Post, "/v1/query", body, level);
-        var response = await _calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false);
+
+        // Each node has its own copy of the tables, so a query that is fresh at any node spares the leader.
+        var calls = level is null || level.NeedsLeader ? _calls.WithoutLeaders() : _calls;
+        var response = await calls.SendAsync(request, Repetition.Read, cancellationToken).ConfigureAwait(false);
         return new(response) { Values = _calls.Values, WantedRows = maxRows ?? int.MaxValue };
     }
 
@@ -50,7 +53,7 @@ public sealed class ReadModelsClient : IReadModelsClient
     private async Task<ReadModelReports> SendAsync(string path, Repetition repetition, CancellationToken cancellation)
     {
         var request = new ApiRequest(repetition == Repetition.Read ? HttpMethod.Get : HttpMethod.Post, path);
-        var reports = await _calls.SendAsync(request, repetition, cancellation).ConfigureAwait(false);
+        var reports = await _calls.WithoutLeaders().SendAsync(request, repetition, cancellation).ConfigureAwait(false);
         return reports.Read<ReadModelReports>();
     }
 }

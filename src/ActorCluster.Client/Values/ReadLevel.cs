@@ -28,6 +28,8 @@ public sealed class ReadLevel
     /// <summary>Whether a follower has to ask its leader for each such read.</summary>
     internal bool NeedsLeader => _word is "linearizable" or "lease";
 
+    internal bool HasRevision => _revision > 0;
+
     internal IEnumerable<(string Name, string Value)> Headers
     {
         get
@@ -38,7 +40,7 @@ public sealed class ReadLevel
                 yield return ("actorcluster-max-age", string.Create(CultureInfo.InvariantCulture, $"{(int)age.TotalMilliseconds}ms"));
             }
 
-            if (_revision > 0)
+            if (HasRevision)
             {
                 yield return ("actorcluster-min-revision", _revision.ToString(CultureInfo.InvariantCulture));
             }

@@ -212,11 +212,31 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>A copy whose calls go to the current endpoint, whichever node leads.</summary>
     public ClusterCalls WithoutLeaders() => Leaders is null ? this : this with { IgnoresLeaders = true };
 
-    /// <summary>The calls for a read. One that needs no leader stays at the current endpoint, which may be the nearest.</summary>
-    public ClusterCalls For(ReadLevel? level) => level is { NeedsLeader: false } ? WithoutLeaders() : this;
+    /// <summary>
+    /// The calls for a read. One that needs no leader stays at the current endpoint, which may be the nearest. But that node may lack what
+    /// the client has written or seen at a leader, so then the read follows the other calls, unless it names the revision that it needs.
+    /// </summary>
+    public ClusterCalls For(ReadLevel? level)
+    {
+        if (level is null || level.NeedsLeader)
+        {
+            return this;
+        }
+
+        return Leaders is { HasRedirected: true } && !level.HasRevision ? this : WithoutLeaders();
+    }
 
     /// <summary>Replaces the current endpoint's turn with the number of the leader's endpoint, if that is another one.</summary>
-    public int PreferLeader(int turn) => LeaderEndpoint is { } leader && leader != turn % Count ? leader : turn;
+    public int PreferLeader(int turn)
+    {
+        if (LeaderEndpoint is not { } leader || leader == turn % Count)
+        {
+            return turn;
+        }
+
+        Leaders?.NoteRedirect();
+        return leader;
+    }
 
     /// <summary>How long a request may wait at its node for news, so that it is answered within the <see cref="Timeout"/>.</summary>
     public int WaitMs(TimeSpan longest) => (int)Math.Min(longest.TotalMilliseconds, (Timeout / 2 ?? longest).TotalMilliseconds);

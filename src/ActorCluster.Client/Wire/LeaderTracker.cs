@@ -28,6 +28,7 @@ internal sealed class LeaderTracker : DelegatingHandler
     private readonly LeaderTable _table;
     private readonly Uri[] _addresses;
     private readonly NodeCalls[] _probed;
+    private volatile bool _hasRedirected;
 
     public LeaderTracker(IReadOnlyList<string> endpoints)
     {
@@ -37,7 +38,12 @@ internal sealed class LeaderTracker : DelegatingHandler
         _probed = [.. endpoints.Select(endpoint => new NodeCalls(endpoint, http, ProbeTimeout))];
     }
 
+    /// <summary>Whether any call has gone to a leader instead of the current endpoint.</summary>
+    public bool HasRedirected => _hasRedirected;
+
     private TimeSpan Now => Stopwatch.GetElapsedTime(_startedAt);
+
+    public void NoteRedirect() => _hasRedirected = true;
 
     /// <inheritdoc cref="LeaderTable.EndpointOf"/>
     public int? EndpointOf(string? space)

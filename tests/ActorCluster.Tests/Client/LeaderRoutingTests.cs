@@ -32,14 +32,47 @@ public sealed class LeaderRoutingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_the_reads_that_need_the_leader_follow_the_writes_there()
+    public async Task Reads_follow_the_writes_to_the_leader_unless_they_name_a_revision()
     {
         await WhenAtLeaderAsync();
 
         Assert.Equal(Leader, await NodeOfAsync(_client.Keys.GetAsync("k")));
         Assert.Equal(Leader, await NodeOfAsync(_client.Keys.GetAsync("k", ReadLevel.Lease)));
         Assert.Equal(0, await NodeOfAsync(_client.Keys.GetAsync("k", ReadLevel.Local.Since(7))));
-        Assert.Equal(0, await NodeOfAsync(_client.Keys.GetAsync("k", ReadLevel.Bounded(TimeSpan.FromSeconds(1)))));
+        Assert.Equal(Leader, await NodeOfAsync(_client.Keys.GetAsync("k", ReadLevel.Local)));
+        Assert.Equal(Leader, await NodeOfAsync(_client.Keys.GetAsync("k", ReadLevel.Bounded(TimeSpan.FromSeconds(1)))));
+    }
+
+    [Fact]
+    public async Task Only_a_query_that_could_miss_the_writes_follows_them()
+    {
+        await WhenAtLeaderAsync();
+        Array.Fill(_responses, ScriptedNode.Json(400, """{"code":"invalid","error":"no such table"}"""));
+        Task QueryAsync(ReadLevel? level) => Assert.ThrowsAsync<ActorClusterException>(() => _client.QueryAsync("select * from t", level));
+
+        Assert.Equal(Leader, await NodeOfAsync(QueryAsync(ReadLevel.Local)));
+        Assert.Equal(0, await NodeOfAsync(QueryAsync(level: null)));
+    }
+
+    [Fact]
+    public async Task A_client_that_only_reads_locally_stays_at_its_first_endpoint()
+    {
+        await Eventually.HoldsAsync("the leader's endpoint is known", async () =>
+        {
+            await _client.Keys.GetAsync("k", ReadLevel.Local);
+            return _client.Calls.Leaders!.EndpointOf(space: null) == Leader;
+        });
+
+        Assert.Equal(0, await NodeOfAsync(_client.Keys.GetAsync("k", ReadLevel.Local)));
+    }
+
+    [Fact]
+    public async Task A_local_read_is_answered_when_the_leader_is_lost()
+    {
+        await WhenAtLeaderAsync();
+        _responses[Leader] = ScriptedNode.Lose;
+
+        Assert.Equal(0, await NodeOfAsync(_client.Keys.GetAsync("k", ReadLevel.Local)));
     }
 
     [Fact]
