@@ -2,6 +2,7 @@ using System.CommandLine;
 using ActorCluster.Benchmarks;
 using ActorCluster.Benchmarks.Archive;
 using ActorCluster.Benchmarks.Events;
+using ActorCluster.Benchmarks.Orders;
 using ActorCluster.Benchmarks.Overload;
 using ActorCluster.Benchmarks.ReadModels;
 using ActorCluster.Benchmarks.Sizes;
@@ -17,6 +18,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     LoadCommand.Create(),
     EventsCommand.Create(),
     HandlersCommand.Create(),
+    OrdersCommand.Create(),
     StreamsCommand.Create(),
     SearchCommand.Create(),
     OutboxCommand.Create(),

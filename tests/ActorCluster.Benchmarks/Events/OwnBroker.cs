@@ -43,6 +43,8 @@ internal sealed class OwnBroker : IBroker
 
     public ActorClusterClient Client => _client!;
 
+    public string Endpoints => string.Join(',', _cluster!.Nodes.Select(node => node.Client));
+
     public double ProcessorSeconds => OfProcesses(process => process.TotalProcessorTime.TotalSeconds).Sum();
 
     public string Megabytes => string.Join(" / ", OfProcesses(process => process.WorkingSet64 / 1_000_000));

@@ -1,0 +1,26 @@
+namespace ActorCluster.Benchmarks.Orders;
+
+/// <summary>An application that stores an order, pays it in a durable handler, and keeps it as a row.</summary>
+internal interface IShop : IAsyncDisposable
+{
+    CommitNotices Commits { get; }
+
+    /// <summary>Returns when the order is on disk.</summary>
+    Task PlaceAsync(string id, OrderPlaced placed);
+
+    /// <summary>Queries the table for a range of IDs.</summary>
+    Task<long> CountPaidAsync(string firstId, string lastId);
+
+    /// <summary>All rows, each with the number of its stream's events.</summary>
+    Task<List<(Order Order, long Version)>> ReadAllAsync();
+}
+
+/// <summary>Tells when the table's database has committed, so that a caller's latency includes no polling interval.</summary>
+internal sealed class CommitNotices
+{
+    private TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    public Task Next => Volatile.Read(ref _next).Task;
+
+    public void Raise() => Interlocked.Exchange(ref _next, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+}

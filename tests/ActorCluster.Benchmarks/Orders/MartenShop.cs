@@ -1,0 +1,94 @@
+using JasperFx.Events;
+using JasperFx.Events.Daemon;
+using JasperFx.Events.Projections;
+using Marten;
+using Marten.Services;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Npgsql;
+using Wolverine;
+using Wolverine.Marten;
+using Wolverine.Runtime;
+
+namespace ActorCluster.Benchmarks.Orders;
+
+/// <summary>Marten with Wolverine on PostgreSQL, with their options for speed that keep every order and message durable.</summary>
+internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotices commits) : IShop
+{
+    private readonly IWolverineRuntime _runtime = host.Services.GetRequiredService<IWolverineRuntime>();
+
+    public CommitNotices Commits => commits;
+
+    public static async Task<IShop> StartAsync(int handlers, string postgres, ProjectionLifecycle lifecycle)
+    {
+        var commits = new CommitNotices();
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
+        var marten = builder.Services.AddMarten(options => Configure(options, postgres, lifecycle, new(commits)))
+            .UseLightweightSessions().ApplyAllDatabaseChangesOnStartup().IntegrateWithWolverine();
+        if (lifecycle == ProjectionLifecycle.Async)
+        {
+            marten.AddAsyncDaemon(DaemonMode.Solo);
+        }
+
+        builder.Services.AddWolverine(ExtensionDiscovery.ManualOnly, options =>
+        {
+            options.UseRuntimeCompilation();
+            options.Discovery.DisableConventionalDiscovery().IncludeType(typeof(PlaceOrderHandler)).IncludeType(typeof(PayOrderHandler));
+            options.Durability.Mode = DurabilityMode.Solo;
+            options.Policies.AutoApplyTransactions();
+            options.LocalQueueFor<PayOrder>().UseDurableInbox().MaximumParallelMessages(handlers);
+        });
+        var host = builder.Build();
+        await host.StartAsync();
+        return new MartenShop(host, NpgsqlDataSource.Create(postgres), commits);
+    }
+
+    public Task PlaceAsync(string id, OrderPlaced placed) => new MessageBus(_runtime).InvokeAsync(new PlaceOrder(id, placed));
+
+    public async Task<long> CountPaidAsync(string firstId, string lastId)
+    {
+        await using var query = table.CreateCommand(
+            $"SELECT count(*) FROM mt_doc_orderdocument WHERE id BETWEEN '{firstId}' AND '{lastId}' AND data ->> 'Status' = 'paid'");
+        return (long)(await query.ExecuteScalarAsync())!;
+    }
+
+    public async Task<List<(Order Order, long Version)>> ReadAllAsync()
+    {
+        await using var session = host.Services.GetRequiredService<IDocumentStore>().QuerySession();
+        var rows = await QueryableExtensions.ToListAsync(session.Query<OrderDocument>());
+        return [.. rows.Select(row => (new Order(row.Id, row.Item, row.Total, row.Status), row.Events))];
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await host.StopAsync();
+        host.Dispose();
+        await table.DisposeAsync();
+    }
+
+    private static void Configure(StoreOptions options, string postgres, ProjectionLifecycle lifecycle, CommitListener listener)
+    {
+        options.Connection(postgres);
+        options.DisableNpgsqlLogging = true;
+        options.Events.StreamIdentity = StreamIdentity.AsString;
+        options.Events.AppendMode = EventAppendMode.Quick;
+        options.Events.UseIdentityMapForAggregates = true;
+        options.Projections.Add(new OrderDocuments { Options = { BatchSize = 1024, CacheLimitPerTenant = 10_000 } }, lifecycle);
+        options.Projections.FastPollingTime = options.Projections.SlowPollingTime = TimeSpan.FromMilliseconds(10);
+        options.Listeners.Add(listener);
+        options.Projections.AsyncListeners.Add(listener);
+    }
+
+    private sealed class CommitListener(CommitNotices commits) : DocumentSessionListenerBase, IChangeListener
+    {
+        Task IChangeListener.BeforeCommitAsync(IDocumentSession session, IChangeSet commit, CancellationToken token) => Task.CompletedTask;
+
+        public override Task AfterCommitAsync(IDocumentSession session, IChangeSet commit, CancellationToken token)
+        {
+            commits.Raise();
+            return Task.CompletedTask;
+        }
+    }
+}

@@ -1,0 +1,126 @@
+extern alias InProcess;
+
+using System.CommandLine;
+using JasperFx.Events.Projections;
+using PostgresServer = InProcess::ActorCluster.Tests.Harness.PostgresServer;
+
+namespace ActorCluster.Benchmarks.Orders;
+
+/// <summary><c>orders</c>: from a command through an aggregate and a handler to a row, beside Marten with Wolverine.</summary>
+internal static class OrdersCommand
+{
+    private const string Peer = "marten";
+
+    private static readonly Option<string[]> Only = new("--only")
+    {
+        Description = "embedded: with SQLite; server: node processes and PostgreSQL; marten: an inline projection",
+        AllowMultipleArgumentsPerToken = true,
+        DefaultValueFactory = _ => ["embedded", Peer],
+    };
+
+    private static readonly Option<string> Npgsql = new("--npgsql")
+    {
+        Description = "Is added to each connection string",
+        DefaultValueFactory = _ => "Maximum Pool Size=32;Max Auto Prepare=64;No Reset On Close=true",
+    };
+
+    private static readonly Option<int> Callers = Number("--callers", "Concurrent commands, and concurrent handlers", 64);
+    private static readonly Option<int> Nodes = Number("--nodes", "Node processes of 'server'", 1);
+    private static readonly Option<int> Rounds = Number("--rounds", "The systems take turns in each", 3);
+    private static readonly Option<int> Seconds = Number("--seconds", "Of each turn; one caller gets a third more", 3);
+    private static readonly Option<int> WarmUp = Number("--warm-up", "Seconds for each system; the JIT compiler needs them on two cores", 30);
+
+    public static Command Create()
+    {
+        Only.AcceptOnlyFromAmong("embedded", "server", Peer, "marten-async");
+        var command = new Command("orders", "Measures orders from a command to a queryable row, beside Marten with Wolverine")
+        {
+            Only, Callers, Nodes, Rounds, Seconds, WarmUp, Npgsql,
+        };
+        command.SetAction(async (parsed, _) =>
+        {
+            using var server = new PostgresServer();
+            OrderedDictionary<string, IShop> shops = [];
+            try
+            {
+                foreach (var name in parsed.GetValue(Only)!.Distinct())
+                {
+                    shops[name] = await StartAsync(name, parsed, server);
+                }
+
+                await CompareAsync([.. shops.Select(shop => (shop.Key, new OrderLoad(shop.Value)))], parsed);
+            }
+            finally
+            {
+                await Task.WhenAll(shops.Values.Select(shop => shop.DisposeAsync().AsTask()));
+            }
+        });
+        return command;
+    }
+
+    private static Option<int> Number(string name, string description, int standard) =>
+        new(name) { Description = description, DefaultValueFactory = _ => standard };
+
+    private static Task<IShop> StartAsync(string name, ParseResult parsed, PostgresServer server)
+    {
+        var handlers = parsed.GetValue(Callers);
+        return name switch
+        {
+            "embedded" => OwnShop.StartEmbeddedAsync(handlers),
+            "server" => OwnShop.StartRemoteAsync(handlers, parsed.GetValue(Nodes), NewDatabase()),
+            Peer => MartenShop.StartAsync(handlers, NewDatabase(), ProjectionLifecycle.Inline),
+            _ => MartenShop.StartAsync(handlers, NewDatabase(), ProjectionLifecycle.Async),
+        };
+
+        string NewDatabase() => $"{server.NewDatabase()};Pooling=true;{parsed.GetValue(Npgsql)}";
+    }
+
+    private static async Task CompareAsync(List<(string Name, OrderLoad Load)> systems, ParseResult parsed)
+    {
+        var callers = parsed.GetValue(Callers);
+        foreach (var (_, load) in systems)
+        {
+            await load.MeasureAsync(callers: 1, 0.3 * parsed.GetValue(WarmUp));
+            await load.MeasureAsync(callers, 0.7 * parsed.GetValue(WarmUp));
+        }
+
+        List<Turn> turns = [];
+        for (var round = 1; round <= parsed.GetValue(Rounds); round++)
+        {
+            foreach (var (name, load) in systems)
+            {
+                var together = await load.MeasureAsync(callers, parsed.GetValue(Seconds));
+                var alone = await load.MeasureAsync(callers: 1, parsed.GetValue(Seconds) / 3.0);
+                turns.Add(new(name, together, alone));
+                Console.WriteLine($"round {round}, {name}: {together:N0} orders/s; one caller {alone:N0}");
+            }
+        }
+
+        foreach (var (name, load) in systems)
+        {
+            await load.VerifyAsync();
+            Console.WriteLine($"{name}: all {load.Placed:N0} rows are right");
+        }
+
+        Print($"{callers} callers", turns.ToLookup(turn => turn.Name, turn => turn.Together));
+        Print("One caller, who waits for each row", turns.ToLookup(turn => turn.Name, turn => turn.Alone));
+    }
+
+    private static void Print(string title, ILookup<string, double> rates)
+    {
+        Console.WriteLine($"{title}: orders/s, median (range)");
+        foreach (var system in rates)
+        {
+            var ratio = system.Key != Peer && rates.Contains(Peer) ? $", {Median(system) / Median(rates[Peer]):F2} times {Peer}" : "";
+            Console.WriteLine($"  {system.Key,-12} {Median(system),7:N0} ({system.Min():N0} to {system.Max():N0}){ratio}");
+        }
+    }
+
+    private static double Median(IEnumerable<double> rates)
+    {
+        var sorted = rates.Order().ToList();
+        return (sorted[(sorted.Count - 1) / 2] + sorted[sorted.Count / 2]) / 2;
+    }
+
+    private sealed record Turn(string Name, double Together, double Alone);
+}
