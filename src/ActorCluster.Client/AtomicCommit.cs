@@ -25,7 +25,7 @@ namespace ActorCluster.Client;
 /// </example>
 public sealed class AtomicCommit
 {
-    private readonly List<Func<ValueSerializer, object>> _items = [];
+    private readonly List<(Type Kind, Func<ValueSerializer, object> Make)> _items = [];
     private readonly List<EventBatch> _batches = [];
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), Func<ClusterCalls, CancellationToken, Task>> _appendChecks = [];
     private readonly CommitOrigins _origins = new();
@@ -166,7 +166,7 @@ public sealed class AtomicCommit
         Append(topic, key, version, events);
         _origins.Add(loaded.Origin, "stream", key);
         _appendChecks[(topic, key, typeof(T))] = (calls, cancellation) =>
-            new AggregateLoader<T>(calls, topic, key).VerifyAsync(version, EventsOfStream(topic, key), cancellation);
+            new AggregateLoader<T>(calls, topic, key).VerifyAsync(version, loaded.Source.Value, EventsOfStream(topic, key), cancellation);
 #pragma warning restore CS8634
         return this;
     }
@@ -322,8 +322,19 @@ public sealed class AtomicCommit
         trace == default ? null : $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}";
 
     /// <summary>The items of one kind, in the order in which they were added; null if there are none.</summary>
-    private T[]? Items<T>(ValueSerializer values) =>
-        _items.OfType<Func<ValueSerializer, T>>().Select(make => make(values)).ToArray() is [_, ..] some ? some : null;
+    private T[]? Items<T>(ValueSerializer values)
+    {
+        List<T>? found = null;
+        foreach (var (kind, make) in _items)
+        {
+            if (kind == typeof(T))
+            {
+                (found ??= []).Add((T)make(values));
+            }
+        }
+
+        return found?.ToArray();
+    }
 
     private List<NewEvent> EventsOfStream(string topic, string key) =>
         [.. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)];
@@ -358,7 +369,7 @@ public sealed class AtomicCommit
                 + "No commit spans two spaces: write there with an idempotent call, or add to the commit outside that scope");
         }
 
-        _items.Add(make);
+        _items.Add((typeof(T), make));
         return this;
     }
 }

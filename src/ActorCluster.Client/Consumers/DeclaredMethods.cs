@@ -34,6 +34,10 @@ internal sealed class DeclaredMethods : IHandlerMethods
     public static List<DeclaredTopic> TopicsOf(Type handler) =>
         EventReader.TopicsOf(HandlerMethod.AllOf(handler).Select(method => method.DataType));
 
+    /// <summary>Whether the event is of a declared class for which the handler has no method.</summary>
+    public bool PassesOver(Event received) =>
+        !received.IsTombstone && Topic?.ClassOf(received.Type) is not null && _reader.TargetOf(received) is null;
+
     public HandlerMethod? Choose(Event received, Action<string> warn)
     {
         try

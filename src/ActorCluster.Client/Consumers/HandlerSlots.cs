@@ -3,9 +3,20 @@ namespace ActorCluster.Client.Consumers;
 /// <summary>The running handlers of one consumer. One loop starts them; any thread may count them.</summary>
 internal sealed class HandlerSlots(int limit)
 {
-    private readonly List<(string Key, Task Task)> _started = [];
+    private readonly Lock _gate = new();
+    private readonly List<Slot> _running = [];
+    private TaskCompletionSource? _freed;
 
-    public int Count => Running().Length;
+    public int Count
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _running.Count;
+            }
+        }
+    }
 
     public int Free => limit - Count;
 
@@ -17,23 +28,58 @@ internal sealed class HandlerSlots(int limit)
     /// </param>
     public void Start(string key, Func<Task, Task> work)
     {
-        lock (_started)
+        lock (_gate)
         {
-            var earlier = Task.WhenAll(_started.Where(each => key.Length > 0 && each.Key == key).Select(each => each.Task));
-            _started.Add((key, Task.Run(() => work(earlier))));
+            var earlier = Task.WhenAll(_running.Where(each => key.Length > 0 && each.Key == key).Select(each => each.Work));
+            var slot = new Slot(key);
+            _running.Add(slot);
+            slot.Work = Task.Run(() => RunAsync(slot, work, earlier));
         }
     }
 
-    public Task WhenFreeAsync() => Running() is var running && running.Length < limit ? Task.CompletedTask : Task.WhenAny(running);
-
-    public Task WhenEmptyAsync() => Task.WhenAll(Running());
-
-    private Task[] Running()
+    public Task WhenFreeAsync()
     {
-        lock (_started)
+        lock (_gate)
         {
-            _started.RemoveAll(each => each.Task.IsCompleted);
-            return [.. _started.Select(each => each.Task)];
+            if (_running.Count < limit)
+            {
+                return Task.CompletedTask;
+            }
+
+            _freed ??= new(TaskCreationOptions.RunContinuationsAsynchronously);
+            return _freed.Task;
         }
+    }
+
+    public Task WhenEmptyAsync()
+    {
+        lock (_gate)
+        {
+            return Task.WhenAll(_running.Select(each => each.Work));
+        }
+    }
+
+    private async Task RunAsync(Slot slot, Func<Task, Task> work, Task earlier)
+    {
+        try
+        {
+            await work(earlier).ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _running.Remove(slot);
+                _freed?.SetResult();
+                _freed = null;
+            }
+        }
+    }
+
+    private sealed class Slot(string key)
+    {
+        public string Key => key;
+
+        public Task Work { get; set; } = Task.CompletedTask;
     }
 }

@@ -204,7 +204,14 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
 
                 var received = events.Current;
                 Interlocked.Increment(ref _deliveries);
-                Slots.Start(received.Key, earlier => DispatchAsync(received, earlier));
+                if (definition.Methods is DeclaredMethods declaredMethods && declaredMethods.PassesOver(received))
+                {
+                    received.Acknowledge();
+                }
+                else
+                {
+                    Slots.Start(received.Key, earlier => DispatchAsync(received, earlier));
+                }
             }
         }
         finally

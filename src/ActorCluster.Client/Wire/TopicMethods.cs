@@ -8,10 +8,15 @@ internal sealed class TopicMethods
     public const string Subscribe = $"/{Service}/Subscribe";
     public const string Receive = $"/{Service}/Receive";
     public const string Acknowledge = $"/{Service}/Acknowledge";
+    public const string ReadStreams = $"/{Service}/ReadStreams";
 
     private const long AskAgainAfterMs = 60_000;
 
     private long _missingUntilMs;
+    private TopicMethods? _streams;
+
+    /// <summary>The same for <see cref="ReadStreams"/>, which is the only method that release 0.7 lacks.</summary>
+    public TopicMethods Streams => LazyInitializer.EnsureInitialized(ref _streams);
 
     /// <summary>Makes a call over gRPC, or else over HTTP.</summary>
     /// <exception cref="CallFailedException">It has failed.</exception>

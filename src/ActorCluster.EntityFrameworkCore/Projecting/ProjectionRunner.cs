@@ -15,8 +15,6 @@ internal sealed class ProjectionRunner(
     Database database, ProjectionTable table, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
     : Worker($"projection '{table.Name}' of {database.Name}", database, time, loggers)
 {
-    private const int MaxBatchEvents = 128;
-
     private static readonly TimeSpan IdleCheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A slower batch is halved, so that the position of a slow projection still shows its progress.</summary>
@@ -61,7 +59,7 @@ internal sealed class ProjectionRunner(
         await ProjectionSource.RequireAsync(cluster.Topics, table.Topic, row, run.Token);
 
         _isRefreshDue = true;
-        var events = Channel.CreateBounded<Event>(MaxBatchEvents);
+        var events = Channel.CreateBounded<Event>(table.MaxBatchEvents);
         var subscription = SubscribeAsync(row.Position + 1, events.Writer, run.Token);
         try
         {
@@ -94,7 +92,7 @@ internal sealed class ProjectionRunner(
 
             Interlocked.Increment(ref _batches);
             position = batch[^1].Offset;
-            limit = Time.GetElapsedTime(startedAt) > SlowBatch ? Math.Max(batch.Count / 2, 1) : Math.Min(2 * limit, MaxBatchEvents);
+            limit = Time.GetElapsedTime(startedAt) > SlowBatch ? Math.Max(batch.Count / 2, 1) : Math.Min(2 * limit, table.MaxBatchEvents);
             Succeeded();
         }
     }
@@ -140,7 +138,7 @@ internal sealed class ProjectionRunner(
         {
             await foreach (var each in cluster.Topics.SubscribeAsync(table.Topic, from, cancellation))
             {
-                await events.WriteAsync(each, cancellation);
+                await events.WriteAsync(table.Reduce(each), cancellation);
             }
 
             events.Complete();

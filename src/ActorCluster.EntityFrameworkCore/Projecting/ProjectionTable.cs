@@ -14,9 +14,14 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     public string Topic => site.Topic;
 
+    public virtual int MaxBatchEvents => 128;
+
     protected Database Database => site.Database;
 
     protected IActorCluster Cluster => site.Cluster;
+
+    /// <summary>The part of an event that <see cref="ApplyAsync"/> needs.</summary>
+    public virtual Event Reduce(Event received) => received;
 
     /// <summary>A projection that has never run is at position 0.</summary>
     public Task<ProjectionRow> ReadAsync(CancellationToken cancellation) => Database.UseAsync(async db =>

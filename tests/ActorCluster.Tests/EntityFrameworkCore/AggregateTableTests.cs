@@ -54,6 +54,21 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task A_row_is_replaced_whatever_characters_its_key_has()
+    {
+        var app = await StartTripsAsync();
+        using var scope = SpaceScope.Enter(Space);
+        string[] keys = ["a", "A", "a\0b", "a\"\\'", "\U0001F600", "1", "1.0"];
+        await Task.WhenAll(keys.Select(key => AppendAsync(key, new Planned("ann", Noon))));
+        await KeysAsync(app);
+        await Task.WhenAll(keys.Skip(1).Select(key => AppendAsync(key, new Visited("Oslo", 1))));
+
+        Assert.Equal(keys.Length, (await KeysAsync(app)).Count);
+        await using var db = app.NewContext<TripDb>();
+        Assert.Equal("a", (await db.Set<Trip>().SingleAsync(trip => trip.Version == 1)).Id);
+    }
+
+    [Fact]
     public async Task An_erased_stream_loses_its_row_and_other_tenants_keep_theirs()
     {
         var app = await StartTripsAsync();

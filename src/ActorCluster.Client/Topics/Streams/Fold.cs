@@ -25,6 +25,9 @@ internal sealed class Fold<T>(T? state, T? twin)
 
     public StreamEvent? Last { get; private set; }
 
+    /// <summary>Null if the stream was read in several pages.</summary>
+    public StreamResponse? OnlyPage { get; set; }
+
     public static Fold<T> Empty(bool hasTwin) => new(null, null) { _hasTwin = hasTwin };
 
     public void Apply(StreamEvent stored)

@@ -29,7 +29,11 @@ internal static class StreamEvents
         ArgumentOutOfRangeException.ThrowIfNegative(expectedVersion ?? 0, nameof(expectedVersion));
         object[] given = [.. events];
         NewEvent[] made = [.. given.Select(each => EventOf(key, each))];
-        RequireDistinctNames(given);
+        if (given.Length > 1)
+        {
+            RequireDistinctNames(given);
+        }
+
         return new EventBatch(topic, WithMessageIds(made))
         {
             ExpectedVersions = new Dictionary<string, long> { [key] = expectedVersion ?? AnyVersion },

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 
@@ -7,6 +8,8 @@ namespace ActorCluster.Client;
 public sealed record LoadedStream<T>(string Topic, string Key, long Version, T State)
 {
     internal Attached<SpaceBinding> Origin { get; init; }
+
+    internal Attached<LoadedPage> Source { get; init; }
 }
 
 /// <summary>An event of a stream. An aggregate's <c>Apply</c> method can take it as a second parameter.</summary>

@@ -1,7 +1,9 @@
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client.Topics.Streams;
 
@@ -11,9 +13,21 @@ namespace ActorCluster.Client.Topics.Streams;
 /// <param name="Snapshot">The snapshot before the page, if one was asked for and exists.</param>
 internal sealed record StreamResponse(long Version, StreamEvent[] Events, long? Next, SnapshotReply? Snapshot);
 
-/// <summary>Reads a stream over HTTP.</summary>
+/// <summary>The snapshot that a read asks for.</summary>
+internal sealed record SnapshotName(string Name, string Tag)
+{
+    public string Query => $"&snapshot={Uri.EscapeDataString(Name)}&tag={Tag}";
+}
+
+/// <summary>The only page of a loaded stream. A commit folds it again to try its new events, without another request.</summary>
+internal sealed record LoadedPage(string Topic, string Key, StreamResponse Page);
+
+/// <summary>Reads streams page by page.</summary>
 internal sealed class StreamPages(ClusterCalls calls)
 {
+    private const int MaxKeys = 1000;
+    private const int MaxLengthOfKeys = 32_000;
+
     public static string PathOf(string topic, string key, string part = "") =>
         $"{TopicsClient.PathOf(topic)}/stream{part}?key={Uri.EscapeDataString(EventWire.Checked(key))}";
 
@@ -38,9 +52,72 @@ internal sealed class StreamPages(ClusterCalls calls)
         }
     }
 
-    public async Task<StreamResponse> ReadAsync(string path, ReadLevel? level, CancellationToken cancellation)
+    public async Task<StreamResponse> ReadAsync(string path, ReadLevel? level, CancellationToken cancellation) =>
+        PageOf(await calls.GetAsync(path, cancellation, level).ConfigureAwait(false));
+
+    /// <summary>The first page of a stream, which begins after the snapshot if the stream has that.</summary>
+    public Task<StreamResponse> ReadFirstAsync(
+        string topic, string key, SnapshotName? snapshot, ReadLevel? level, CancellationToken cancellation)
     {
-        var json = await calls.GetAsync(path, cancellation, level).ConfigureAwait(false);
+        var path = PathOf(topic, key) + snapshot?.Query;
+        if (path.Length > ApiRequest.MaxPathLength)
+        {
+            // This fails, as any later page would. So no aggregate begins under such a key.
+            return ReadAsync(path, level, cancellation);
+        }
+
+        return new Attempts(calls.For(level), Repetition.Read)
+            .RunAsync(node => node.Topics.Streams.CallAsync(() => OverGrpcAsync(node), () => OverHttpAsync(node)), cancellation);
+
+        async Task<StreamResponse> OverGrpcAsync(NodeCalls node)
+        {
+            var request = RequestOf(topic, [key], snapshot);
+            var response = await node.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, level, cancellation)
+                .ConfigureAwait(false);
+            return PageOf(response.Streams[0]);
+        }
+
+        async Task<StreamResponse> OverHttpAsync(NodeCalls node) =>
+            PageOf(await node.SendAsync(new(HttpMethod.Get, path, Level: level), cancellation).ConfigureAwait(false));
+    }
+
+    /// <summary>The first pages of as many of the leading keys as fit into one call, and at least one. It needs release 0.8.</summary>
+    /// <returns>The pages, and the topic's last offset at that moment.</returns>
+    public async Task<(List<StreamResponse> Pages, long LastOffset)> ReadManyAsync(
+        string topic, IEnumerable<string> keys, SnapshotName? snapshot, CancellationToken cancellation)
+    {
+        var request = RequestOf(topic, keys, snapshot);
+        var response = await calls.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, Repetition.Read, cancellation)
+            .ConfigureAwait(false);
+        return ([.. response.Streams.Select(PageOf)], response.LastOffset);
+    }
+
+    private static P.ReadStreamsRequest RequestOf(string topic, IEnumerable<string> keys, SnapshotName? snapshot)
+    {
+        var request = new P.ReadStreamsRequest { Topic = topic, Snapshot = snapshot?.Name ?? "", Tag = snapshot?.Tag ?? "" };
+        var length = 0;
+        foreach (var key in keys)
+        {
+            request.Keys.Add(key);
+            length += key.Length;
+            if (request.Keys.Count == MaxKeys || length > MaxLengthOfKeys)
+            {
+                break;
+            }
+        }
+
+        return request;
+    }
+
+    private StreamResponse PageOf(P.StreamPage page)
+    {
+        StreamEvent[] events = [.. page.Events.Select(each => new StreamEvent(each, each.Version) { Values = calls.Values })];
+        var snapshot = page.SnapshotVersion > 0 ? new SnapshotReply(page.SnapshotVersion, page.Snapshot.ToByteArray()) : null;
+        return new(page.Version, events, page.NextVersion > 0 ? page.NextVersion : null, snapshot);
+    }
+
+    private StreamResponse PageOf(JsonElement json)
+    {
         var events = json.GetProperty("events").EnumerateArray()
             .Select(each => new StreamEvent(EventWire.EventOf(each), each.GetProperty("version").GetInt64()) { Values = calls.Values });
         var snapshot = json.Optional("snapshot")?.Read<SnapshotReply>();

@@ -17,8 +17,8 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
     /// <summary>Each program has its own, so that two services that update one stream do not replace each other's.</summary>
     private static readonly string s_name = $"{typeof(T)} in {Assembly.GetEntryAssembly()?.GetName().Name}";
 
-    /// <summary>Asks a read for the snapshot.</summary>
-    public string Query => $"&snapshot={Uri.EscapeDataString(s_name)}&tag={Tag}";
+    /// <summary>Null if the class has no snapshots.</summary>
+    public SnapshotName? Name => AggregateType<T>.Instance.SnapshotEvery > 0 ? new(s_name, Tag) : null;
 
     /// <summary>Covers what folding depends on. That includes the time zone, into which .NET reads a DateTime with an offset.</summary>
     private string Tag =>

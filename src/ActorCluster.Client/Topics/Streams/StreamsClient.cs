@@ -153,7 +153,8 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
     }
 
     private static LoadedStream<T> OrNew<T>(LoadedStream<T?> loaded)
-        where T : class, new() => new(loaded.Topic, loaded.Key, loaded.Version, loaded.State ?? new()) { Origin = loaded.Origin };
+        where T : class, new() =>
+        new(loaded.Topic, loaded.Key, loaded.Version, loaded.State ?? new()) { Origin = loaded.Origin, Source = loaded.Source };
 
     private EventBatch Written(EventBatch batch, string? requestId)
     {

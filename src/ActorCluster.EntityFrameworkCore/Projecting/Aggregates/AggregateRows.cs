@@ -27,7 +27,7 @@ internal sealed class AggregateRows<T>(DbContext db)
     public async Task<List<string>> FindBehindAsync(IReadOnlyList<Event> events, CancellationToken cancellation)
     {
         var keyed = events.Where(each => each.Key.Length > 0).ToList();
-        var rows = await SourcesOf(keyed.Select(each => ErasureList.HashOf(each.Key))).ToListAsync(cancellation);
+        var rows = await SourcesOf(keyed.Select(each => each.Key).Distinct().Select(ErasureList.HashOf)).ToListAsync(cancellation);
         var offsets = rows.ToDictionary(row => row.Key, row => row.Offset);
         return [.. keyed.Where(each => each.Offset > offsets.GetValueOrDefault(each.Key)).Select(each => each.Key).Distinct()];
     }
@@ -57,8 +57,7 @@ internal sealed class AggregateRows<T>(DbContext db)
     {
         // The hash tells apart keys that a collation takes for equal.
         var keys = streams.Select(stream => stream.Key).ToList();
-        await WithHashes(keys.Select(ErasureList.HashOf))
-            .Where(row => keys.Contains(EF.Property<string>(row, AggregateModel.Key))).ExecuteDeleteAsync(cancellation);
+        await WhereIn(WithHashes(keys.Select(ErasureList.HashOf)), AggregateModel.Key, keys).ExecuteDeleteAsync(cancellation);
         foreach (var stream in streams.Where(stream => stream.State is not null))
         {
             RefuseSubclasses(stream.Key, stream.State!);
@@ -119,11 +118,13 @@ internal sealed class AggregateRows<T>(DbContext db)
         }
     }
 
-    private IQueryable<T> WithHashes(IEnumerable<string> hashes)
-    {
-        var wanted = hashes.Distinct().ToList();
-        return All.Where(row => wanted.Contains(EF.Property<string>(row, AggregateModel.KeyHash)));
-    }
+    private IQueryable<T> WithHashes(IEnumerable<string> hashes) => WhereIn(All, AggregateModel.KeyHash, [.. hashes.Distinct()]);
+
+    /// <summary>SQLite gets the list as one parameter, because the time to bind a parameter grows with their number.</summary>
+    private IQueryable<T> WhereIn(IQueryable<T> rows, string column, List<string> values) =>
+        db.Database.ProviderName == "Microsoft.EntityFrameworkCore.Sqlite"
+            ? rows.Where(row => EF.Parameter(values).Contains(EF.Property<string>(row, column)))
+            : rows.Where(row => values.Contains(EF.Property<string>(row, column)));
 
     private IQueryable<Source> SourcesOf(IEnumerable<string> hashes) => WithHashes(hashes).Select(row => new Source(
         EF.Property<string>(row, AggregateModel.Key),

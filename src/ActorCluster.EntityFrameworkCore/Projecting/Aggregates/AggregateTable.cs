@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
@@ -13,7 +14,6 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     where T : class
 {
     private const int RowsPerStep = 128;
-    private const int MaxParallelLoads = 16;
 
     private readonly ErasureList _erasures = new(site.Cluster, site.Topic);
     private readonly TenantMarker _tenant = new(site);
@@ -21,9 +21,22 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     /// <summary>Names a second row among the projections, whose position is the last erasure that the table has followed.</summary>
     private readonly string _markerName = $"{site.Name}#erasures";
 
+    private bool _isIndexed;
+
+    public override int MaxBatchEvents => 1024;
+
+    /// <summary>The streams are loaded anew, so a waiting event needs no memory for its data.</summary>
+    public override Event Reduce(Event received) => new(new Client.Wire.Topics.Event
+    {
+        Offset = received.Offset,
+        AtUnixMs = received.At.ToUnixTimeMilliseconds(),
+        Key = received.Key,
+    });
+
     /// <summary>Only the position is checked against a restored cluster, so a row that is ahead of it is not trusted.</summary>
     public override async Task TakeOverAsync(Guid owner, CancellationToken cancellation)
     {
+        _isIndexed = false;
         await base.TakeOverAsync(owner, cancellation);
         await Database.GetOrAddAsync(Marker, new ProjectionRow { Name = _markerName }, cancellation);
         await _tenant.AddIfMissingAsync(cancellation);
@@ -113,34 +126,16 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
             return _ => Task.CompletedTask;
         }
 
-        var topic = await Cluster.Topics.GetAsync(Topic, cancellation);
-        if (topic is { Options.IndexByKey: not true })
+        if (!_isIndexed && await Cluster.Topics.GetAsync(Topic, cancellation) is { Options.IndexByKey: not true })
         {
             // A plain publish or an outbox has written the first event. A topic with retention refuses this change.
             await Cluster.Topics.UpdateAsync(Topic, new() { IndexByKey = true }, cancellationToken: cancellation);
         }
 
-        // Each load that begins after that read includes the offset.
-        var offset = topic?.LastOffset ?? 0;
-        List<LoadedStream<T?>> streams = [];
-        foreach (var some in keys.Chunk(MaxParallelLoads))
-        {
-            streams.AddRange(await Task.WhenAll(some.Select(key => LoadAsync(key, cancellation))));
-        }
-
+        var loads = new TableLoads<T>(((ActorClusterClient)Cluster).Calls.Bound(), Topic);
+        var (streams, offset) = await loads.LoadAsync(keys, cancellation);
+        _isIndexed = streams.Exists(stream => stream.Version > 0);
         return db => new AggregateRows<T>(db).ReplaceAsync(streams, offset, cancellation);
-    }
-
-    private async Task<LoadedStream<T?>> LoadAsync(string key, CancellationToken cancellation)
-    {
-        try
-        {
-            return await Cluster.Streams.Of<T>(Topic).LoadAsync(key, cancellationToken: cancellation);
-        }
-        catch (Exception cause) when (!cancellation.IsCancellationRequested)
-        {
-            throw new InvalidOperationException($"stream '{key}' of topic '{Topic}' cannot be loaded: {cause.Message}", cause);
-        }
     }
 
     private async Task<long?> FindNewErasureAsync(CancellationToken cancellation)

@@ -19,11 +19,12 @@ internal sealed class ErasureList(IActorCluster cluster, string topic)
     public static string HashOf(string key)
     {
         var hash = FnvOffset;
-        foreach (var octet in Encoding.UTF8.GetBytes(key).Append(byte.MaxValue))
+        foreach (var octet in Encoding.UTF8.GetBytes(key))
         {
             hash = (hash ^ octet) * FnvPrime;
         }
 
+        hash = (hash ^ byte.MaxValue) * FnvPrime;
         return $"{hash:x16}";
     }
 

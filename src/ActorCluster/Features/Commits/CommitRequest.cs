@@ -213,13 +213,18 @@ internal sealed record CommitRequest(
                 throw new BadRequestException($"{place} must be a JSON object; its fields are {string.Join(", ", Known)}");
             }
 
-            foreach (var (name, count) in json.EnumerateObject().CountBy(JsonBodies.NameOf))
+            Span<bool> seen = stackalloc bool[Known.Length];
+            foreach (var property in json.EnumerateObject())
             {
-                if (count > 1 || !Known.Contains(name))
+                var name = JsonBodies.NameOf(property);
+                var index = Array.IndexOf(Known, name);
+                if (index < 0 || seen[index])
                 {
-                    var problem = count > 1 ? " twice" : $", which is not known; there are {string.Join(", ", Known)}";
+                    var problem = index < 0 ? $", which is not known; there are {string.Join(", ", Known)}" : " twice";
                     throw new BadRequestException($"{place} has \"{PlainText.OneLine(name)}\"{problem}");
                 }
+
+                seen[index] = true;
             }
         }
     }

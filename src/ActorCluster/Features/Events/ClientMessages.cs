@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using Google.Protobuf;
 using P = ActorCluster.Client.Wire.Topics;
 
@@ -31,6 +32,25 @@ internal static class ClientMessages
         if (each.Headers.Count > 0)
         {
             wire.Headers.Add(each.Headers.Select(header => new P.Header { Name = header.Key, Value = header.Value }));
+        }
+
+        return wire;
+    }
+
+    public static P.StreamPage Of(StreamPage page)
+    {
+        var wire = new P.StreamPage { Version = page.Version, NextVersion = page.NextVersion ?? 0 };
+        if (page.Snapshot is { } snapshot)
+        {
+            wire.SnapshotVersion = snapshot.Version;
+            wire.Snapshot = UnsafeByteOperations.UnsafeWrap(snapshot.Data);
+        }
+
+        foreach (var (version, stored) in page.Events)
+        {
+            var each = Of(stored, delivery: 0);
+            each.Version = version;
+            wire.Events.Add(each);
         }
 
         return wire;

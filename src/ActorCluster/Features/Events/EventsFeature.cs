@@ -71,7 +71,7 @@ internal sealed class EventsFeature : ServedFeature
         new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time);
 
     private static TopicsService ServiceOf(Replica replica) =>
-        new(replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers);
+        new(replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers, replica.Settings.Events);
 
     private static StreamsApi StreamsOf(Replica replica) => new(replica, replica.TopicService, replica.Settings.Events);
 }

@@ -14,8 +14,7 @@ internal static class JsonBodies
         var json = await BytesAsync(context);
         try
         {
-            using var document = JsonDocument.Parse(json);
-            return document.RootElement.Clone();
+            return JsonElement.Parse(json.Span);
         }
         catch (JsonException e)
         {

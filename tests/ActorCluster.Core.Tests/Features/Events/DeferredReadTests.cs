@@ -14,6 +14,7 @@ public sealed class DeferredReadTests
     {
         ["topic"] = new EventsQuery("t", Offset.First, 100, int.MaxValue),
         ["stream"] = new StreamQuery("t", "a", 100, int.MaxValue),
+        ["streams"] = new StreamsQuery("t", ["a", "b"], 100, int.MaxValue),
         ["time"] = new OffsetQuery("t", new(StartKind.Time, 1)),
         ["fetch"] = new FetchQuery([new("t", 0, 0, int.MaxValue), new("missing", 0, 0, 1)], int.MaxValue),
         ["search"] = new OffsetSearch("t", 0, 1),

@@ -132,6 +132,8 @@ public sealed class StreamTests
         _bus.Do(save);
         var query = new StreamQuery("t", "k", 10, 1000) { Snapshot = ("state", "v1") };
         Assert.True(_bus.Ask<StreamPage>(query) is { Snapshot.Version: 1, Events: [{ Version: 2 }] });
+        var pages = _bus.Ask<FirstPages>(new StreamsQuery("t", ["none", "k"], 10, 1000) { Snapshot = query.Snapshot }).Pages;
+        Assert.True(pages is [{ Version: 0, Events: [] }, { Snapshot.Version: 1, Events: [{ Version: 2 }] }]);
         Assert.True(_bus.Ask<StreamPage>(query with { Snapshot = ("state", "v2") }) is { Snapshot: null, Events.Count: 2 });
 
         _bus.Do(new EraseStream("t", "k"));

@@ -39,6 +39,12 @@ internal sealed class KeyIndex(Topic topic)
     /// <summary>Counts a key's events and erasures. No version is used twice, so a writer cannot miss an erasure.</summary>
     public long VersionOf(string key) => VersionIn(Store, key);
 
+    /// <inheritdoc cref="VersionOf"/>
+    public long VersionIn(IStoreReader rows, string key) =>
+        (rows.Get(EventTables.Versions, KeyOf(key)) ?? rows.Get(EventTables.ErasedVersions, HashOf(key))) is { } row
+            ? new CompactReader(row).Number()
+            : 0;
+
     /// <summary>Describes the first key that has another version; null if there is none. 0 also fits an erased key.</summary>
     public string? Mismatch(IReadOnlyList<KeyVersionCheck> checks)
     {
@@ -141,9 +147,10 @@ internal sealed class KeyIndex(Topic topic)
         return low;
     }
 
-    public StreamSnapshot? FindSnapshot(string key, string name) => Store.Get(EventTables.Snapshots, KeyOf(key).Text(name)) is { } row
-        ? FieldCoding.Decode(row, (ref from) => new StreamSnapshot(name, from.Number(), from.Text(), from.Bytes()))
-        : null;
+    public StreamSnapshot? FindSnapshot(IStoreReader rows, string key, string name) =>
+        rows.Get(EventTables.Snapshots, KeyOf(key).Text(name)) is { } row
+            ? FieldCoding.Decode(row, (ref from) => new StreamSnapshot(name, from.Number(), from.Text(), from.Bytes()))
+            : null;
 
     public void Save(string key, StreamSnapshot snapshot)
     {
@@ -256,11 +263,6 @@ internal sealed class KeyIndex(Topic topic)
 
         return row.Written.Span;
     }
-
-    private long VersionIn(IStoreReader rows, string key) =>
-        (rows.Get(EventTables.Versions, KeyOf(key)) ?? rows.Get(EventTables.ErasedVersions, HashOf(key))) is { } row
-            ? new CompactReader(row).Number()
-            : 0;
 
     private StoreKey HashOf(string key) => new StoreKey().Text(topic.Name).Number((long)GroupMembers.HashOf(key));
 

@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
@@ -93,7 +94,7 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
 
         var topic = context.Get<EventStore>().TopicOf(Topic);
         var version = topic.Keys.VersionOf(Key);
-        var snapshot = Snapshot is var (name, tag) && topic.Keys.FindSnapshot(Key, name) is { } found && found.Tag == tag ? found : null;
+        var snapshot = SnapshotIn(context.Store, topic.Keys);
         var from = (snapshot?.Version + 1) ?? (FromOffset is { } offset ? topic.Keys.FirstVersionFrom(Key, offset) : FromVersion);
         var (lowest, highest) = IsBackwards ? (1, Math.Min(from ?? version, version)) : (from ?? 1, version);
         var page = new StreamPage(version, [], null, snapshot, topic.Log.First, topic.Log.Last);
@@ -109,6 +110,17 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
             IsBrief = true,
         }, null);
     }
+
+    /// <summary>The first page forwards. Any thread may read frozen rows and logs.</summary>
+    public StreamPage ReadFirstPage(IStoreReader rows, EventLog log, KeyIndex keys)
+    {
+        var page = new StreamPage(keys.VersionIn(rows, Key), [], null, SnapshotIn(rows, keys), log.First, log.Last);
+        var lowest = (page.Snapshot?.Version ?? 0) + 1;
+        return Fill(page, keys.Read(rows, log, Key, lowest, page.Version, isBackwards: false));
+    }
+
+    private StreamSnapshot? SnapshotIn(IStoreReader rows, KeyIndex keys) =>
+        Snapshot is var (name, tag) && keys.FindSnapshot(rows, Key, name) is { } found && found.Tag == tag ? found : null;
 
     private StreamPage Fill(StreamPage page, IEnumerable<VersionedEvent> stream)
     {

@@ -83,6 +83,11 @@ internal static class EventRoutes
         // This parser keeps unknown fields, so that they are refused.
         var writes = Call<P.PublishRequest>((caller, call) => caller.Require(KeyAccess.Write, Named($"+topics/{call.Topic}")));
         topics.Direct("Publish", service => service.PublishAsync, writes with { Parser = P.PublishRequest.Parser }, Audited.No);
+        var reads = Call<P.ReadStreamsRequest>((caller, call) => caller.Require(KeyAccess.Read, Named($"+topics/{call.Topic}"))) with
+        {
+            Level = (call, _) => LevelOfRead(call, Consistency.Linearizable),
+        };
+        topics.Direct("ReadStreams", service => service.ReadStreamsAsync, reads, Audited.No);
         topics.Method(
             "Subscribe", Local(Call<P.SubscribeRequest>((caller, call) => caller.Require(KeyAccess.Read, Named($"+topics/{call.Topic}")))),
             Audited.No);

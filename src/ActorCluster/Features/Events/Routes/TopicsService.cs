@@ -2,8 +2,11 @@ using System.Buffers;
 using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Grpc;
+using ActorCluster.Http;
 using ActorCluster.Routing;
+using ActorCluster.Settings;
 using Google.Protobuf;
 using Grpc.Core;
 using Microsoft.AspNetCore.Http;
@@ -16,9 +19,10 @@ namespace ActorCluster.Events.Routes;
 /// virtual methods.
 /// </summary>
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
-internal class TopicsService(TopicService topics, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers)
+internal class TopicsService(
+    TopicService topics, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits)
 {
-    /// <summary>Publish is missing here: <see cref="GrpcEndpoint"/> serves it without parsing it into a message.</summary>
+    /// <summary>The methods that <see cref="GrpcEndpoint"/> serves are missing here.</summary>
     public static void Bind(ServiceBinderBase binder, TopicsService? service)
     {
         binder.AddMethod(
@@ -47,6 +51,22 @@ internal class TopicsService(TopicService topics, NodeView view, AuthView auth, 
         // The log's result has the same fields as PublishResponse.
         var answer = await publishing;
         return answer.Failure is { } failure ? throw GrpcErrors.Of(failure) : answer.Results[0].Published;
+    }
+
+    public async ValueTask<IMessage?> ReadStreamsAsync(ReadOnlySequence<byte> block, HttpContext context)
+    {
+        var request = P.ReadStreamsRequest.Parser.ParseFrom(block);
+        var level = HttpReads.LevelOf(context);
+        var query = new StreamsQuery(request.Topic, request.Keys, limits.MaxFetchEvents, limits.MaxFetchBytes)
+        {
+            Snapshot = request.Snapshot.Length > 0 ? (request.Snapshot, request.Tag) : null,
+        };
+
+        // One short stream is read without freezing the store.
+        IReadOnlyList<StreamPage> pages = request.Keys is [var only]
+            ? [await topics.Calls.AskAsync<StreamPage>(query.QueryOf(only), level, context.RequestAborted)]
+            : (await topics.Calls.AskAsync<FirstPages>(query, level, context.RequestAborted)).Pages;
+        return new P.ReadStreamsResponse { Streams = { pages.Select(ClientMessages.Of) }, LastOffset = pages[0].LastOffset };
     }
 
     public virtual async Task Subscribe(P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context)

@@ -1,0 +1,29 @@
+using System.Collections.Concurrent;
+using System.Net;
+using ActorCluster.Client;
+using ActorCluster.Client.Wire;
+using ActorCluster.Testing;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace ActorCluster.Tests.Client.Streams;
+
+/// <summary>The way to a test host's node. It notes the last part of each request's path.</summary>
+internal sealed class RecordedRequests(ActorClusterTestHost host)
+    : DelegatingHandler(host.Services.GetRequiredService<ClusterNode>().CreateTransport())
+{
+    public ConcurrentQueue<string> Names { get; } = new();
+
+    /// <summary>A gRPC method that the node seems to lack.</summary>
+    public string? Missing { get; init; }
+
+    public ActorClusterClient NewClient() => new(new ClusterCalls(this, LocalCluster.Patience));
+
+    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        var name = request.RequestUri!.Segments[^1];
+        Names.Enqueue(name);
+        return name == Missing
+            ? Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound))
+            : base.SendAsync(request, cancellationToken);
+    }
+}
