@@ -28,7 +28,7 @@ internal static class OrdersCommand
     private static readonly Option<int> Nodes = Number("--nodes", "Node processes of 'server'", 1);
     private static readonly Option<int> Rounds = Number("--rounds", "The systems take turns in each", 3);
     private static readonly Option<int> Seconds = Number("--seconds", "Of each turn; one caller gets a third more", 3);
-    private static readonly Option<int> WarmUp = Number("--warm-up", "Seconds for each system; the JIT compiler needs them on two cores", 30);
+    private static readonly Option<int> WarmUp = Number("--warm-up", "Seconds for each system, until its code is optimized", 30);
 
     public static Command Create()
     {
