@@ -29,10 +29,11 @@ internal static class WorkflowInvariants
     public static void CheckTimer(WorkItem timer, long nowUnixMs) =>
         Require(timer.Number <= nowUnixMs, 103, "a timer fires early", timer.Key);
 
-    public static void CheckTurns(Dispatcher work, IEnumerable<Instance> instances)
+    public static void CheckTurns(Dispatcher work, InstanceTable instances)
     {
-        foreach (var instance in instances)
+        for (var i = 0; i < instances.UsedCount; i++)
         {
+            var instance = instances.UsedAt(i);
             if (instance is { Inbox.Count: > 0, Status: WorkflowStatus.Pending or WorkflowStatus.Running })
             {
                 var key = WorkKey.TurnOf(instance.Id);

@@ -79,7 +79,7 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
     public void Flush()
     {
         Entities.Advance();
-        WorkflowInvariants.CheckTurns(Work, Instances.Used);
+        WorkflowInvariants.CheckTurns(Work, Instances);
         Work.Flush();
         Entities.Flush();
         Instances.Flush();

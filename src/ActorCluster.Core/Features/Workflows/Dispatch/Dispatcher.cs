@@ -27,10 +27,10 @@ internal class Dispatcher
     private readonly WorkQueues _queues;
     private readonly TimerQueue _timers;
     private readonly WorkPlacement _placement;
-    private readonly SortedDictionary<long, WorkerSlots> _workers = [];
+    private readonly SortedList<long, WorkerSlots> _workers = [];
     private readonly OrderedDictionary<WorkKey, WorkItem> _ready = [];
-    private readonly SortedSet<long> _freed = [];
-    private readonly SortedSet<long> _changed = [];
+    private readonly HashSet<long> _freed = [];
+    private readonly HashSet<long> _changed = [];
     private long _dueUnixMs = long.MaxValue;
 
     /// <summary>A key that has no row. Several rules look for a new action's key, and each miss searches all levels of the store.</summary>
@@ -56,6 +56,7 @@ internal class Dispatcher
             _workers[item.Worker].Add(item);
         }
 
+        Workers = [.. _workers.Values];
         _placement.WorkersChanged();
         Reweigh();
     }
@@ -67,7 +68,8 @@ internal class Dispatcher
     /// <summary>The next item of each queue.</summary>
     public IEnumerable<WorkItem> Firsts => _queues.Fronts.Select(front => front.Item);
 
-    public IReadOnlyCollection<WorkerSlots> Workers => _workers.Values;
+    /// <summary>In the order of their IDs.</summary>
+    public WorkerSlots[] Workers { get; private set; }
 
     /// <summary>The queues that no connected worker's filters accept.</summary>
     public IEnumerable<QueueName> Unserved => _queues.Names.Where(queue => !Serving(queue).Any());
@@ -191,6 +193,7 @@ internal class Dispatcher
         else
         {
             _workers[worker.Id] = new(worker);
+            Workers = [.. _workers.Values];
             _dueUnixMs = _context.NowUnixMs;
         }
 
@@ -221,7 +224,9 @@ internal class Dispatcher
     public void Flush()
     {
         _placement.Begin();
-        foreach (var id in _freed.ToArray())
+        long[] freed = [.. _freed];
+        Array.Sort(freed);
+        foreach (var id in freed)
         {
             _placement.Fill(_workers[id]);
             ForgetIfDone(_workers[id]);
@@ -318,6 +323,7 @@ internal class Dispatcher
         if (worker is { Worker.IsClosed: true, Count: 0 })
         {
             _workers.Remove(worker.Worker.Id);
+            Workers = [.. _workers.Values];
             WorkerRows.Delete(_context, WorkflowTables.KeyOf(worker.Worker.Id));
         }
     }
@@ -337,8 +343,16 @@ internal class Dispatcher
         _lastMissing = null;
     }
 
-    private void Reweigh() => _context.Heap.Set(
-        HeapKind.WorkflowTasks, ((_queues.Count + Limits.Count) * (long)QueueBytes) + Workers.Sum(each => each.Count * (long)LeaseBytes));
+    private void Reweigh()
+    {
+        var bytes = (_queues.Count + Limits.Count) * (long)QueueBytes;
+        foreach (var worker in Workers)
+        {
+            bytes += worker.Count * (long)LeaseBytes;
+        }
+
+        _context.Heap.Set(HeapKind.WorkflowTasks, bytes);
+    }
 
     /// <summary>Takes the item from the slots as it was leased, because the caller may have counted a loss since.</summary>
     private void EndLease(WorkItem item)

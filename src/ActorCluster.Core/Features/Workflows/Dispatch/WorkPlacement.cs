@@ -51,7 +51,7 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
     /// <summary>An item that must run alone gets an idle worker, or else reserves the one that is nearest to being idle.</summary>
     private void PlaceLoners()
     {
-        foreach (var item in ready.Values.Where(each => each.RunsAlone).ToList())
+        foreach (var item in ReadyLoners())
         {
             work.Enqueue(work.Detach(item));
         }
@@ -75,6 +75,20 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
                 _reserved.Add(worker);
             }
         }
+    }
+
+    private List<WorkItem> ReadyLoners()
+    {
+        List<WorkItem> loners = [];
+        foreach (var item in ready.Values)
+        {
+            if (item.RunsAlone)
+            {
+                loners.Add(item);
+            }
+        }
+
+        return loners;
     }
 
     /// <summary>If a ready item has a limit, or a key or priority and a rival, the backlog decides the order of all.</summary>
@@ -132,18 +146,23 @@ internal sealed class WorkPlacement(Dispatcher work, Backlog backlog, OrderedDic
     private void Place(WorkItem item)
     {
         var queue = QueueName.Of(item);
-        List<WorkerSlots> able = [.. work.Workers.Where(worker => CanTake(worker, queue))];
-        if (able.Count == 0)
+        var able = Array.FindAll(work.Workers, worker => CanTake(worker, queue));
+        if (able.Length == 0)
         {
             work.Enqueue(item);
             return;
         }
 
+        work.Lease(item, able.Length == 1 ? able[0] : Choose(able, item));
+    }
+
+    private static WorkerSlots Choose(WorkerSlots[] able, WorkItem item)
+    {
         // Another worker may have the code or the version that one has lacked, so such an item tries the workers in turn.
-        var untried = item.IsBlocked ? able.Find(worker => !item.DroppedFrom.Contains(worker.Worker.Id)) : null;
+        var untried = item.IsBlocked ? Array.Find(able, worker => !item.DroppedFrom.Contains(worker.Worker.Id)) : null;
         var refusals = item.Abandons + item.Drops;
-        work.Lease(item, untried ?? (refusals > 0
-            ? able[(int)(refusals % able.Count)]
-            : able.Aggregate((best, next) => next.IsLessBusyThan(best, item.Kind) ? next : best)));
+        return untried ?? (refusals > 0
+            ? able[(int)(refusals % able.Length)]
+            : able.Aggregate((best, next) => next.IsLessBusyThan(best, item.Kind) ? next : best));
     }
 }

@@ -3,7 +3,9 @@ namespace ActorCluster.Core.Workflows.Dispatch;
 /// <summary>A worker and the items that it holds.</summary>
 internal sealed class WorkerSlots(Worker worker)
 {
-    private readonly ILookup<string, WorkFilter> _filters = worker.Filters.ToLookup(each => each.Name, StringComparer.OrdinalIgnoreCase);
+    private readonly Dictionary<string, WorkFilter[]> _filters = worker.Filters.GroupBy(each => each.Name, StringComparer.OrdinalIgnoreCase)
+        .ToDictionary(named => named.Key, named => named.ToArray(), StringComparer.OrdinalIgnoreCase);
+
     private readonly Dictionary<long, WorkItem> _items = [];
     private readonly SortedSet<long> _order = [];
     private readonly int[] _held = new int[(int)WorkKind.Entity + 1];
@@ -22,7 +24,7 @@ internal sealed class WorkerSlots(Worker worker)
 
     public int Held(WorkKind kind) => _held[(int)kind];
 
-    public WorkItem? Find(long lease) => _items.GetValueOrDefault(lease);
+    public WorkItem? Find(long lease) => _items.TryGetValue(lease, out var item) ? item : null;
 
     /// <summary>The items in the order of their leases.</summary>
     public IEnumerable<WorkItem> After(long lease) =>
@@ -45,14 +47,28 @@ internal sealed class WorkerSlots(Worker worker)
 
     public bool CanTake(QueueName queue) => Worker.TakesWork && HasRoomFor(queue) && Matches(queue);
 
-    public bool Matches(QueueName queue) => (queue.Hub == "" || Worker.Hub == "" || queue.Hub == Worker.Hub) && (_filters.Count == 0
-        ? HasVersion(queue, [])
-        : _filters[queue.Name].Any(filter => filter.Kind == queue.Kind && HasVersion(queue, filter.Versions)));
+    public bool Matches(QueueName queue)
+    {
+        if (queue.Hub != "" && Worker.Hub != "" && queue.Hub != Worker.Hub)
+        {
+            return false;
+        }
+
+        foreach (var filter in FiltersOf(queue.Name))
+        {
+            if (filter.Kind == queue.Kind && HasVersion(queue, filter.Versions))
+            {
+                return true;
+            }
+        }
+
+        return _filters.Count == 0 && HasVersion(queue, []);
+    }
 
     /// <summary>The newest version that the worker has of a task. Empty if it has no versions, and null if it declares nothing.</summary>
     public string? NewestVersionOf(WorkKind kind, string name)
     {
-        var listed = _listsVersions ? _filters[name].Where(filter => filter.Kind == kind).SelectMany(filter => filter.Versions) : null;
+        var listed = _listsVersions ? FiltersOf(name).Where(filter => filter.Kind == kind).SelectMany(filter => filter.Versions) : null;
         return listed?.Max(VersionOrder.Comparer) ?? Worker.NewestVersion;
     }
 
@@ -77,6 +93,8 @@ internal sealed class WorkerSlots(Worker worker)
         _suspects -= item.IsSuspect ? 1 : 0;
         _loners -= item.RunsAlone ? 1 : 0;
     }
+
+    private WorkFilter[] FiltersOf(string name) => _filters.TryGetValue(name, out var named) ? named : [];
 
     private bool HasRoomFor(QueueName queue) => queue.RunsAlone
         ? Count == 0

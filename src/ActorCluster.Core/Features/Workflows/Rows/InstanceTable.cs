@@ -17,8 +17,10 @@ internal class InstanceTable(RuleContext context, Totals totals)
     public static StoreKey ListingKey(WorkflowStatus status, long createdUnixMs) =>
         new StoreKey().Raw([(byte)status]).Number(createdUnixMs);
 
-    /// <summary>The instances that the current operation has used.</summary>
-    public IEnumerable<Instance> Used => _open.Values.Select(each => each.Instance);
+    /// <summary>How many instances the current operation has used.</summary>
+    public int UsedCount => _open.Count;
+
+    public Instance UsedAt(int place) => _open.GetAt(place).Value.Instance;
 
     /// <summary>Changes to the result are saved by <see cref="Flush"/>.</summary>
     public Instance? Find(string id)

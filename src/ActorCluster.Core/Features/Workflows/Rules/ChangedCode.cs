@@ -19,11 +19,16 @@ internal static class ChangedCode
     private static readonly string[] MissingCode = ["OrchestratorTaskNotFound", "OrchestratorNotRegisteredError"];
 
     /// <summary>Whether an SDK reports non-determinism with this failure.</summary>
-    public static bool IsMismatch(WorkflowFailure? failure) => Mismatches.Contains(TypeOf(failure));
+    public static bool IsMismatch(WorkflowFailure? failure) => failure is not null && Mismatches.Contains(TypeOf(failure));
 
     /// <summary>What shows that the code has changed; null if nothing does.</summary>
     public static string? ErrorIn(IReadOnlyList<WorkflowEvent> response, Instance instance, IStoreReader store)
     {
+        if (IsPlainProgress(response, instance))
+        {
+            return null;
+        }
+
         var failure = response.LastOrDefault(each => each.Kind == WorkflowEventKind.Ended)?.Failure;
         if (IsMismatch(failure) || (instance.HasHadTurn && MissingCode.Contains(TypeOf(failure))))
         {
@@ -35,14 +40,37 @@ internal static class ChangedCode
     }
 
     /// <summary>Sets <see cref="Instance.NextTask"/> if it is not known, and returns it.</summary>
-    public static long NextTaskOf(Instance instance, IStoreReader store) => instance.NextTask = instance.NextTask > 0
+    public static long NextTaskOf(Instance instance, IStoreReader store) => instance.NextTask = KnowsNextTask(instance)
         ? instance.NextTask
         : NumbersIn(instance, store).Select(number => number + 1L).Append(0).Max();
 
+    /// <summary>Whether the response has no failure, and its numbers rise from above those in the history.</summary>
+    private static bool IsPlainProgress(IReadOnlyList<WorkflowEvent> response, Instance instance)
+    {
+        var next = instance.NextTask;
+        for (var i = 0; i < response.Count; i++)
+        {
+            var item = response[i];
+            if (item.Failure is not null || (IsNumbered(item) && item.TaskId < next))
+            {
+                return false;
+            }
+
+            next = IsNumbered(item) ? item.TaskId + 1L : next;
+        }
+
+        return KnowsNextTask(instance);
+    }
+
+    private static bool KnowsNextTask(Instance instance) => instance.NextTask > 0 || instance.History.Events == 0;
+
+    /// <summary>An end takes the next number too, unless the SDK has made it up. With a used number, it was reached too early.</summary>
+    private static bool IsNumbered(WorkflowEvent item) =>
+        item is { IsAction: true, TaskId: >= 0 } or { Kind: WorkflowEventKind.Ended, TaskId: > 0 };
+
     private static int? ReusedNumber(IReadOnlyList<WorkflowEvent> response, Instance instance, IStoreReader store)
     {
-        // An end takes the next number too, unless the SDK has made it up. So one with a used number was reached before the history's end.
-        var numbered = response.Where(each => each is { IsAction: true, TaskId: >= 0 } or { Kind: WorkflowEventKind.Ended, TaskId: > 0 });
+        var numbered = response.Where(IsNumbered);
 
         // After a rewind, the code fills the gaps among the recorded numbers.
         var areNew = numbered.Min(each => (int?)each.TaskId) is not { } lowest || lowest >= NextTaskOf(instance, store);

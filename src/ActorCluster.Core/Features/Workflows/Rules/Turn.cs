@@ -1,5 +1,6 @@
 using System.Text;
 using ActorCluster.Core.Legacy.Workflows;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.Workflows.Dispatch;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rows;
@@ -9,8 +10,6 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// <summary>Records one turn of an instance: the events that its worker has read, and the actions that the code has asked for.</summary>
 internal class Turn(WorkflowStore workflows, Instance instance)
 {
-    private readonly List<WorkflowEvent> _carriedOver = [];
-
     private InsertedCommits Commits => new(workflows, instance);
 
     public static WorkflowEvent StartOf(WorkItem lease) => new(WorkflowEventKind.TurnStarted) { AtUnixMs = lease.SinceUnixMs };
@@ -31,9 +30,10 @@ internal class Turn(WorkflowStore workflows, Instance instance)
     {
         var (store, now) = (workflows.Store, workflows.NowUnixMs);
         var limits = workflows.Work.FindWorker(lease.Worker)!.Worker.Limits;
-        var end = response.LastOrDefault(each => each.Kind is WorkflowEventKind.Ended or WorkflowEventKind.Continued);
-        List<WorkflowEvent> actions = [.. response.Where(each => each.IsAction).Select(each => each with { AtUnixMs = now })];
-        List<WorkflowEvent> read = [StartOf(lease), .. messages.Select(RetryDecisions.RemoveFrom)];
+        var parts = new TurnResponse(response, now);
+        var end = parts.End;
+        var actions = parts.Actions;
+        List<WorkflowEvent> read = [StartOf(lease), .. messages.ConvertAll(RetryDecisions.RemoveFrom)];
         (instance.Status, instance.HasHadTurn, instance.UpdatedUnixMs) = (WorkflowStatus.Running, true, now);
         instance.TakesCurrentVersion = false;
         if ((refusal ?? Check(actions, end) ?? (end is null ? CheckSize([.. read, .. actions], limits) : null)) is { } failure)
@@ -48,16 +48,20 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         var state = new TurnState(new(workflows.Context), RetryDecisions.Match(messages, actions, instance, store));
 
         // The lease stays until the actions are done, so that their results schedule no turn.
-        instance.History.Append(store, [.. read, .. actions.Select(each => each with { Commit = null, Failure = null })]);
-        Note(response);
-        actions.ForEach(action => Perform(action, state, isContinuing: end?.Kind == WorkflowEventKind.Continued));
+        instance.History.Append(store, [.. read, .. actions.ConvertAll(ForHistory)]);
+        Note(parts);
+        foreach (var action in actions)
+        {
+            Perform(action, state, parts);
+        }
+
         if (lease.State == WorkState.Leased)
         {
             workflows.Work.Remove(lease);
         }
 
         var failsAgain = end?.Status == WorkflowStatus.Failed && actions is [] && messages is [{ Kind: WorkflowEventKind.Rewound }];
-        Conclude(failsAgain ? workflows.NewRewind().EndWithoutProgress(end!) : end, actions);
+        Conclude(failsAgain ? workflows.NewRewind().EndWithoutProgress(end!) : end, parts);
     }
 
     /// <summary>Checks the names and IDs in an action of a workflow or an entity.</summary>
@@ -100,15 +104,18 @@ internal class Turn(WorkflowStore workflows, Instance instance)
 
     protected virtual void RaiseNextTask(List<WorkflowEvent> actions)
     {
-        if (actions.Count > 0)
+        foreach (var action in actions)
         {
-            instance.NextTask = Math.Max(ChangedCode.NextTaskOf(instance, workflows.Store), actions.Max(each => each.TaskId) + 1L);
+            instance.NextTask = Math.Max(ChangedCode.NextTaskOf(instance, workflows.Store), action.TaskId + 1L);
         }
     }
 
     protected virtual bool IsCompensationMark(WorkflowEvent sent) => sent.Name is WorkflowNames.Compensating or WorkflowNames.Compensated;
 
-    private void Conclude(WorkflowEvent? end, List<WorkflowEvent> actions)
+    private static WorkflowEvent ForHistory(WorkflowEvent action) =>
+        action is { Commit: null, Failure: null } ? action : action with { Commit = null, Failure = null };
+
+    private void Conclude(WorkflowEvent? end, TurnResponse response)
     {
         var isCanceled = instance.Cancel != CancelStage.None;
         switch (end)
@@ -120,10 +127,10 @@ internal class Turn(WorkflowStore workflows, Instance instance)
                 workflows.Lifecycle.End(instance, end);
                 break;
             case { Kind: WorkflowEventKind.Continued }:
-                workflows.Lifecycle.Continue(instance, end, _carriedOver);
+                workflows.Lifecycle.Continue(instance, end, response.CarriedOver);
                 break;
             case null when isCanceled:
-                new Cancellation(workflows).AfterTurn(instance, actions);
+                new Cancellation(workflows).AfterTurn(instance, response.Actions);
                 workflows.Inboxes.Wake(instance);
                 break;
             default:
@@ -154,8 +161,17 @@ internal class Turn(WorkflowStore workflows, Instance instance)
 
     private WorkflowFailure? CheckSize(List<WorkflowEvent> added, WorkLimits limits)
     {
+        var encoded = new RecordWriter();
+        encoded.Expect(128);
+        var bytes = instance.History.Bytes;
+        foreach (var item in added)
+        {
+            encoded.Clear();
+            EventCoding.Write(encoded, item.Commit is null ? item : item with { Commit = null });
+            bytes += encoded.Length;
+        }
+
         var events = instance.History.Events + added.Count;
-        var bytes = instance.History.Bytes + added.Sum(each => (long)EventCoding.Encode(each with { Commit = null }).Length);
         return events > limits.MaxHistoryEvents
                 ? WorkflowFailure.OfLimit("events in the history", events, "max-history-events", limits.MaxHistoryEvents)
             : bytes > limits.MaxHistoryBytes
@@ -163,11 +179,10 @@ internal class Turn(WorkflowStore workflows, Instance instance)
             : null;
     }
 
-    private void Note(IReadOnlyList<WorkflowEvent> response)
+    private void Note(TurnResponse response)
     {
-        _carriedOver.AddRange(response.Where(each => each.Kind == WorkflowEventKind.CarriedOver));
-        instance.TraceSpan = response.LastOrDefault(each => each.Kind == WorkflowEventKind.TraceSpan) ?? instance.TraceSpan;
-        if (response.LastOrDefault(each => each.Kind == WorkflowEventKind.CustomStatus) is not { } status)
+        instance.TraceSpan = response.TraceSpan ?? instance.TraceSpan;
+        if (response.CustomStatus is not { } status)
         {
             return;
         }
@@ -181,7 +196,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         }
     }
 
-    private void Perform(WorkflowEvent action, TurnState state, bool isContinuing)
+    private void Perform(WorkflowEvent action, TurnState state, TurnResponse response)
     {
         WorkflowInvariants.CheckAction(workflows.Work, KeyOf(action));
         var sender = new WorkflowSender(instance.Id, instance.ExecutionId);
@@ -201,8 +216,8 @@ internal class Turn(WorkflowStore workflows, Instance instance)
                 break; // Cancellation finds them in the history.
             case WorkflowEventKind.EventSent when action.Name == WorkflowNames.Canceling && instance.GetsCancelNotice:
                 break; // Workers find it in the history.
-            case WorkflowEventKind.EventSent when isContinuing && action.Target == instance.Id:
-                _carriedOver.Add(action); // The .NET SDK keeps unread events in this way. They are older than those in the inbox.
+            case WorkflowEventKind.EventSent when response.End?.Kind == WorkflowEventKind.Continued && action.Target == instance.Id:
+                response.CarriedOver.Add(action); // The .NET SDK keeps unread events in this way. They are older than those in the inbox.
                 break;
             case WorkflowEventKind.EventSent:
                 workflows.Inboxes.Raise(action.Target!, action.Name, action.Data);
