@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
+using Grpc.Core.Interceptors;
 using Grpc.Net.Client;
 using Microsoft.DurableTask;
 using Microsoft.Extensions.DependencyInjection;
@@ -11,6 +12,7 @@ namespace ActorCluster.Workflows;
 internal sealed class ClusterChannel : IDisposable
 {
     private readonly GrpcChannel? _channel;
+    private readonly CancellationTokenSource _closed = new();
 
     /// <exception cref="InvalidOperationException">The host has no cluster, or only a mock.</exception>
     public ClusterChannel(IServiceProvider services)
@@ -20,10 +22,12 @@ internal sealed class ClusterChannel : IDisposable
 
     internal ClusterChannel(IServiceProvider services, ActorClusterClient cluster)
     {
+        var failover = new Failover(cluster.Calls);
+
         // The handler chooses the node, so this address is never resolved. The nodes limit the size of messages.
         _channel = GrpcChannel.ForAddress(
-            "http://actorcluster.invalid", new() { HttpHandler = new FailoverHandler(cluster.Calls), MaxReceiveMessageSize = null });
-        Invoker = _channel.CreateCallInvoker();
+            "http://actorcluster.invalid", new() { HttpHandler = new FailoverHandler(failover), MaxReceiveMessageSize = null });
+        Invoker = _channel.Intercept(new FrequentCalls(failover, _closed.Token));
         Calls = cluster.Calls;
         Values = ConverterOf(services, new ClusterDataConverter(cluster.Calls.Values));
     }
@@ -42,7 +46,11 @@ internal sealed class ClusterChannel : IDisposable
 
     public DataConverter Values { get; }
 
-    public void Dispose() => _channel?.Dispose();
+    public void Dispose()
+    {
+        _closed.Cancel();
+        _channel?.Dispose();
+    }
 
     private static ActorClusterClient ClusterOf(IServiceProvider services) => services.GetService<IActorCluster>() as ActorClusterClient
         ?? throw new InvalidOperationException("workflows need a cluster: call AddActorCluster() or AddActorClusterClient()");

@@ -5,8 +5,8 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// Finds out that a worker's node is cut off: it is silent or knows no leader, while another node knows one. During an election no node
-/// does, so the worker keeps its stream and its items. Thread-safe.
+/// Chooses a worker's node, and finds out that it is cut off: it is silent or knows no leader, while another node knows one. During an
+/// election no node does, so the worker keeps its stream and its items. Thread-safe.
 /// </summary>
 internal sealed class NodeWatch(ClusterCalls cluster)
 {
@@ -18,16 +18,36 @@ internal sealed class NodeWatch(ClusterCalls cluster)
 
     private readonly ConcurrentDictionary<string, CancellationTokenSource> _cutOff = new();
 
+    /// <summary>Calls to the worker's node.</summary>
+    public ClusterCalls WorkerCalls { get; } = OwnCopyOf(cluster);
+
     /// <summary>Is canceled when the node is next found to be cut off.</summary>
     public CancellationToken CutOffToken(NodeCalls node) => _cutOff.GetOrAdd(node.Endpoint, _ => new()).Token;
 
     /// <summary>Sends further calls to the next node, unless they have left this one already.</summary>
     public void Leave(NodeCalls node)
     {
-        var turn = cluster.Turn;
-        if (cluster.NodeAt(turn).Endpoint == node.Endpoint)
+        var endpoint = EndpointOf(node);
+        Leave(endpoint, next: (endpoint + 1) % cluster.Count);
+    }
+
+    /// <summary>Chooses the leader of the worker's space for its next stream, if that node is among the endpoints and responds.</summary>
+    public async Task MoveToLeaderAsync(CancellationToken cancellation)
+    {
+        var current = WorkerCalls.Turn % cluster.Count;
+        if (cluster.Leaders is not { } leaders || leaders.EndpointOf(cluster.Space) == current)
         {
-            cluster.MoveOn(turn);
+            return;
+        }
+
+        // The response to the SDK's Hello has named the leader, and each probe's response names the node behind its endpoint.
+        await foreach (var probe in ProbeOthers(current, cancellation).ConfigureAwait(false))
+        {
+            if (await probe.ConfigureAwait(false) is { } healthy && leaders.EndpointOf(cluster.Space) == healthy)
+            {
+                Move(WorkerCalls, current, healthy);
+                return;
+            }
         }
     }
 
@@ -55,10 +75,50 @@ internal sealed class NodeWatch(ClusterCalls cluster)
     private static async Task<bool> KnowsLeaderAsync(NodeCalls node, CancellationToken cancellation) =>
         await EndpointChoice.ProblemOfAsync(node.WithTimeout(ProbeTimeout), cancellation).ConfigureAwait(false) is null;
 
+    private static ClusterCalls OwnCopyOf(ClusterCalls shared)
+    {
+        var own = shared.WithOwnChoice();
+        Move(own, from: 0, to: shared.Choice.Turn % shared.Count);
+        return own;
+    }
+
+    /// <summary>Does nothing if the calls are at another endpoint than <paramref name="from"/>.</summary>
+    private static void Move(ClusterCalls calls, int from, int to)
+    {
+        var turn = calls.Choice.Turn;
+        if (turn % calls.Count != from)
+        {
+            return;
+        }
+
+        for (; turn % calls.Count != to; turn = calls.Choice.Turn)
+        {
+            calls.Choice.MoveOn(turn);
+        }
+    }
+
+    private int EndpointOf(NodeCalls node) =>
+        Enumerable.Range(0, cluster.Count).First(endpoint => cluster.NodeAt(endpoint).Endpoint == node.Endpoint);
+
+    private void Leave(int endpoint, int next)
+    {
+        cluster.Leaders?.Avoid(endpoint);
+        Move(WorkerCalls, endpoint, next);
+        Move(cluster, endpoint, next);
+    }
+
+    /// <summary>The probes in the order of their ends. Each gives its endpoint if that node knows a leader.</summary>
+    private IAsyncEnumerable<Task<int?>> ProbeOthers(int except, CancellationToken cancellation)
+    {
+        return Task.WhenEach(Enumerable.Range(0, cluster.Count).Where(endpoint => endpoint != except).Select(ProbeAsync));
+
+        async Task<int?> ProbeAsync(int endpoint) =>
+            await KnowsLeaderAsync(cluster.NodeAt(endpoint), cancellation).ConfigureAwait(false) ? endpoint : null;
+    }
+
     private async Task<bool> TryMoveAsync(NodeCalls from, CancellationToken cancellation)
     {
-        var others = Enumerable.Range(0, cluster.Count).Select(cluster.NodeAt).Where(node => node.Endpoint != from.Endpoint);
-        await foreach (var probe in Task.WhenEach(others.Select(ProbeAsync)).ConfigureAwait(false))
+        await foreach (var probe in ProbeOthers(EndpointOf(from), cancellation).ConfigureAwait(false))
         {
             if (await probe.ConfigureAwait(false) is not { } healthy)
             {
@@ -71,16 +131,10 @@ internal sealed class NodeWatch(ClusterCalls cluster)
                 return false;
             }
 
-            for (var turn = cluster.Turn; cluster.NodeAt(turn).Endpoint != healthy.Endpoint; turn = cluster.Turn)
-            {
-                cluster.MoveOn(turn);
-            }
-
+            Leave(EndpointOf(from), healthy);
             return true;
         }
 
         return false;
-
-        async Task<NodeCalls?> ProbeAsync(NodeCalls node) => await KnowsLeaderAsync(node, cancellation).ConfigureAwait(false) ? node : null;
     }
 }

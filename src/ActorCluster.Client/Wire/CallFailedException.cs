@@ -37,6 +37,9 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether the call needs an incarnation of its space that no longer exists.</summary>
     public bool IsSpaceReplaced => Code == ErrorCodes.Invalid && Message.EndsWith(Incarnation.Replaced, StringComparison.Ordinal);
 
+    /// <summary>The status with which a gRPC call has failed, if it has one.</summary>
+    public GrpcException? GrpcStatus { get; private set; }
+
     private bool IsUnimplemented { get; init; }
 
     /// <summary>There was no connection.</summary>
@@ -57,7 +60,14 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     };
 
     /// <summary>A gRPC call has failed. etcd's words for an error are fewer than its reasons: those are in the detail.</summary>
-    public static CallFailedException Of(GrpcException failure) => failure switch
+    public static CallFailedException Of(GrpcException failure)
+    {
+        var translated = Translate(failure);
+        translated.GrpcStatus = failure;
+        return translated;
+    }
+
+    private static CallFailedException Translate(GrpcException failure) => failure switch
     {
         UnreachableException => Unreachable(failure.Message),
         { HttpStatus: { } status } when !IsOfProxy(status) && BareCodeOf(status) is not ErrorCodes.Internal and var code =>

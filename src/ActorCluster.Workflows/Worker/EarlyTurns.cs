@@ -36,6 +36,9 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
     private readonly Queue<P.WorkItem> _waiting = [];
     private readonly Lock _lock = new();
 
+    /// <summary>Whether a node has refused the method that takes early turns, so that this stream runs no more.</summary>
+    public bool AreRefused { get; set; }
+
     private bool HasFreeSlot => _running.Count + _ordinary.Count < maxTurns;
 
     /// <summary>No node knows such a token.</summary>
@@ -73,7 +76,7 @@ internal sealed class EarlyTurns(ChannelWriter<P.WorkItem> sdk, int maxTurns, Ti
     /// <summary>Returns null if the activity has no early turn, or the turn has not responded in time.</summary>
     public async Task<EarlyResponse?> RunAfterAsync(P.ActivityResponse result)
     {
-        if (!_prepared.TryRemove(result.CompletionToken, out var prepared) || result.FailureDetails is not null)
+        if (!_prepared.TryRemove(result.CompletionToken, out var prepared) || result.FailureDetails is not null || AreRefused)
         {
             return null;
         }

@@ -1,7 +1,5 @@
 using ActorCluster.Client.Wire;
-using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Workflows.Canceling;
-using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using P = Microsoft.DurableTask.Protobuf;
@@ -23,9 +21,8 @@ internal sealed class WorkerInterceptor(
 
     private readonly P.TaskHubSidecarService.TaskHubSidecarServiceClient _hub = new(channel.Invoker);
 
-    // Each stream replaces these, because its node may run another release. A replay has no batcher.
+    /// <summary>Those of the current stream.</summary>
     private volatile EarlyTurns? _early;
-    private volatile CompletionBatcher? _batcher;
 
     public required DeclaredLimits Limits { get; init; }
 
@@ -57,7 +54,6 @@ internal sealed class WorkerInterceptor(
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
         var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
-        _batcher = channel.Calls is null ? null : new(channel.Invoker, TimeProvider.System);
         object items = new ItemReader(feed, work, canceled, GiveBackAsync);
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
@@ -77,8 +73,7 @@ internal sealed class WorkerInterceptor(
             return continuation(request, context);
         }
 
-        // The SDK only awaits the response.
-        return new(RespondAsync(), Task.FromResult(Metadata.Empty), () => Status.DefaultSuccess, () => Metadata.Empty, () => { });
+        return FrequentCalls.CallOf(RespondAsync());
 
         async Task<TResponse> RespondAsync()
         {
@@ -97,7 +92,7 @@ internal sealed class WorkerInterceptor(
                 }
 
                 _early?.End(token, request as P.OrchestratorResponse);
-                if (EarlyTurns.IsEarly(token) || await TryBatchAsync(request, context.Options).ConfigureAwait(false))
+                if (EarlyTurns.IsEarly(token))
                 {
                     return Activator.CreateInstance<TResponse>();
                 }
@@ -124,9 +119,6 @@ internal sealed class WorkerInterceptor(
         _ => null,
     };
 
-    private static bool FitsBatch(object response) => response is P.ActivityResponse or P.OrchestratorResponse
-        && ((IMessage)response).CalculateSize() <= CompletionBatcher.MaxResponseBytes;
-
     private async Task<P.CompleteTaskResponse> CompleteAsync(P.ActivityResponse result, CallOptions options)
     {
         if (result.CalculateSize() is > MaxResponseBytes and var bytes)
@@ -146,7 +138,9 @@ internal sealed class WorkerInterceptor(
                 return new();
             }
 
-            return await TryBatchAsync(result, options).ConfigureAwait(false)
+            // Headers that the application has added are meant for the SDK's own method.
+            var early = work.IsStopping || options.Headers is { Count: > 0 } ? null : _early;
+            return early is not null && await EarlyResults.TrySendAsync(channel.Invoker, early, result, options).ConfigureAwait(false)
                 ? new()
                 : await _hub.CompleteActivityTaskAsync(result, options).ConfigureAwait(false);
         }
@@ -154,27 +148,6 @@ internal sealed class WorkerInterceptor(
         {
             return new(); // The activity has another result, such as its timeout. The SDK would log that as an unexpected error.
         }
-    }
-
-    /// <summary>Returns false if the response needs a call of its own, for example for headers that the application has added.</summary>
-    private async Task<bool> TryBatchAsync(object response, CallOptions options)
-    {
-        if (_batcher is not { IsServed: true } batcher || options.Headers is { Count: > 0 } || !FitsBatch(response))
-        {
-            return false;
-        }
-
-        var bytes = ((IMessage)response).ToByteString();
-        Completion completion = response is P.ActivityResponse ? new() { Activity = bytes } : new() { Turn = bytes };
-        if (response is P.ActivityResponse result && !work.IsStopping
-            && await _early!.RunAfterAsync(result).ConfigureAwait(false) is { } early && FitsBatch(early.Turn))
-        {
-            completion.Turn = early.Turn.ToByteString();
-            completion.EarlyBasis = early.Basis;
-            completion.EarlyUnixMs = early.UnixMs;
-        }
-
-        return await batcher.TrySendAsync(completion, options.CancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>If this fails, the report that the worker has stopped gives the item back, or else the end of its stream.</summary>

@@ -36,6 +36,7 @@ internal sealed class WorkflowsFeature : ServedFeature
     {
         WorkflowRoutes.Declare(routes.Http(RouteScope.Space, replica => new WorkflowsApi(replica, replica.WorkflowService)));
         WorkflowMethods.Declare(routes.Grpc(RouteScope.TaskHub, WorkflowMethods.Service, HubOf, WorkflowMethods.Describe));
+        WorkflowMethods.Declare(routes.Grpc(RouteScope.TaskHub, WorkflowMethods.Service, InstancesOf, WorkflowMethods.Describe));
         WorkflowMethods.Declare(
             routes.Grpc(RouteScope.TaskHub, WorkflowMethods.Service, ResponsesOf, WorkflowMethods.Describe),
             routes.Grpc(RouteScope.TaskHub, WorkerProtocol.Service, WorkersOf, () => WorkersReflection.Descriptor.Services[0]));
@@ -57,7 +58,9 @@ internal sealed class WorkflowsFeature : ServedFeature
     public override IEnumerable<Metric> Metrics(Replica replica) =>
         WorkflowMonitoring.Metrics(replica.WorkflowService, replica.WorkflowHealth);
 
-    private static TaskHubService HubOf(Replica replica) => new(replica.WorkflowService, replica.View, replica.Gate);
+    private static TaskHubService HubOf(Replica replica) => new(replica.WorkflowService, replica.View);
+
+    private static InstanceEndpoint InstancesOf(Replica replica) => new(replica.WorkflowService, replica.Gate);
 
     private static WorkersService WorkersOf(Replica replica) => new(replica.WorkflowService, ResponsesOf(replica));
 

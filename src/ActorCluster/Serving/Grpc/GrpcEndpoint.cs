@@ -53,6 +53,11 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
         var began = Stopwatch.GetTimestamp();
         var status = GrpcStatusCode.Ok;
         Activity? span = null;
+        if (route.Access.MayWait)
+        {
+            context.Features.Set(target);
+        }
+
         try
         {
             var method = MethodOf(context, route, target);
@@ -82,7 +87,11 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
         }
 
         var outcome = GrpcErrors.OutcomeOf(status);
-        durations[outcome].Record(Stopwatch.GetElapsedTime(began));
+        if (!route.Access.MayWait)
+        {
+            durations[outcome].Record(Stopwatch.GetElapsedTime(began));
+        }
+
         RequestSpans.EndGrpc(span, outcome, (int)status);
         span?.Dispose();
     }

@@ -45,10 +45,13 @@ internal static class GrpcErrors
     };
 
     /// <summary>In the Durable Task protocol a failure keeps its own message, which etcd's clients would not accept.</summary>
-    public static GrpcException? OfExpected(Exception cause, GrpcRoute method) =>
-        method.Scope == RouteScope.TaskHub && cause is CommandFailedException or ReadUnavailableException
-            ? new(OfExpected(cause)!.Code, cause.Message)
-            : OfExpected(cause);
+    public static GrpcException? OfExpected(Exception cause, GrpcRoute method) => cause switch
+    {
+        _ when method.Scope != RouteScope.TaskHub => OfExpected(cause),
+        CommandFailedException or ReadUnavailableException => new(OfExpected(cause)!.Code, cause.Message),
+        GrpcException { Message: GrpcException.TooLargeText, Detail: { } limit } => new(GrpcStatusCode.ResourceExhausted, limit),
+        _ => OfExpected(cause),
+    };
 
     /// <summary>How metrics and traces count a call.</summary>
     public static RequestOutcome OutcomeOf(GrpcStatusCode code) => code switch

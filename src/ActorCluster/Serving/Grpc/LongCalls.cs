@@ -17,15 +17,18 @@ internal static class LongCalls
     /// <summary>Ends the call when its server or its replica stops, or a leader that it needs is lost.</summary>
     /// <param name="context">The call.</param>
     /// <param name="parts">They run side by side. When one fails the others are canceled, and all have ended before this returns.</param>
-    public static async Task RunAsync(ServerCallContext context, params Func<CancellationToken, Task>[] parts)
+    public static Task RunAsync(ServerCallContext context, params Func<CancellationToken, Task>[] parts) =>
+        RunAsync(context.GetHttpContext(), context.CancellationToken, parts);
+
+    /// <summary>The same for a direct method, which must declare <see cref="AccessRule.MayWait"/>.</summary>
+    public static async Task RunAsync(HttpContext http, CancellationToken canceled, params Func<CancellationToken, Task>[] parts)
     {
-        var http = context.GetHttpContext();
         var target = RequestTarget.Of(http);
         AskedWait.Note(http);
-        using var ended = target.LinkToStop(context.CancellationToken);
+        using var ended = target.LinkToStop(canceled);
         var guard = Task.WhenAll(
             RunPartAsync(cancellationToken => target.Served.Gate.GuardStreamAsync(http, cancellationToken)),
-            NeedsLeader(context) ? RunPartAsync(token => RequireLeaderAsync(target.Served.View, token)) : Task.CompletedTask);
+            LeaderLoss.EndsCall(http.Request) ? RunPartAsync(token => RequireLeaderAsync(target.Served.View, token)) : Task.CompletedTask);
         var work = Task.WhenAll(parts.Select(RunPartAsync));
         await Task.WhenAny(work);
         await ended.CancelAsync();

@@ -105,6 +105,19 @@ public sealed class ReconnectTests : IAsyncLifetime
         await host.StopAsync();
     }
 
+    /// <summary>A busy machine can change the leader or delay a probe, so the test may start several workers.</summary>
+    [Fact]
+    public Task A_worker_connects_to_the_leader_although_that_is_its_last_endpoint() => Eventually.HoldsAsync("it is there", async () =>
+    {
+        var nodes = _nodes.OrderBy(node => node.Node.Replica.View.Member.Leader == node.Node.Replica.View.Name).ToList();
+        await Eventually.HoldsAsync("no worker is left", () => !nodes.Exists(HasWorker));
+        await using var workflows = await StuckWorkflows.StartAsync(string.Join(',', nodes.Select(node => node.Client)));
+        await Eventually.HoldsAsync("it has connected", () => nodes.Exists(HasWorker));
+        return HasWorker(nodes[^1]);
+    });
+
+    private static bool HasWorker(ServedNode node) => !node.Node.Replica.WorkflowService.Sessions.IsEmpty;
+
     private Task<WorkflowCounts> CountsAsync() =>
         _nodes[1].Node.Replica.WorkflowService.AskAsync<WorkflowCounts>(new WorkflowCountsQuery(), Consistency.Linearizable, default);
 

@@ -78,6 +78,53 @@ public sealed class RegistrationTests
         await host.StopAsync();
     }
 
+    [Fact]
+    public async Task Concurrent_calls_keep_their_own_results_failures_and_cancellations()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        using var host = await StartAsync(new() { Endpoints = node.Client });
+        var client = host.Services.GetRequiredService<DurableTaskClient>();
+
+        await Task.WhenAll(Enumerable.Range(0, 50).Select(number => RunAsync($"w{number}")));
+
+        await host.StopAsync();
+
+        async Task RunAsync(string id)
+        {
+            Assert.Equal(StatusCode.NotFound, await StatusOfAsync(client.WaitForInstanceStartAsync(id)));
+            await client.ScheduleNewOrchestrationInstanceAsync("store", id, new StartOrchestrationOptions(id));
+            using var impatience = new CancellationTokenSource();
+            var canceled = client.WaitForInstanceCompletionAsync(id, impatience.Token);
+            var ended = client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true);
+            var taken = await Record.ExceptionAsync(() => client.ScheduleNewOrchestrationInstanceAsync("store", "", new(id)));
+            Assert.Contains($"'{id}' exists already", taken.Message);
+            await impatience.CancelAsync();
+            await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);
+            await client.RaiseEventAsync(id, "value", "v");
+            Assert.Equal((id, "stored"), ((await ended).ReadInputAs<string>(), (await ended).ReadOutputAs<string>()));
+        }
+    }
+
+    [Fact]
+    public async Task An_oversized_start_names_the_limit_and_a_wait_ends_with_its_host()
+    {
+        await using var node = await ServedNode.AloneAsync();
+        using var host = await StartAsync(new() { Endpoints = node.Client });
+        var client = host.Services.GetRequiredService<DurableTaskClient>();
+        var wait = client.WaitForInstanceCompletionAsync(await client.ScheduleNewOrchestrationInstanceAsync("store", "a"));
+
+        var refusal = await Assert.ThrowsAsync<RpcException>(
+            () => client.ScheduleNewOrchestrationInstanceAsync("store", new string('x', 8 << 20)));
+        await host.StopAsync();
+        host.Dispose();
+
+        Assert.Equal(StatusCode.ResourceExhausted, refusal.StatusCode);
+        Assert.Contains("max-bytes", refusal.Status.Detail);
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => wait.WaitAsync(ServedNode.Patience));
+    }
+
+    private static async Task<StatusCode> StatusOfAsync(Task call) => (await Assert.ThrowsAsync<RpcException>(() => call)).StatusCode;
+
     private static async Task<IHost> StartAsync(ActorClusterClientOptions options)
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);

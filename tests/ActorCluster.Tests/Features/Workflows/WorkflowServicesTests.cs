@@ -18,6 +18,7 @@ public sealed class WorkflowServicesTests : PatientTestKit
 {
     private readonly ServiceBench _bench;
     private readonly TaskHubService _hub;
+    private readonly InstanceEndpoint _instances;
     private readonly ResponseEndpoint _responses;
     private readonly WorkersService _workers;
     private readonly WorkflowsApi _api;
@@ -33,7 +34,8 @@ public sealed class WorkflowServicesTests : PatientTestKit
         _bench.Applied += () => service.Sessions.Values.ToList().ForEach(session => session.Wake());
         var capacity = new NodeCapacity(
             settings, _bench.View, (query, token) => _bench.ReadAsync(query!, Consistency.Local, token), _bench.ExecuteAsync);
-        _hub = new(service, _bench.View, _bench.Gate);
+        _hub = new(service, _bench.View);
+        _instances = new(service, _bench.Gate);
         _responses = new(new(service), new CommitActions(WorkflowCommits.Read, _bench.Gate, _bench, capacity, settings.Requests));
         _workers = new(service, _responses);
         _api = new(_bench, service);
@@ -45,7 +47,7 @@ public sealed class WorkflowServicesTests : PatientTestKit
         const string commit = """{"publish": [{"topic": "orders", "events": [{"type": "placed", "data": 1}]}]}""";
         var stream = _bench.Call();
         var working = _hub.GetWorkItems(new(), responseStream: null!, stream);
-        await _hub.StartInstance(new() { InstanceId = "o-1", Name = "Order" }, _bench.Call());
+        await _instances.Start(new(new P.CreateInstanceRequest { InstanceId = "o-1", Name = "Order" }.ToByteArray()), _bench.Call().Http);
 
         var first = await NextTurnAsync(stream, new() { ScheduleTask = new() { Name = WorkflowNames.Commit, Input = commit } });
         await _responses.CompleteTurn(new(first.ToByteArray()), _bench.Call().Http);
@@ -54,7 +56,8 @@ public sealed class WorkflowServicesTests : PatientTestKit
         var batch = new Completions { Items = { new Completion { Turn = last.ToByteString() } } };
         await _workers.CompleteWork(new(batch.ToByteArray()), _bench.Call().Http);
 
-        var found = await _hub.GetInstance(new() { InstanceId = "o-1", GetInputsAndOutputs = true }, _bench.Call());
+        var request = new P.GetInstanceRequest { InstanceId = "o-1", GetInputsAndOutputs = true };
+        var found = Assert.IsType<P.GetInstanceResponse>(await _instances.Get(new(request.ToByteArray()), _bench.Call().Http));
         Assert.Equal("42", found.OrchestrationState.Output);
         var shown = await _bench.Call().JsonAsync(_api.ShowAsync, new { id = "o-1" });
         Assert.Equal("completed", shown.GetProperty("status").GetString());

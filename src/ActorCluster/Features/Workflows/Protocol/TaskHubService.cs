@@ -1,6 +1,4 @@
-using ActorCluster.Access;
 using ActorCluster.Client.Wire;
-using ActorCluster.Core.Auth;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
 using Google.Protobuf.WellKnownTypes;
@@ -11,55 +9,21 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Protocol;
 
 /// <summary>
-/// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> serves the completions. The base class answers the other methods
-/// that are not here with UNIMPLEMENTED.
+/// Microsoft's Durable Task protocol. <see cref="ResponseEndpoint"/> and <see cref="InstanceEndpoint"/> serve its frequent methods.
+/// The base class answers the other methods that are not here with UNIMPLEMENTED.
 /// </summary>
-internal sealed class TaskHubService(WorkflowService service, NodeView view, AccessGate gate)
-    : P.TaskHubSidecarService.TaskHubSidecarServiceBase
+internal sealed class TaskHubService(WorkflowService service, NodeView view) : P.TaskHubSidecarService.TaskHubSidecarServiceBase
 {
     private const string Abandoned = "a worker has refused its version, was stopping, or could not run it";
 
     public override Task<Empty> Hello(Empty request, ServerCallContext context) => Task.FromResult(new Empty());
 
-    public override async Task<P.CreateInstanceResponse> StartInstance(P.CreateInstanceRequest request, ServerCallContext context)
-    {
-        var start = new StartWorkflow(request.InstanceId is "" ? NewId() : request.InstanceId, request.Name, request.Input)
-        {
-            Version = request.Version,
-            StartAtUnixMs = DueOf(request.ScheduledStartTimestamp),
-            Tags = TagsOf(request.Tags),
-            Trace = ToCore(request.ParentTraceContext),
-            Replaces = request.OrchestrationIdReusePolicy is { } policy ? ToCore(policy.ReplaceableStatus) : WorkflowStatuses.Ended,
-            Hub = WorkerStream.HubOf(context),
-        };
-        try
-        {
-            return await ExecuteAsync(start, context, new P.CreateInstanceResponse { InstanceId = start.Id });
-        }
-        catch (CommandFailedException taken) when (taken.Code == Machine.Wire.Failure.Types.Code.Conflict)
-        {
-            throw new GrpcException(GrpcStatusCode.AlreadyExists, taken.Message);
-        }
-    }
-
     public override async Task<P.RestartInstanceResponse> RestartInstance(P.RestartInstanceRequest request, ServerCallContext context)
     {
-        var hub = WorkerStream.HubOf(context);
+        var hub = WorkerStream.HubOf(context.GetHttpContext());
         var id = await service.RestartAsync(request.InstanceId, request.RestartWithNewInstanceId, hub, context.CancellationToken);
         return new() { InstanceId = id };
     }
-
-    public override async Task<P.GetInstanceResponse> GetInstance(P.GetInstanceRequest request, ServerCallContext context) =>
-        await ResponseOfAsync(await FindAsync(new(request.InstanceId, request.GetInputsAndOutputs), context), context);
-
-    public override Task<P.GetInstanceResponse> WaitForInstanceStart(P.GetInstanceRequest request, ServerCallContext context) =>
-        WaitAsync(request, WorkflowStatuses.All & ~WorkflowStatuses.Pending, context);
-
-    public override Task<P.GetInstanceResponse> WaitForInstanceCompletion(P.GetInstanceRequest request, ServerCallContext context) =>
-        WaitAsync(request, WorkflowStatuses.Ended, context);
-
-    public override Task<P.RaiseEventResponse> RaiseEvent(P.RaiseEventRequest request, ServerCallContext context) =>
-        ExecuteAsync(new RaiseWorkflowEvent(request.InstanceId, request.Name, request.Input), context, new P.RaiseEventResponse());
 
     public override Task<P.TerminateResponse> TerminateInstance(P.TerminateRequest request, ServerCallContext context) => ExecuteAsync(
         new TerminateWorkflow(request.InstanceId, request.Output) { IsRecursive = request.Recursive }, context, new P.TerminateResponse());
@@ -111,7 +75,7 @@ internal sealed class TaskHubService(WorkflowService service, NodeView view, Acc
         {
             RequestId = (Guid.TryParse(request.RequestId, out var given) ? given : Guid.NewGuid()).ToString(),
             DueUnixMs = DueOf(request.ScheduledTime),
-            Hub = WorkerStream.HubOf(context),
+            Hub = WorkerStream.HubOf(context.GetHttpContext()),
         };
         return await ExecuteAsync(signal, context, new P.SignalEntityResponse());
     }
@@ -130,10 +94,6 @@ internal sealed class TaskHubService(WorkflowService service, NodeView view, Acc
     public override Task<P.CleanEntityStorageResponse> CleanEntityStorage(P.CleanEntityStorageRequest request, ServerCallContext context) =>
         Task.FromResult(new P.CleanEntityStorageResponse());
 
-    private static string NewId() => $"{Guid.CreateVersion7():N}";
-
-    private static GrpcException NotFound(string id) => new(GrpcStatusCode.NotFound, WorkflowNames.NotFound(id).Message);
-
     private InstanceLists Lists(ServerCallContext context) => new(service, context.CancellationToken);
 
     private async Task<T> ExecuteAsync<T>(WorkflowOperation operation, ServerCallContext context, T response)
@@ -144,30 +104,4 @@ internal sealed class TaskHubService(WorkflowService service, NodeView view, Acc
 
     private Task<T> AbandonAsync<T>(string token, WorkKind kind, ServerCallContext context)
         where T : new() => ExecuteAsync(new AbandonWork(ResponseEndpoint.TokenOf(token), kind, Abandoned), context, new T());
-
-    private async Task<WorkflowInfo?> FindAsync(WorkflowQuery query, ServerCallContext context) =>
-        (await service.AskAsync<WorkflowFound>(query, Consistency.Linearizable, context.CancellationToken)).Workflow;
-
-    private async Task<P.GetInstanceResponse> WaitAsync(P.GetInstanceRequest request, WorkflowStatuses statuses, ServerCallContext context)
-    {
-        var (query, found) = (new WorkflowQuery(request.InstanceId, request.GetInputsAndOutputs), default(WorkflowInfo));
-        await LongCalls.RunAsync(context, async cancellation => found = await service.WaitAsync(query, statuses, cancellation));
-        return await ResponseOfAsync(found ?? throw NotFound(request.InstanceId), context);
-    }
-
-    /// <summary>Checks the permission again, because another workflow may have taken the ID since the call was admitted.</summary>
-    private async ValueTask<P.GetInstanceResponse> ResponseOfAsync(WorkflowInfo? found, ServerCallContext context)
-    {
-        if (found is null)
-        {
-            return new();
-        }
-
-        await gate.CheckAsync(context.GetHttpContext(), caller =>
-        {
-            caller.Require(KeyAccess.Read, WorkflowPermissions.Of(found.Name));
-            return default;
-        });
-        return new() { Exists = true, OrchestrationState = ToWire(found) };
-    }
 }

@@ -6,6 +6,7 @@ using ActorCluster.Grpc;
 using ActorCluster.Settings;
 using Grpc.Core;
 using Microsoft.AspNetCore.Connections.Features;
+using Microsoft.AspNetCore.Http;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Protocol;
@@ -17,9 +18,9 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
 
     /// <summary>The task hub that a call names, in lower case; empty for none.</summary>
     /// <exception cref="GrpcException">The name is invalid.</exception>
-    public static string HubOf(ServerCallContext call)
+    public static string HubOf(HttpContext call)
     {
-        var hub = call.GetHttpContext().Request.Headers["taskhub"].ToString().ToLowerInvariant();
+        var hub = call.Request.Headers["taskhub"].ToString().ToLowerInvariant();
         return hub != "" && WorkflowNames.CheckName("task hub's name", hub) is { } invalid
             ? throw new GrpcException(GrpcStatusCode.InvalidArgument, invalid.Message)
             : hub;
@@ -133,7 +134,7 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
             MaxTurns = Slots(request.MaxConcurrentOrchestrationWorkItems),
             MaxActivities = Slots(request.MaxConcurrentActivityWorkItems),
             MaxEntities = Slots(request.MaxConcurrentEntityWorkItems),
-            Hub = HubOf(call),
+            Hub = HubOf(call.GetHttpContext()),
             NewestVersion = call.RequestHeaders.GetValue(WorkerProtocol.NewestVersionHeader) is ['v', .. var version]
                 ? Uri.UnescapeDataString(version)
                 : null,

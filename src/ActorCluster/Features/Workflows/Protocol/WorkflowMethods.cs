@@ -20,14 +20,8 @@ internal static class WorkflowMethods
     public static void Declare(GrpcRoutes<TaskHubService> hub)
     {
         hub.Method("Hello", Local(AnyUser), Audited.No);
-        hub.Method("StartInstance", Call<P.CreateInstanceRequest>(
-            (caller, start) => WorkflowPermissions.RequireStartAsync(caller, start.Name, start.InstanceId)), Audited.No);
-        hub.Method("GetInstance", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId), Audited.No);
-        hub.Method("WaitForInstanceStart", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId), Audited.No);
-        hub.Method("WaitForInstanceCompletion", OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId), Audited.No);
         hub.Method("StreamInstanceHistory", OfInstance<P.StreamInstanceHistoryRequest>(Read, call => call.InstanceId), Audited.No);
         hub.Method("GetEntity", OfInstance<P.GetEntityRequest>(Read, call => call.InstanceId), Audited.No);
-        hub.Method("RaiseEvent", OfInstance<P.RaiseEventRequest>(Write, call => call.InstanceId), Audited.No);
         hub.Method("TerminateInstance", OfInstance<P.TerminateRequest>(Write, call => call.InstanceId), Audited.As("workflow.terminate"));
         hub.Method("SuspendInstance", OfInstance<P.SuspendRequest>(Write, call => call.InstanceId), Audited.As("workflow.suspend"));
         hub.Method("ResumeInstance", OfInstance<P.ResumeRequest>(Write, call => call.InstanceId), Audited.As("workflow.resume"));
@@ -48,6 +42,20 @@ internal static class WorkflowMethods
         hub.Method("CreateTaskHub", Root, Audited.No);
         hub.Method("DeleteTaskHub", Root, Audited.No);
         hub.Method("SkipGracefulOrchestrationTerminations", Root, Audited.No);
+    }
+
+    public static void Declare(GrpcRoutes<InstanceEndpoint> instances)
+    {
+        var start = Call<P.CreateInstanceRequest>(
+            (caller, call) => WorkflowPermissions.RequireStartAsync(caller, call.Name, call.InstanceId));
+        var raise = OfInstance<P.RaiseEventRequest>(Write, call => call.InstanceId);
+        var read = OfInstance<P.GetInstanceRequest>(Read, call => call.InstanceId);
+        var wait = read with { MayWait = true };
+        instances.Direct("StartInstance", endpoint => endpoint.Start, start, Audited.No);
+        instances.Direct("RaiseEvent", endpoint => endpoint.Raise, raise, Audited.No);
+        instances.Direct("GetInstance", endpoint => endpoint.Get, read, Audited.No);
+        instances.Direct("WaitForInstanceStart", endpoint => endpoint.WaitForStart, wait, Audited.No);
+        instances.Direct("WaitForInstanceCompletion", endpoint => endpoint.WaitForEnd, wait, Audited.No);
     }
 
     /// <summary>These must not fail during an election: the node repeats them, and some workers do not.</summary>

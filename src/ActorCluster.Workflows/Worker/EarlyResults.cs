@@ -1,0 +1,60 @@
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Workers;
+using Google.Protobuf;
+using Grpc.Core;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Worker;
+
+/// <summary>Sends an activity's result together with its early turn, which the Durable Task protocol cannot.</summary>
+internal static class EarlyResults
+{
+    private const int MaxResponseBytes = 64 << 10;
+
+    private static readonly Method<Completions, CompletionStatuses> CompleteWork = new(
+        MethodType.Unary,
+        WorkerProtocol.Service,
+        WorkerProtocol.CompleteWork,
+        Marshallers.Create(request => request.ToByteArray(), bytes => Completions.Parser.ParseFrom(bytes)),
+        Marshallers.Create(statuses => statuses.ToByteArray(), bytes => CompletionStatuses.Parser.ParseFrom(bytes)));
+
+    /// <summary>Returns false if the result must be sent alone. Sending it twice is safe.</summary>
+    /// <exception cref="RpcException">The result was refused, or no node is available.</exception>
+    public static async Task<bool> TrySendAsync(CallInvoker invoker, EarlyTurns turns, P.ActivityResponse result, CallOptions options)
+    {
+        if (!IsSmall(result) || await turns.RunAfterAsync(result).ConfigureAwait(false) is not { } early || !IsSmall(early.Turn))
+        {
+            return false;
+        }
+
+        var completion = new Completion
+        {
+            Activity = result.ToByteString(),
+            Turn = early.Turn.ToByteString(),
+            EarlyBasis = early.Basis,
+            EarlyUnixMs = early.UnixMs,
+        };
+        CompletionStatus status;
+        try
+        {
+            using var call = invoker.AsyncUnaryCall(CompleteWork, host: null, options, new Completions { Items = { completion } });
+            status = (await call.ResponseAsync.ConfigureAwait(false)).Items[0];
+        }
+        catch (RpcException refusal) when (refusal.StatusCode is not (StatusCode.Unavailable or StatusCode.Cancelled))
+        {
+            // A node of release 0.6 lacks the method, and a proxy may not pass it on.
+            turns.AreRefused |= refusal.StatusCode is StatusCode.Unimplemented or StatusCode.PermissionDenied;
+            return false;
+        }
+
+        if ((StatusCode)status.Code is StatusCode.NotFound or StatusCode.ResourceExhausted)
+        {
+            throw new RpcException(new Status((StatusCode)status.Code, status.Message));
+        }
+
+        // Any other failure may be this node's or the early turn's. The result alone can move on to another node.
+        return (StatusCode)status.Code == StatusCode.OK;
+    }
+
+    private static bool IsSmall(IMessage response) => response.CalculateSize() <= MaxResponseBytes;
+}

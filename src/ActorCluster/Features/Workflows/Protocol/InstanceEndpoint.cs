@@ -1,0 +1,92 @@
+using System.Buffers;
+using ActorCluster.Access;
+using ActorCluster.Client.Wire;
+using ActorCluster.Core.Auth;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Grpc;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
+using static ActorCluster.Workflows.Protocol.ProtocolValues;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Protocol;
+
+/// <summary>Serves the methods of the Durable Task protocol that start, signal, read and await one instance.</summary>
+internal sealed class InstanceEndpoint(WorkflowService service, AccessGate gate)
+{
+    public async ValueTask<IMessage?> Start(ReadOnlySequence<byte> bytes, HttpContext call)
+    {
+        var request = P.CreateInstanceRequest.Parser.ParseFrom(bytes);
+        var start = new StartWorkflow(request.InstanceId is "" ? $"{Guid.CreateVersion7():N}" : request.InstanceId, request.Name, request.Input)
+        {
+            Version = request.Version,
+            StartAtUnixMs = DueOf(request.ScheduledStartTimestamp),
+            Tags = TagsOf(request.Tags),
+            Trace = ToCore(request.ParentTraceContext),
+            Replaces = request.OrchestrationIdReusePolicy is { } policy ? ToCore(policy.ReplaceableStatus) : WorkflowStatuses.Ended,
+            Hub = WorkerStream.HubOf(call),
+        };
+        try
+        {
+            await service.ExecuteAsync(start, call.RequestAborted);
+            return new P.CreateInstanceResponse { InstanceId = start.Id };
+        }
+        catch (CommandFailedException taken) when (taken.Code == Machine.Wire.Failure.Types.Code.Conflict)
+        {
+            throw new GrpcException(GrpcStatusCode.AlreadyExists, taken.Message);
+        }
+    }
+
+    public async ValueTask<IMessage?> Raise(ReadOnlySequence<byte> bytes, HttpContext call)
+    {
+        var request = P.RaiseEventRequest.Parser.ParseFrom(bytes);
+        await service.ExecuteAsync(new RaiseWorkflowEvent(request.InstanceId, request.Name, request.Input), call.RequestAborted);
+        return new P.RaiseEventResponse();
+    }
+
+    public async ValueTask<IMessage?> Get(ReadOnlySequence<byte> bytes, HttpContext call)
+    {
+        var found = await service.AskAsync<WorkflowFound>(QueryOf(bytes), Consistency.Linearizable, call.RequestAborted);
+        return await ResponseOfAsync(found.Workflow, call);
+    }
+
+    public ValueTask<IMessage?> WaitForStart(ReadOnlySequence<byte> bytes, HttpContext call) =>
+        WaitAsync(QueryOf(bytes), WorkflowStatuses.All & ~WorkflowStatuses.Pending, call);
+
+    public ValueTask<IMessage?> WaitForEnd(ReadOnlySequence<byte> bytes, HttpContext call) =>
+        WaitAsync(QueryOf(bytes), WorkflowStatuses.Ended, call);
+
+    private static WorkflowQuery QueryOf(ReadOnlySequence<byte> bytes)
+    {
+        var request = P.GetInstanceRequest.Parser.ParseFrom(bytes);
+        return new(request.InstanceId, request.GetInputsAndOutputs);
+    }
+
+    private async ValueTask<IMessage?> WaitAsync(WorkflowQuery query, WorkflowStatuses statuses, HttpContext call)
+    {
+        WorkflowInfo? found = null;
+        await LongCalls.RunAsync(call, call.RequestAborted, async ended => found = await service.WaitAsync(query, statuses, ended));
+        if (found is null)
+        {
+            throw new GrpcException(GrpcStatusCode.NotFound, WorkflowNames.NotFound(query.Id).Message);
+        }
+
+        return await ResponseOfAsync(found, call);
+    }
+
+    /// <summary>Checks the permission again, because another workflow may have taken the ID since the call was admitted.</summary>
+    private async ValueTask<P.GetInstanceResponse> ResponseOfAsync(WorkflowInfo? found, HttpContext call)
+    {
+        if (found is null)
+        {
+            return new();
+        }
+
+        await gate.CheckAsync(call, caller =>
+        {
+            caller.Require(KeyAccess.Read, WorkflowPermissions.Of(found.Name));
+            return default;
+        });
+        return new() { Exists = true, OrchestrationState = ToWire(found) };
+    }
+}
