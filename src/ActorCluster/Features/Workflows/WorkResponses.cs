@@ -45,7 +45,7 @@ internal sealed class WorkResponses(WorkflowService service)
     private async Task SubmitPartsAsync(CompleteWork response, int chunk, bool isLast)
     {
         var refusal = RefusalOf(response);
-        var isAccepted = refusal is null && (response.NextTurn?.Response ?? []).All(each => CheckPayload(each) is null);
+        var isAccepted = refusal is null && CheckPayloads(response.NextTurn?.Response ?? []) is null;
         if (isAccepted && isLast && WorkflowCoding.Encode(response) is var whole && whole.Length <= MaxPartBytes)
         {
             try
@@ -109,8 +109,20 @@ internal sealed class WorkResponses(WorkflowService service)
         }
     }
 
-    private WorkflowFailure? RefusalOf(CompleteWork response) =>
-        response.Refusal ?? response.Events.Select(CheckPayload).FirstOrDefault(each => each is not null);
+    private WorkflowFailure? RefusalOf(CompleteWork response) => response.Refusal ?? CheckPayloads(response.Events);
+
+    private WorkflowFailure? CheckPayloads(IReadOnlyList<WorkflowEvent> events)
+    {
+        for (var i = 0; i < events.Count; i++)
+        {
+            if (CheckPayload(events[i]) is { } failure)
+            {
+                return failure;
+            }
+        }
+
+        return null;
+    }
 
     /// <summary>A call with an oversized input is recorded without it and fails, so that the workflow's code can compensate.</summary>
     private WorkflowEvent FailIfOversized(WorkflowEvent action)

@@ -95,10 +95,12 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         }
 
         // The actions of changed code are not even read, so that none of them can fail the instance by a limit.
-        var failures = wire.Actions.Select(action => ProtocolValues.ToCore(action.CompleteOrchestration?.FailureDetails));
-        if (failures.FirstOrDefault(ChangedCode.IsMismatch) is { } mismatch)
+        foreach (var action in wire.Actions)
         {
-            return DropTurnAsync(wire.CompletionToken, mismatch);
+            if (ProtocolValues.ToCore(action.CompleteOrchestration?.FailureDetails) is { } failure && ChangedCode.IsMismatch(failure))
+            {
+                return DropTurnAsync(wire.CompletionToken, failure);
+            }
         }
 
         var response = await ReadTurnAsync(wire.CompletionToken, wire, call);

@@ -14,8 +14,11 @@ internal static class WorkerActions
         foreach (var action in response.Actions)
         {
             events.Add(NamedCommits.ToCore(ToCore(action)) with { TaskId = action.Id });
-            events.AddRange((action.CompleteOrchestration?.CarryoverEvents ?? []).Where(each => each.EventRaised is not null)
-                .Select(each => new WorkflowEvent(Kind.CarriedOver) { Name = each.EventRaised.Name, Data = each.EventRaised.Input }));
+            if (action.CompleteOrchestration?.CarryoverEvents is { Count: > 0 } carried)
+            {
+                events.AddRange(carried.Where(each => each.EventRaised is not null)
+                    .Select(each => new WorkflowEvent(Kind.CarriedOver) { Name = each.EventRaised.Name, Data = each.EventRaised.Input }));
+            }
         }
 
         // A worker that fails an instance without running its code sends no custom status.
