@@ -13,6 +13,16 @@ internal sealed class Failover(ClusterCalls cluster)
 
     public NodeWatch Watch { get; } = new(cluster);
 
+    /// <summary>Whether a node has sent this status, and another attempt would get the same.</summary>
+    public static bool IsFinal(GrpcException status) => status.HttpStatus is null && status.Code switch
+    {
+        GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded => false,
+
+        // Overload shares this code with a full disk and an oversized request.
+        GrpcStatusCode.ResourceExhausted => !(status.Detail + status.Message).Contains("repeat it later", StringComparison.Ordinal),
+        _ => true,
+    };
+
     /// <exception cref="RpcException">No attempt has succeeded.</exception>
     public async Task<T> RunAsync<T>(SdkMethod method, Func<NodeCalls, CancellationToken, Task<T>> attempt, CancellationToken cancellation)
     {

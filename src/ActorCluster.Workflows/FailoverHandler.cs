@@ -1,6 +1,5 @@
 using System.Net;
 using ActorCluster.Client.Wire;
-using Grpc.Core;
 
 namespace ActorCluster.Workflows;
 
@@ -30,7 +29,7 @@ internal sealed class FailoverHandler(Failover failover) : HttpMessageHandler
         async Task<HttpResponseMessage> AttemptAsync(NodeCalls node, CancellationToken cancellation)
         {
             var response = await node.StreamAsync(call, cancellation).ConfigureAwait(false);
-            ThrowIfUnavailable(node, response);
+            ThrowIfTransient(node, response);
             response.Version = HttpVersion.Version20; // The channel refuses any other, and an in-process response has none.
             if (isWatched)
             {
@@ -41,21 +40,24 @@ internal sealed class FailoverHandler(Failover failover) : HttpMessageHandler
         }
     }
 
-    /// <summary>A call that fails before its first message has its status in the headers. Any other status is for the SDK.</summary>
-    private static void ThrowIfUnavailable(NodeCalls node, HttpResponseMessage response)
+    /// <summary>A call that fails before its first message has its status in the headers. A final status is for the SDK.</summary>
+    private static void ThrowIfTransient(NodeCalls node, HttpResponseMessage response)
     {
-        if (response.Headers.NonValidated.TryGetValues("grpc-status", out var status) && $"{status}" == $"{(int)StatusCode.Unavailable}")
+        if (!response.Headers.NonValidated.Contains("grpc-status"))
         {
-            using (response)
+            return;
+        }
+
+        try
+        {
+            node.ThrowUnlessOk(response);
+        }
+        catch (GrpcException failure)
+        {
+            if (!Failover.IsFinal(failure))
             {
-                try
-                {
-                    node.ThrowUnlessOk(response);
-                }
-                catch (GrpcException failure)
-                {
-                    throw CallFailedException.Of(failure);
-                }
+                response.Dispose();
+                throw CallFailedException.Of(failure);
             }
         }
     }

@@ -33,10 +33,6 @@ internal sealed class FrequentCalls(Failover failover, CancellationToken closed)
             : continuation(request, context);
     }
 
-    /// <summary>Whether a node has sent this status, and another node would send the same.</summary>
-    private static bool IsFinal(GrpcException status) =>
-        status is { HttpStatus: null, Code: not (GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded) };
-
     private Task? Begin(IMethod method, IMessage request, CancellationToken cancellation) => request switch
     {
         Completions => CallAsync(method, request, CompletionStatuses.Parser, cancellation),
@@ -74,7 +70,7 @@ internal sealed class FrequentCalls(Failover failover, CancellationToken closed)
             {
                 return await node.CallAsync(method.Path, request, parser, level: null, attempt).ConfigureAwait(false);
             }
-            catch (CallFailedException failure) when (failure.GrpcStatus is { } status && IsFinal(status))
+            catch (CallFailedException failure) when (failure.GrpcStatus is { } status && Failover.IsFinal(status))
             {
                 Metadata trailers = status.Detail is { } detail ? [new(GrpcException.DetailHeader, detail)] : [];
                 throw new RpcException(new Status((StatusCode)status.Code, status.Message), trailers);

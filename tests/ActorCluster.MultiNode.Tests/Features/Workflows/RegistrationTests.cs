@@ -96,7 +96,8 @@ public sealed class RegistrationTests
             using var impatience = new CancellationTokenSource();
             var canceled = client.WaitForInstanceCompletionAsync(id, impatience.Token);
             var ended = client.WaitForInstanceCompletionAsync(id, getInputsAndOutputs: true);
-            var taken = await Record.ExceptionAsync(() => client.ScheduleNewOrchestrationInstanceAsync("store", "", new(id)));
+            var taken = await Record.ExceptionAsync(
+                () => client.ScheduleNewOrchestrationInstanceAsync("store", "", new StartOrchestrationOptions(id)));
             Assert.Contains($"'{id}' exists already", taken.Message);
             await impatience.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => canceled);

@@ -17,7 +17,8 @@ internal sealed class InstanceEndpoint(WorkflowService service, AccessGate gate)
     public async ValueTask<IMessage?> Start(ReadOnlySequence<byte> bytes, HttpContext call)
     {
         var request = P.CreateInstanceRequest.Parser.ParseFrom(bytes);
-        var start = new StartWorkflow(request.InstanceId is "" ? $"{Guid.CreateVersion7():N}" : request.InstanceId, request.Name, request.Input)
+        var id = request.InstanceId is "" ? $"{Guid.CreateVersion7():N}" : request.InstanceId;
+        var start = new StartWorkflow(id, request.Name, request.Input)
         {
             Version = request.Version,
             StartAtUnixMs = DueOf(request.ScheduledStartTimestamp),
