@@ -35,9 +35,9 @@ internal sealed class LockLoad(string name)
     public async Task<string?> JudgeAsync(ClusterClient client)
     {
         using var calls = client.CreateCalls();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var keys = new KeysClient(calls);
-        await keys.PutAsync(name, End, patience.Token);
+        await Marker.PutAsync(keys, name, End);
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         var created = (await keys.GetAsync(name, cancellationToken: patience.Token))!.CreateRevision;
         List<long> tokens = [];
         await using var watch = keys.WatchAsync(name, new WatchOptions { From = created }, patience.Token).GetAsyncEnumerator();

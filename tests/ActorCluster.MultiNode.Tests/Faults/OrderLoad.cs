@@ -66,7 +66,7 @@ internal sealed class OrderLoad : IDisposable
         await load._topics.ConfigureGroupAsync(
             load.Topic, "shipping", new GroupSettings { RedeliverAfterMs = 3000, SessionTimeoutMs = 3000, MaxAttempts = 1000 });
         var offset = (await load._topics.ListAsync()).Single(topic => topic.Topic == "shipped").LastOffset;
-        var revision = await new KeysClient(load._calls).PutAsync("packed", "");
+        var revision = await Marker.PutAsync(new KeysClient(load._calls), "orders begin", "");
         load._readers = [load.WatchAsync(revision + 1), load.SubscribeAsync(offset + 1), load.ConsumeAsync(), load.ConsumeAsync()];
         var pause = TimeSpan.FromSeconds(Publishers) / perSecond;
         load._publishers = Task.WhenAll(Enumerable.Range(0, Publishers).Select(_ => load.PublishAsync(pause)));
