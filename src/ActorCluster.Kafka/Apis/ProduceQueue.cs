@@ -23,6 +23,9 @@ internal sealed class ProduceQueue(Session session, string? space, KafkaLimits l
     private readonly RetriedBatches _retried = new();
     private bool _isStoring;
 
+    /// <summary>Set when overload has refused a batch of a closing connection. Storing later ones would leave a gap before them.</summary>
+    private KafkaException? _finalRefusal;
+
     private int MaxBytes => limits.MaxRequestBytes - OverheadBytes;
 
     public Task<Outcome> Add(string topic, PartitionRecords batch)
@@ -120,7 +123,7 @@ internal sealed class ProduceQueue(Session session, string? space, KafkaLimits l
     private async Task<Outcomes> ExecuteAsync(ReadOnlyMemory<byte>[] content)
     {
         var target = await session.Parts.OfAsync(space);
-        while (true)
+        while (_finalRefusal is null)
         {
             try
             {
@@ -128,12 +131,15 @@ internal sealed class ProduceQueue(Session session, string? space, KafkaLimits l
                 mute.LastAtLeast(target.ThrottleTime);
                 return outcomes;
             }
-            catch (KafkaException refusal) when (refusal.IsOverload && !session.Closed.IsCancellationRequested)
+            catch (KafkaException refusal) when (refusal.IsOverload)
             {
                 mute.LastAtLeast(RetryAfter);
                 await mute.WaitAsync(CancellationToken.None);
+                _finalRefusal = session.Closed.IsCancellationRequested ? refusal : null;
             }
         }
+
+        throw _finalRefusal;
     }
 
     private sealed class Waiting(string topic, PartitionRecords batch)

@@ -104,6 +104,32 @@ public sealed class RateLimitTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_closed_Kafka_connection_stores_nothing_behind_a_refused_batch()
+    {
+        await StartAsync(nodes: 1, "actorcluster.requests.timeout = 10s");
+        await _cluster.ServeKafkaAsync();
+        await Client.Spaces.SpreadTopicAsync("t", 1, ["a"]);
+        var throttle = Replicas.Single().Log.Requests.Throttle;
+        using (var leaving = Producer(Acks.None))
+        {
+            await leaving.ProduceAsync("t", new() { Value = Value });
+            await Eventually.HoldsAsync("the limit is used up", () => throttle.ThrottleTime > TimeSpan.Zero);
+            await leaving.ProduceAsync("t", new() { Value = "refused" });
+            await Eventually.HoldsAsync("the batch waits", () => throttle.QueuedCount > 0);
+            await leaving.ProduceAsync("t", new() { Value = "behind it" });
+        }
+
+        await Eventually.HoldsAsync("the log has refused the batch", () => Refusals > 0);
+        await Client.Spaces.SetRateLimitAsync("a", new(BytesPerSecond: 0));
+
+        using var next = Producer(Acks.All);
+        Assert.Equal(1, (await next.ProduceAsync("t", new() { Value = "next" })).Offset.Value);
+
+        IProducer<Null, string> Producer(Acks acks) => new ProducerBuilder<Null, string>(
+            new ProducerConfig { BootstrapServers = $"{_cluster.Nodes[0].Node.Settings.Self.Kafka}", Acks = acks }).Build();
+    }
+
+    [Fact]
     public async Task A_limit_survives_restores_and_a_restart_but_not_a_deletion()
     {
         await StartAsync(nodes: 1);
