@@ -26,7 +26,7 @@ public sealed partial class TopicsClient
             return [await PublishBatchAsync(only, cancellationToken).ConfigureAwait(false)];
         }
 
-        var request = new ApiRequest(HttpMethod.Post, "/v1/events", PublishBodies.Of(batches));
+        var request = new ApiRequest(HttpMethod.Post, "/v1/events", PublishBodies.Of(batches)) { IsNewData = true };
         var answer = await _calls.SendAsync(request, PublishBodies.RepetitionOf(batches), cancellationToken).ConfigureAwait(false);
         return answer.Read<PublishedBatch[]>("batches");
     }

@@ -30,6 +30,9 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
     /// <summary>Batches concurrent small calls; null sends each call alone.</summary>
     public CallStreams? Streams { get; init; }
 
+    /// <summary>Null sends all writes at once.</summary>
+    public WriteSlots? Slots { get; init; }
+
     /// <summary>Takes the small calls to a node in this process; null for any other node.</summary>
     public ICallCarrier? InProcess { get; init; }
 
@@ -59,7 +62,9 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         string method, IMessage request, MessageParser<TResponse> parser, GrpcMetadata? metadata, CancellationToken cancellation)
         where TResponse : IMessage<TResponse>
     {
-        using var ticket = TicketFor(request.CalculateSize());
+        var bytes = request.CalculateSize();
+        using var slot = await TakeSlotAsync(WriteSlots.IsNewData(method, request), bytes, cancellation).ConfigureAwait(false);
+        using var ticket = TicketFor(bytes);
         try
         {
             if (ticket.Carrier is { } carrier)
@@ -83,8 +88,10 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
     /// <exception cref="CallFailedException">It has failed.</exception>
     public Task<JsonElement> SendAsync(ApiRequest request, CancellationToken cancellation) => TranslateAsync(async () =>
     {
+        var bytes = request.Body?.Length ?? 0;
+        using var slot = await TakeSlotAsync(request.IsNewData, bytes, cancellation).ConfigureAwait(false);
         var mayBatch = request.Upload is null && request.Path.Length <= ApiRequest.MaxPathLength;
-        using var ticket = mayBatch ? TicketFor(request.Body?.Length ?? 0) : default;
+        using var ticket = mayBatch ? TicketFor(bytes) : default;
         if (ticket.Carrier is { } carrier
             && await SendOnAsync(carrier, CallOf(request), request.AllHeaders, cancellation).ConfigureAwait(false) is { } batched)
         {
@@ -135,10 +142,14 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
     {
         Topics = Topics,
         Streams = Streams,
+        Slots = Slots,
         InProcess = InProcess,
         OnBatchedResponse = OnBatchedResponse,
         Space = space,
     };
+
+    private ValueTask<WriteSlots.Slot> TakeSlotAsync(bool isNewData, int bytes, CancellationToken cancellation) =>
+        isNewData && Slots is not null ? Slots.TakeAsync(Space?.Space, bytes, Timeout, cancellation) : default;
 
     private CallStreams.Ticket TicketFor(int bodyBytes) =>
         bodyBytes > CallProtocol.MaxCallBytes ? default : Streams?.Begin() ?? new(InProcess, Began: null);
@@ -259,6 +270,9 @@ internal sealed record ApiRequest(HttpMethod Method, string Path, ReadOnlyMemory
 
     /// <summary>Whether a stream or a long gRPC call is to end when its node has lost the leader.</summary>
     public bool NeedsLeader { get; init; }
+
+    /// <summary>Whether the request waits for one of the <see cref="WriteSlots"/>.</summary>
+    public bool IsNewData { get; init; }
 
     /// <summary>Whether 404 and 409 are answers as well, if they have a proof: they say what is there instead.</summary>
     public bool MayFindOther { get; init; }

@@ -14,7 +14,7 @@ internal static class OverloadCommand
     private const string Quiet = "quiet";
 
     private static readonly Option<int> Bytes = new("--bytes") { Description = "Of each write", DefaultValueFactory = _ => 500_000 };
-    private static readonly Option<bool> UsesGrpc = new("--grpc") { Description = "Put over gRPC instead of publishing over HTTP" };
+    private static readonly Option<Protocol> Via = new("--via") { Description = "How the writers write. Default: Http" };
     private static readonly Option<int> Few = new("--few") { Description = "Writers at capacity", DefaultValueFactory = _ => 12 };
     private static readonly Option<int?> Many = new("--many") { Description = "Writers in overload. Default: ten times the rate" };
     private static readonly Option<int> Seconds = new("--seconds") { Description = "Of overload", DefaultValueFactory = _ => 20 };
@@ -24,7 +24,7 @@ internal static class OverloadCommand
     {
         var command = new Command("overload", "Three nodes on one core at ten times their capacity, and a quiet tenant. Needs Linux")
         {
-            Bytes, UsesGrpc, Few, Many, Seconds, WarmUp,
+            Bytes, Via, Few, Many, Seconds, WarmUp,
         };
         command.SetAction((parsed, _) => RunAsync(parsed));
         return command;
@@ -38,25 +38,28 @@ internal static class OverloadCommand
         using var client = new ActorClusterClient(cluster.Calls());
         await client.Spaces.CreateAsync(Quiet);
         await client.Topics.ConfigureAsync(Tenant.Topic, new() { MaxBytes = 20_000_000 });
-        using var noisy = new Tenant(cluster.Nodes, Noisy, parsed.GetValue(Bytes), parsed.GetValue(UsesGrpc));
-        using var quiet = new Tenant(cluster.Nodes, Quiet, 100_000, usesGrpc: false) { Pause = TimeSpan.FromSeconds(1) };
+        using var noisy = new Tenant(cluster.Nodes, client.Keys, Noisy, parsed.GetValue(Bytes), parsed.GetValue(Via));
+        using var quiet = new Tenant(cluster.Nodes, client.Keys, Quiet, 100_000, Protocol.Http) { Pause = TimeSpan.FromSeconds(1) };
         var duration = TimeSpan.FromSeconds(parsed.GetValue(Seconds));
         var few = parsed.GetValue(Few);
 
         await MeasureAsync("warm-up", few, TimeSpan.FromSeconds(parsed.GetValue(WarmUp)));
-        await Task.WhenAll(cluster.Nodes.Select(PinAsync));
+        await Task.WhenAll(cluster.Nodes.Select(node => PinAsync($"{node.ProcessId}", "0")));
+
+        // Otherwise the writers, who have more to do under overload, would take time from the nodes.
+        await PinAsync($"{Environment.ProcessId}", $"1-{Environment.ProcessorCount - 1}");
         var before = await MeasureAsync("before", few, duration / 3);
 
         // A writer that is refused at once offers one write each second.
-        var overloaded = await MeasureAsync("overload", parsed.GetValue(Many) ?? (int)(10 * before), duration);
+        var overloaded = await MeasureAsync("overload", parsed.GetValue(Many) ?? (int)(10 * before), duration, TimeSpan.FromSeconds(1));
         var after = await MeasureAsync("after", few, duration / 3);
         Console.WriteLine($"under overload, the cluster kept {overloaded / Math.Max(before, after):F2} of its best rate");
 
-        async Task<double> MeasureAsync(string phase, int writers, TimeSpan time)
+        async Task<double> MeasureAsync(string phase, int writers, TimeSpan time, TimeSpan ramp = default)
         {
             var terms = await SumOfTermsAsync(cluster);
             var beside = quiet.RunAsync(cluster.Nodes.Count, time);
-            var responses = await noisy.RunAsync(writers, time);
+            var responses = await noisy.RunAsync(writers, time, ramp);
             var ofQuiet = await beside;
             var byOutcome = responses.ToLookup(each => each.Outcome);
             var rate = byOutcome[Outcome.Acknowledged].Count(each => each.At <= time) / time.TotalSeconds;
@@ -74,12 +77,12 @@ internal static class OverloadCommand
         }
     }
 
-    /// <summary>Moves all threads of a node to the first core. This fails if a thread ends meanwhile.</summary>
-    private static async Task PinAsync(FaultNode node)
+    /// <summary>Moves all threads of a process to these cores. This fails if a thread ends meanwhile.</summary>
+    private static async Task PinAsync(string process, string cores)
     {
         for (var attempt = 0; attempt < 3; attempt++)
         {
-            using var tool = Process.Start(new ProcessStartInfo("taskset", $"-acp 0 {node.ProcessId}") { RedirectStandardOutput = true });
+            using var tool = Process.Start(new ProcessStartInfo("taskset", $"-acp {cores} {process}") { RedirectStandardOutput = true });
             await tool!.WaitForExitAsync();
             if (tool.ExitCode == 0)
             {
@@ -87,7 +90,7 @@ internal static class OverloadCommand
             }
         }
 
-        throw new InvalidOperationException($"taskset cannot move {node.Name} to the first core");
+        throw new InvalidOperationException($"taskset cannot move process {process} to cores {cores}");
     }
 
     private static async Task<long> SumOfTermsAsync(FaultCluster cluster)

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using System.Text;
+using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Kv.Wire;
 using ActorCluster.MultiNode.Tests.Faults;
@@ -18,10 +19,22 @@ internal enum Outcome
     Unknown,
 }
 
+internal enum Protocol
+{
+    /// <summary>Publishes over HTTP/1.1.</summary>
+    Http,
+
+    /// <summary>Puts on one connection to each node, as etcd's clients do.</summary>
+    Grpc,
+
+    /// <summary>Puts through one C# client.</summary>
+    Client,
+}
+
 internal sealed record Response(Outcome Outcome, TimeSpan SentAt, TimeSpan At);
 
-/// <summary>One space's writers, spread over all nodes. They publish over HTTP/1.1, or put over gRPC.</summary>
-internal sealed class Tenant(IReadOnlyList<FaultNode> nodes, string space, int bytes, bool usesGrpc) : IDisposable
+/// <summary>One space's writers.</summary>
+internal sealed class Tenant(IReadOnlyList<FaultNode> nodes, IKeysClient keys, string space, int bytes, Protocol protocol) : IDisposable
 {
     public const string Topic = "load";
 
@@ -32,15 +45,17 @@ internal sealed class Tenant(IReadOnlyList<FaultNode> nodes, string space, int b
     /// <summary>How long a writer rests after a success. After a failure it rests for a second.</summary>
     public TimeSpan Pause { get; init; }
 
-    public async Task<IReadOnlyCollection<Response>> RunAsync(int writers, TimeSpan duration)
+    public async Task<IReadOnlyCollection<Response>> RunAsync(int writers, TimeSpan duration, TimeSpan ramp = default)
     {
         ConcurrentQueue<Response> responses = [];
         var clock = Stopwatch.StartNew();
         await Task.WhenAll(Enumerable.Range(0, writers).Select(async writer =>
         {
+            // Writers that all began in the same instant would offer far more than their number says.
+            await Task.Delay(ramp * writer / writers);
             while (clock.Elapsed is var sentAt && sentAt < duration)
             {
-                var outcome = await (usesGrpc ? PutAsync(writer) : PublishAsync(writer));
+                var outcome = await WriteAsync(writer);
                 responses.Enqueue(new(outcome, sentAt, clock.Elapsed));
                 await Task.Delay(outcome == Outcome.Acknowledged || clock.Elapsed > duration ? Pause : TimeSpan.FromSeconds(1));
             }
@@ -52,6 +67,26 @@ internal sealed class Tenant(IReadOnlyList<FaultNode> nodes, string space, int b
     {
         _http.Dispose();
         Array.ForEach(_channels, channel => channel.Dispose());
+    }
+
+    private Task<Outcome> WriteAsync(int writer) => protocol switch
+    {
+        Protocol.Http => PublishAsync(writer),
+        Protocol.Grpc => PutAsync(writer),
+        _ => PutThroughClientAsync(writer),
+    };
+
+    private async Task<Outcome> PutThroughClientAsync(int writer)
+    {
+        try
+        {
+            await keys.PutAsync($"k{writer % 12}", _body);
+            return Outcome.Acknowledged;
+        }
+        catch (ActorClusterException failure)
+        {
+            return failure.Code == ErrorCodes.TooManyRequests ? Outcome.Refused : Outcome.Unknown;
+        }
     }
 
     private async Task<Outcome> PutAsync(int writer)

@@ -74,17 +74,18 @@ internal sealed class Uploads(UploadMemory memory, WriteThrottle throttle, TimeP
     public Failure? Check(HttpContext context) => IsWanted || context.Features.Get<MemoryBudget.Claim>() is not null ? null : Refuse();
 
     /// <summary>
-    /// Delays a refusal while the log has a standing backlog. Otherwise clients that retry at once would keep the node busy with receiving.
+    /// Delays a refusal while the log has a backlog. Otherwise clients that retry at once would keep the node busy with receiving.
     /// </summary>
     /// <param name="context">The request. In HTTP/2 its body is discarded first, so that it does not block its connection.</param>
     public async Task DelayRefusalAsync(HttpContext context)
     {
-        if (IsWanted && throttle.ThrottleTime == TimeSpan.Zero)
+        if (IsWanted && throttle.QueuedCount == 0 && throttle.ThrottleTime == TimeSpan.Zero)
         {
             return;
         }
 
-        var delay = Task.Delay(MaxWait, time, context.RequestAborted);
+        // Clients that are refused together would return together, and leave the log idle in between.
+        var delay = Task.Delay(MaxWait * (0.5 + Random.Shared.NextDouble()), time, context.RequestAborted);
         if (HttpProtocol.IsHttp2(context.Request.Protocol))
         {
             await context.Request.BodyReader.CopyToAsync(Stream.Null, context.RequestAborted);

@@ -11,11 +11,14 @@ using Google.Protobuf;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Grpc;
 
 /// <summary>A unary method: the request's protobuf bytes in, the response out. The bytes are only good until the first await.</summary>
-/// <returns>Null if it has written the response itself.</returns>
+/// <returns>
+/// Null if it has written the response itself. A <see cref="Failure"/> refuses the call without the cost of an exception.
+/// </returns>
 internal delegate ValueTask<IMessage?> GrpcMethod(ReadOnlySequence<byte> request, HttpContext context);
 
 /// <summary>Serves the direct gRPC methods on HTTP/2 (grpc/grpc, PROTOCOL-HTTP2.md), and answers unknown ones UNIMPLEMENTED.</summary>
@@ -67,16 +70,11 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
             var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxBytes, UploadsOf(route, target));
             var call = method(request, context);
             reader.AdvanceTo(end);
-            if (await call is { } response)
-            {
-                _answers.Check(response, context);
-                GrpcFrame.Write(context.Response.BodyWriter, response);
-            }
-
-            context.Response.AppendTrailer("grpc-status", "0");
+            status = Respond(context, await call);
 
             // A small response leaves with its trailers, in one write, when this returns.
-            if (context.Response.BodyWriter is not { CanGetUnflushedBytes: true, UnflushedBytes: < BatchedWriter.MaxUnflushedBytes })
+            var isSmall = context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: < BatchedWriter.MaxUnflushedBytes };
+            if (status == GrpcStatusCode.Ok && !isSmall)
             {
                 await context.Response.BodyWriter.FlushAsync(context.RequestAborted);
             }
@@ -138,6 +136,25 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
         }
 
         return maxBytes;
+    }
+
+    private GrpcStatusCode Respond(HttpContext context, IMessage? response)
+    {
+        if (response is Failure failure)
+        {
+            var refusal = GrpcErrors.Of(failure);
+            Refuse(context, refusal);
+            return refusal.Code;
+        }
+
+        if (response is not null)
+        {
+            _answers.Check(response, context);
+            GrpcFrame.Write(context.Response.BodyWriter, response);
+        }
+
+        context.Response.AppendTrailer("grpc-status", "0");
+        return GrpcStatusCode.Ok;
     }
 
     private GrpcStatusCode Fail(HttpContext context, GrpcRoute route, Exception cause)

@@ -50,7 +50,7 @@ internal class TopicsService(
 
         // The log's result has the same fields as PublishResponse.
         var answer = await publishing;
-        return answer.Failure is { } failure ? throw GrpcErrors.Of(failure) : answer.Results[0].Published;
+        return answer.Failure is { } failure ? failure : answer.Results[0].Published;
     }
 
     public async ValueTask<IMessage?> ReadStreamsAsync(ReadOnlySequence<byte> block, HttpContext context)

@@ -48,7 +48,12 @@ internal sealed class KvService(
         }
 
         Require(KvRequests.Check((Put)parsed.Operations[0].Value));
-        var answer = (await replica.ExecuteAsync(parsed, context.RequestAborted)).EnsureSuccess();
+        var answer = await replica.ExecuteAsync(parsed, context.RequestAborted);
+        if (answer.Failure is { } failure)
+        {
+            return failure;
+        }
+
         var response = answer.Results[0].Put;
         response.Header = headers.Of(answer);
         return response;
@@ -77,7 +82,12 @@ internal sealed class KvService(
         }
 
         var command = CommandOf(Machine.Wire.Operation.TxnFieldNumber, bytes);
-        var answer = (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
+        var answer = await replica.ExecuteAsync(command, context.RequestAborted);
+        if (answer.Failure is { } failure)
+        {
+            return failure;
+        }
+
         return WithHeaders(answer.Results[0].Txn, headers.Of(answer));
     }
 

@@ -1,0 +1,77 @@
+using System.Net;
+using ActorCluster.Client;
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Keys;
+using Google.Protobuf;
+using Xunit;
+
+namespace ActorCluster.Tests.Client;
+
+public sealed class WriteSlotsTests
+{
+    private const string Endpoint = "127.0.0.1:1";
+    private const int Large = WriteSlots.SmallBytes + 1;
+
+    private readonly WriteSlots _slots = new(Endpoint);
+
+    [Fact]
+    public async Task A_write_without_a_slot_is_not_sent_while_small_writes_deletions_and_other_spaces_pass()
+    {
+        using var node = new RefusingNode();
+        var calls = new NodeCalls(Endpoint, new(node), answersWithin: null) { Slots = _slots };
+        var value = ByteString.CopyFrom(new byte[Large]);
+        var put = new PutRequest { Value = value };
+        var held = await TakeAllAsync();
+
+        var refusal = await CallAsync(calls.WithTimeout(TimeSpan.FromMilliseconds(1)), put);
+        Assert.Equal((ErrorCodes.TooManyRequests, false, true), (refusal.Code, refusal.MayBeDone, refusal.IsWorthRepeating));
+        Assert.Equal(0, node.Requests);
+
+        await CallAsync(calls, new PutRequest());
+        await CallAsync(calls, new TxnRequest { Success = { new Operation { Delete = new() { Key = value } } } });
+        await CallAsync(calls.InSpace("other", required: null, binding: null), put);
+        Assert.Equal(3, node.Requests);
+
+        // A failed call returns the only free slot.
+        held.Dispose();
+        await CallAsync(calls, put);
+        await CallAsync(calls, put);
+        Assert.Equal(5, node.Requests);
+    }
+
+    [Fact]
+    public async Task A_canceled_wait_leaves_the_next_slot_to_the_write_behind_it()
+    {
+        using var givingUp = new CancellationTokenSource();
+        var held = await TakeAllAsync();
+        var first = TakeAsync(givingUp.Token);
+        await givingUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => first);
+
+        var second = TakeAsync();
+        Assert.False(second.IsCompleted);
+        held.Dispose();
+        await second;
+    }
+
+    private static Task<CallFailedException> CallAsync(NodeCalls calls, IMessage request) =>
+        Assert.ThrowsAsync<CallFailedException>(() => calls.CallAsync("/method", request, TxnResponse.Parser, level: null, default));
+
+    private Task<WriteSlots.Slot> TakeAsync(CancellationToken cancellation = default) =>
+        _slots.TakeAsync(space: null, Large, timeout: null, cancellation).AsTask();
+
+    /// <returns>One of the slots.</returns>
+    private async Task<WriteSlots.Slot> TakeAllAsync() =>
+        (await Task.WhenAll(Enumerable.Range(0, WriteSlots.LargeSlots).Select(_ => TakeAsync())))[0];
+
+    private sealed class RefusingNode : HttpMessageHandler
+    {
+        public int Requests { get; private set; }
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            Requests++;
+            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.Forbidden));
+        }
+    }
+}
