@@ -26,10 +26,9 @@ internal sealed class AggregateRows<T>(DbContext db)
     /// <summary>The keys whose rows lack one of these events.</summary>
     public async Task<List<string>> FindBehindAsync(IReadOnlyList<Event> events, CancellationToken cancellation)
     {
-        var keyed = events.Where(each => each.Key.Length > 0).ToList();
-        var rows = await SourcesOf(keyed.Select(each => each.Key).Distinct().Select(ErasureList.HashOf)).ToListAsync(cancellation);
+        var rows = await SourcesOf(events.Select(each => each.Key).Distinct().Select(ErasureList.HashOf)).ToListAsync(cancellation);
         var offsets = rows.ToDictionary(row => row.Key, row => row.Offset);
-        return [.. keyed.Where(each => each.Offset > offsets.GetValueOrDefault(each.Key)).Select(each => each.Key).Distinct()];
+        return [.. events.Where(each => each.Offset > offsets.GetValueOrDefault(each.Key)).Select(each => each.Key).Distinct()];
     }
 
     /// <summary>The keys whose rows are from before their erasure.</summary>

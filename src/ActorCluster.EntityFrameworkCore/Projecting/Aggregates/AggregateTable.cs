@@ -23,6 +23,9 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
 
     private bool _isIndexed;
 
+    /// <summary>The highest offset that a load has included since the takeover. Too low a value would only cost needless loads.</summary>
+    private long _loadedThrough;
+
     public override int MaxBatchEvents => 1024;
 
     /// <summary>The streams are loaded anew, so a waiting event needs no memory for its data.</summary>
@@ -37,6 +40,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     public override async Task TakeOverAsync(Guid owner, CancellationToken cancellation)
     {
         _isIndexed = false;
+        _loadedThrough = 0;
         await base.TakeOverAsync(owner, cancellation);
         await Database.GetOrAddAsync(Marker, new ProjectionRow { Name = _markerName }, cancellation);
         await _tenant.AddIfMissingAsync(cancellation);
@@ -54,7 +58,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
 
     public override async Task<bool> ApplyAsync(Guid owner, long position, IReadOnlyList<Event> events, CancellationToken cancellation)
     {
-        var keys = await UseRowsAsync(rows => rows.FindBehindAsync(events, cancellation));
+        var keys = await FindBehindAsync(events, cancellation);
         var write = await LoadAsync(keys, cancellation);
         return await Database.UseAsync(db => AdvanceAsync(db, owner, position, events, () => write(db), cancellation));
     }
@@ -106,6 +110,20 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
         return await ReloadAsync(owner, await UseRowsAsync(rows => rows.FindStaleAsync(RowsPerStep, cancellation)), cancellation);
     }
 
+    /// <summary>The keys whose rows lack one of these events. No row has an event after the last load, so those need no query.</summary>
+    private async Task<List<string>> FindBehindAsync(IReadOnlyList<Event> events, CancellationToken cancellation)
+    {
+        var keyed = events.Where(each => each.Key.Length > 0).ToList();
+        var behind = keyed.Where(each => each.Offset > _loadedThrough).Select(each => each.Key).ToHashSet();
+        var uncertain = keyed.FindAll(each => !behind.Contains(each.Key));
+        if (uncertain.Count > 0)
+        {
+            behind.UnionWith(await UseRowsAsync(rows => rows.FindBehindAsync(uncertain, cancellation)));
+        }
+
+        return [.. behind];
+    }
+
     private async Task ClearForAsync(DbContext db, long tenant, CancellationToken cancellation)
     {
         await new AggregateRows<T>(db).DeleteAllAsync(cancellation);
@@ -134,6 +152,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
 
         var loads = new TableLoads<T>(((ActorClusterClient)Cluster).Calls.Bound(), Topic);
         var (streams, offset) = await loads.LoadAsync(keys, cancellation);
+        _loadedThrough = Math.Max(_loadedThrough, offset);
         _isIndexed = streams.Exists(stream => stream.Version > 0);
         return db => new AggregateRows<T>(db).ReplaceAsync(streams, offset, cancellation);
     }
