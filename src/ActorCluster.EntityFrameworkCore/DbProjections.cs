@@ -98,7 +98,8 @@ public sealed class DbProjections<TContext>
         }
 
         var checkedAt = Stopwatch.GetTimestamp();
-        await Polling.UntilAsync(HasArrivedAsync, cancellationToken).ConfigureAwait(false);
+        using var waiter = table.Waiters.Add(table.Name, target);
+        await Polling.UntilAsync(HasArrivedAsync, waiter.Task, cancellationToken).ConfigureAwait(false);
 
         async Task<bool> HasArrivedAsync()
         {

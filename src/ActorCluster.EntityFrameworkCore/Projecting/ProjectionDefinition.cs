@@ -11,7 +11,10 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// <param name="Spaces">Null for the space of the host's client.</param>
 /// <param name="Open">Makes the projection of one space.</param>
 internal sealed record ProjectionDefinition(
-    Type Class, string Name, string Topic, SpacePattern? Spaces, Func<ProjectionSite, ProjectionTable> Open);
+    Type Class, string Name, string Topic, SpacePattern? Spaces, Func<ProjectionSite, ProjectionTable> Open)
+{
+    public PositionWaiters Waiters { get; } = new();
+}
 
 /// <summary>Where a projection of one space reads and writes.</summary>
 /// <param name="Name">The key of its row, which includes the space.</param>
@@ -19,5 +22,6 @@ internal sealed record ProjectionDefinition(
 /// <param name="Cluster">Reaches the space.</param>
 /// <param name="Database">The application's database.</param>
 /// <param name="All">All projections of that database.</param>
+/// <param name="Waiters">The callers in this instance that wait for the projection.</param>
 internal sealed record ProjectionSite(
-    string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All);
+    string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All, PositionWaiters Waiters);

@@ -94,6 +94,7 @@ internal sealed class ProjectionRunner(
             position = batch[^1].Offset;
             limit = Time.GetElapsedTime(startedAt) > SlowBatch ? Math.Max(batch.Count / 2, 1) : Math.Min(2 * limit, table.MaxBatchEvents);
             Succeeded();
+            table.Waiters.Committed(table.Name, position);
         }
     }
 

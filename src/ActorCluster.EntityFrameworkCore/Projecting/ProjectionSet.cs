@@ -16,7 +16,8 @@ internal sealed class ProjectionSet(
     public ProjectionTable Open(ProjectionDefinition definition, string? space)
     {
         var isOwn = space is null || space == new SpaceRule(cluster, definition.Spaces).Own;
-        return definition.Open(new(isOwn ? definition.Name : $"{definition.Name}@{space}", definition.Topic, cluster, database, all));
+        var name = isOwn ? definition.Name : $"{definition.Name}@{space}";
+        return definition.Open(new(name, definition.Topic, cluster, database, all, definition.Waiters));
     }
 
     public Worker[] WorkersOf(ProjectionDefinition definition)

@@ -14,6 +14,8 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     public string Topic => site.Topic;
 
+    public PositionWaiters Waiters => site.Waiters;
+
     public virtual int MaxBatchEvents => 128;
 
     protected Database Database => site.Database;

@@ -45,6 +45,26 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task Concurrent_callers_see_their_own_writes_whichever_instance_keeps_the_table()
+    {
+        Instance[] apps = [await StartTripsAsync(), await StartTripsAsync()];
+        using var scope = SpaceScope.Enter(Space);
+        await Task.WhenAll(Enumerable.Range(0, 4).Select(caller => TravelAsync(apps[caller % 2], $"{caller}")));
+
+        async Task TravelAsync(Instance app, string key)
+        {
+            await AppendAsync(key, new Planned("ann", Noon));
+            for (var version = 2; version <= 4; version++)
+            {
+                await AppendAsync(key, new Visited("Oslo", 1));
+                await KeysAsync(app);
+                await using var db = app.NewContext<TripDb>();
+                Assert.Equal(version, (await db.Set<Trip>().SingleAsync(trip => trip.Id == key)).Version);
+            }
+        }
+    }
+
+    [Fact]
     public async Task A_table_follows_a_topic_that_no_aggregate_has_written()
     {
         var app = await StartTripsAsync();
