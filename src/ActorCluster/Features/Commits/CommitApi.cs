@@ -12,7 +12,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Commits;
 
 /// <summary><c>POST /v1/commit</c>: conditions, key writes, events and starts as one entry of the log.</summary>
-internal sealed class CommitApi(SagaService sagas, WorkflowService workflowService, RequestSettings limits)
+internal sealed class CommitApi(SagaService sagas, WorkflowService workflowService, WaitingMembers waiting, RequestSettings limits)
 {
     public async Task CommitAsync(HttpContext context)
     {
@@ -48,7 +48,12 @@ internal sealed class CommitApi(SagaService sagas, WorkflowService workflowServi
             .. request.Cancellations.Select(each => WireOperations.Of(LogKind.CancelDelayed, each.Encode().Span)),
             .. IdempotencyKeys.WithIds(context.Request, batches, limits).Select(TopicService.OperationOf),
         ];
-        var answer = (await sagas.ExecuteAsync(operations, context.RequestAborted)).EnsureSuccess();
+
+        // The start of a saga may need several commands.
+        var executing = starts is [] && batches is [var only]
+            ? waiting.CommitAsync(only.Topic, operations, context.RequestAborted)
+            : sagas.ExecuteAsync(operations, context.RequestAborted);
+        var answer = (await executing).EnsureSuccess();
         var published = answer.Results.TakeLast(batches.Count).Select(each => PublishedReply.Of(EventsTranslation.ToCore(each.Published)));
         var isRepeat = !answer.Results[0].Txn.Succeeded;
         var (sagaIds, workflowIds) = (starts.Select(start => start.Id), workflows.Select(start => start.Id));

@@ -18,7 +18,8 @@ internal sealed class CommitsFeature : ServedFeature
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
-    private static CommitApi CommitsOf(Replica replica) => new(replica.SagaService, replica.WorkflowService, replica.Settings.Requests);
+    private static CommitApi CommitsOf(Replica replica) =>
+        new(replica.SagaService, replica.WorkflowService, replica.TopicService.Calls.Waiting, replica.Settings.Requests);
 
     private static CommandsApi CommandsOf(Replica replica) =>
         new(replica.SagaService, replica.TopicService.Calls, replica.ActorCalls, replica.Settings.Events, replica.Settings.Memory);

@@ -47,6 +47,10 @@ internal sealed class WaitingMembers(IReplica replica, TimeProvider time)
         return mayHold || answer is { Results: [{ Received.Events.Count: > 0 } or { Fetched.Events.Count: > 0 }] } ? answer : null;
     }
 
+    /// <summary>Executes the operations of an atomic commit that publishes to a topic.</summary>
+    public Task<Answer> CommitAsync(string topic, Operation[] operations, CancellationToken cancellationToken) =>
+        PublishAsync(topic, CommandBytes.Of(time.GetUtcNow(), operations), cancellationToken);
+
     public Task<Answer> PublishAsync(string topic, ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         var now = time.GetUtcNow();

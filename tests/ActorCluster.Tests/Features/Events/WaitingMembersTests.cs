@@ -29,6 +29,18 @@ public sealed class WaitingMembersTests
         Assert.Same(answer, await waiting);
     }
 
+    [Fact]
+    public async Task A_member_is_asked_for_behind_a_commit_and_does_not_hear_of_its_conflict()
+    {
+        var waiting = Wait();
+        var commit = _members.CommitAsync("t", [new() { Txn = new() }, new() { Publish = new() { Topic = "t" } }], default);
+        Assert.Equal(["Txn", "Fetch"], _log.Kinds);
+        _log.Answer.SetResult(Failures.Of(Failure.Types.Code.Conflict, "no"));
+        _news.SetResult();
+        Assert.Equal(Failure.Types.Code.Conflict, (await commit).Failure.Code);
+        Assert.Null(await waiting);
+    }
+
     [Theory]
     [InlineData(Failure.Types.Code.Unavailable, false)]
     [InlineData(Failure.Types.Code.OutcomeUnknown, true)]
