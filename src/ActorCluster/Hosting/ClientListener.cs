@@ -39,7 +39,7 @@ public sealed class ClientListener : IAsyncDisposable
             kestrel.Limits.MaxRequestBodySize = node.Served.MaxBodyBytes;
             kestrel.Limits.MinRequestBodyDataRate = null;
             kestrel.Limits.MinResponseDataRate = null;
-            kestrel.Limits.Http2.MaxStreamsPerConnection = 100_000;
+            kestrel.Limits.Http2.MaxStreamsPerConnection = node.Settings.Requests.MaxStreams;
             kestrel.Limits.Http2.InitialConnectionWindowSize = 1024 * 1024;
             kestrel.Limits.Http2.InitialStreamWindowSize = 768 * 1024;
             if (node.Settings.Auth.Oidc is not null)

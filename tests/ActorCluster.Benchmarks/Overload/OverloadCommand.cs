@@ -19,12 +19,13 @@ internal static class OverloadCommand
     private static readonly Option<int?> Many = new("--many") { Description = "Writers in overload. Default: ten times the rate" };
     private static readonly Option<int> Seconds = new("--seconds") { Description = "Of overload", DefaultValueFactory = _ => 20 };
     private static readonly Option<int> WarmUp = new("--warm-up") { Description = "Seconds before", DefaultValueFactory = _ => 15 };
+    private static readonly Option<string> Hocon = new("--settings") { Description = "HOCON for the nodes" };
 
     public static Command Create()
     {
         var command = new Command("overload", "Three nodes on one core at ten times their capacity, and a quiet tenant. Needs Linux")
         {
-            Bytes, Via, Few, Many, Seconds, WarmUp,
+            Bytes, Via, Few, Many, Seconds, WarmUp, Hocon,
         };
         command.SetAction((parsed, _) => RunAsync(parsed));
         return command;
@@ -34,6 +35,7 @@ internal static class OverloadCommand
     {
         // The heap is that of the Helm chart.
         await using var cluster = await FaultCluster.StartAsync(
+            settings: parsed.GetValue(Hocon) ?? "",
             prefix: _ => ["/usr/bin/env", "DOTNET_GCHeapHardLimit=0x30000000", "DOTNET_PROCESSOR_COUNT=2"]);
         using var client = new ActorClusterClient(cluster.Calls());
         await client.Spaces.CreateAsync(Quiet);

@@ -223,7 +223,11 @@ public sealed record SnapshotSettings(int Entries, long Bytes);
 /// <param name="MaxWaiting">Commands that wait at one node for their answer; more are refused.</param>
 /// <param name="MaxWaitingBytes">Bytes of all these commands together.</param>
 /// <param name="MaxOperations">Comparisons, and operations in one branch, of a transaction on keys.</param>
-public sealed record RequestSettings(TimeSpan Timeout, int MaxBytes, int MaxWaiting, long MaxWaitingBytes, int MaxOperations);
+public sealed record RequestSettings(TimeSpan Timeout, int MaxBytes, int MaxWaiting, long MaxWaitingBytes, int MaxOperations)
+{
+    /// <summary>Open streams on one HTTP/2 connection. Programs that make these settings themselves get the highest limit.</summary>
+    internal int MaxStreams { get; init; } = 100_000;
+}
 
 /// <summary>Topics and consumer groups.</summary>
 /// <param name="RedeliverAfter">Events handed to a group's member and not acknowledged for this long are handed out again.</param>

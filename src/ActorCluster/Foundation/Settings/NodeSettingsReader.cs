@@ -246,7 +246,11 @@ internal static partial class NodeSettingsReader
         (int)reader.Size("max-bytes", 1024, 64 << 20),
         reader.Integer("max-waiting", 1, 1_000_000),
         reader.Size("max-waiting-bytes", 1 << 20, 16L << 30),
-        reader.Integer("max-operations", 1, 100_000));
+        reader.Integer("max-operations", 1, 100_000))
+    {
+        // Clients assume 100 streams until they have read the node's limit.
+        MaxStreams = reader.Integer("max-streams", 100, 100_000),
+    };
 
     private static LogSettings ReadLog(SettingsReader reader)
     {
