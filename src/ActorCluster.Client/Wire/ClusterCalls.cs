@@ -50,7 +50,7 @@ internal sealed record ClusterCalls : IDisposable
         Nodes = [.. endpoints.Select((endpoint, index) => new NodeCalls(endpoint, http, timeout)
         {
             Streams = new(endpoint, http),
-            Slots = new(endpoint),
+            Slots = new(endpoint, TimeProvider.System),
             OnBatchedResponse = (space, response, sentAt) => Leaders?.Observe(index, space, response.Header, sentAt),
         })];
         Timeout = timeout;

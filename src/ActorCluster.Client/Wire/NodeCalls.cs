@@ -72,11 +72,11 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
                 var call = new CallRequest { Path = method, Body = UnsafeByteOperations.UnsafeWrap(GrpcClient.Frame(request)) };
                 if (await SendOnAsync(carrier, call, metadata?.Request ?? [], cancellation).ConfigureAwait(false) is { } response)
                 {
-                    return _grpc.ResultOf(response, parser, metadata);
+                    return slot.Succeeded(_grpc.ResultOf(response, parser, metadata));
                 }
             }
 
-            return await _grpc.CallAsync(method, request, parser, cancellation, metadata).ConfigureAwait(false);
+            return slot.Succeeded(await _grpc.CallAsync(method, request, parser, cancellation, metadata).ConfigureAwait(false));
         }
         catch (GrpcException e)
         {
@@ -95,11 +95,12 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         if (ticket.Carrier is { } carrier
             && await SendOnAsync(carrier, CallOf(request), request.AllHeaders, cancellation).ConfigureAwait(false) is { } batched)
         {
-            return JsonOf(request, (HttpStatusCode)batched.HttpStatus, batched.Body.Span);
+            return slot.Succeeded(JsonOf(request, (HttpStatusCode)batched.HttpStatus, batched.Body.Span));
         }
 
         using var response = await OpenAsync(request, cancellation).ConfigureAwait(false);
-        return JsonOf(request, response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
+        var body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
+        return slot.Succeeded(JsonOf(request, response.StatusCode, body));
     });
 
     /// <summary>Sends an HTTP request whose answer is a stream.</summary>

@@ -8,16 +8,19 @@ namespace ActorCluster.Client.Wire;
 /// Limits the writes of new data that are in flight to one endpoint. The excess waits in the client, where it costs the node nothing.
 /// Each space has its own slots, and small writes do not wait behind large ones. Thread-safe.
 /// </summary>
-internal sealed class WriteSlots(string endpoint)
+internal sealed class WriteSlots(string endpoint, TimeProvider time)
 {
     public const int SmallSlots = 2048;
     public const int LargeSlots = 16;
     public const int SmallBytes = 64 << 10;
 
-    /// <summary>The write is then refused as a node would refuse it, so its next attempt can choose another endpoint.</summary>
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(5);
+    /// <summary>The limit while writes succeed. Refusing a burst and repeating it costs the client more than sending it.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
-    private readonly ConcurrentDictionary<(string? Space, bool IsLarge), SemaphoreSlim> _free = [];
+    /// <summary>The limit after so long without a success. A refused write's next attempt can choose another endpoint.</summary>
+    private static readonly TimeSpan MaxStall = TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<(string? Space, bool IsLarge), Line> _lines = [];
 
     public static bool IsNewData(string method, IMessage request) => request switch
     {
@@ -30,19 +33,46 @@ internal sealed class WriteSlots(string endpoint)
     /// <exception cref="CallFailedException">No slot has become free in time.</exception>
     public async ValueTask<Slot> TakeAsync(string? space, int bytes, TimeSpan? timeout, CancellationToken cancellation)
     {
-        var free = _free.GetOrAdd((space, bytes > SmallBytes), static kind => new(kind.IsLarge ? LargeSlots : SmallSlots));
-        var wait = timeout > TimeSpan.Zero && timeout < MaxWait ? timeout.Value : MaxWait;
-        if (!await free.WaitAsync(wait, cancellation).ConfigureAwait(false))
+        var line = _lines.GetOrAdd(
+            (space, bytes > SmallBytes), static (kind, clock) => new(kind.IsLarge ? LargeSlots : SmallSlots, clock), time);
+        var began = time.GetTimestamp();
+
+        // The writes in flight end by themselves, so the line needs no timers: each write checks its wait when its turn comes.
+        if (await line.Free.WaitAsync(timeout ?? Timeout.InfiniteTimeSpan, cancellation).ConfigureAwait(false))
         {
-            throw CallFailedException.Of(
-                ErrorCodes.TooManyRequests, $"{endpoint}: this client has too many writes in flight: nothing was sent; repeat it later");
+            if (!line.IsOverdue(time.GetElapsedTime(began)))
+            {
+                return new(line);
+            }
+
+            line.Free.Release();
         }
 
-        return new(free);
+        throw CallFailedException.Of(
+            ErrorCodes.TooManyRequests, $"{endpoint}: this client has too many writes in flight: nothing was sent; repeat it later");
     }
 
-    internal readonly struct Slot(SemaphoreSlim? free) : IDisposable
+    internal readonly struct Slot(Line? line) : IDisposable
     {
-        public void Dispose() => free?.Release();
+        /// <summary>Notes that the endpoint has taken the write, and returns its result.</summary>
+        public T Succeeded<T>(T result)
+        {
+            line?.NoteSuccess();
+            return result;
+        }
+
+        public void Dispose() => line?.Free.Release();
+    }
+
+    internal sealed class Line(int slots, TimeProvider time)
+    {
+        private long _succeededAt = time.GetTimestamp();
+
+        public SemaphoreSlim Free { get; } = new(slots);
+
+        public void NoteSuccess() => Volatile.Write(ref _succeededAt, time.GetTimestamp());
+
+        public bool IsOverdue(TimeSpan waited) =>
+            waited >= MaxWait || (waited >= MaxStall && time.GetElapsedTime(Volatile.Read(ref _succeededAt)) >= MaxStall);
     }
 }

@@ -12,7 +12,10 @@ public sealed class WriteSlotsTests
     private const string Endpoint = "127.0.0.1:1";
     private const int Large = WriteSlots.SmallBytes + 1;
 
-    private readonly WriteSlots _slots = new(Endpoint);
+    private readonly HeldTime _time = new();
+    private readonly WriteSlots _slots;
+
+    public WriteSlotsTests() => _slots = new(Endpoint, _time);
 
     [Fact]
     public async Task A_write_without_a_slot_is_not_sent_while_small_writes_deletions_and_other_spaces_pass()
@@ -54,6 +57,30 @@ public sealed class WriteSlotsTests
         await second;
     }
 
+    [Theory]
+    [InlineData(4, false, true)]
+    [InlineData(5, false, false)]
+    [InlineData(19, true, true)]
+    [InlineData(20, true, false)]
+    public async Task A_write_may_wait_longer_while_those_before_it_succeed(int waitedSeconds, bool hasSucceeded, bool isSent)
+    {
+        var held = await TakeAllAsync();
+        var waiting = TakeAsync();
+        _time.Now += TimeSpan.FromSeconds(waitedSeconds);
+        var newer = TakeAsync();
+
+        if (hasSucceeded)
+        {
+            held.Succeeded("result");
+        }
+
+        held.Dispose();
+
+        var failure = await Record.ExceptionAsync(async () => (await waiting).Dispose());
+        Assert.Equal(isSent ? null : ErrorCodes.TooManyRequests, ((CallFailedException?)failure)?.Code);
+        await newer;
+    }
+
     private static Task<CallFailedException> CallAsync(NodeCalls calls, IMessage request) =>
         Assert.ThrowsAsync<CallFailedException>(() => calls.CallAsync("/method", request, TxnResponse.Parser, level: null, default));
 
@@ -63,6 +90,15 @@ public sealed class WriteSlotsTests
     /// <returns>One of the slots.</returns>
     private async Task<WriteSlots.Slot> TakeAllAsync() =>
         (await Task.WhenAll(Enumerable.Range(0, WriteSlots.LargeSlots).Select(_ => TakeAsync())))[0];
+
+    private sealed class HeldTime : TimeProvider
+    {
+        public TimeSpan Now { get; set; }
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Now.Ticks;
+    }
 
     private sealed class RefusingNode : HttpMessageHandler
     {
