@@ -24,9 +24,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     /// <summary>A node that is cut off holds a call for seconds. A caller with a shorter deadline never sees it fail.</summary>
     private static readonly TimeSpan AnswerExpectedWithin = TimeSpan.FromMilliseconds(200);
 
-    private readonly Dictionary<int, string> _unreachable = [];
-    private readonly HashSet<int> _round = [];
-    private readonly HashSet<int> _timedOut = [];
+    private FailedEndpoints? _failed;
     private long? _firstFailure;
     private int _turn;
     private bool _isChosen;
@@ -46,6 +44,8 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
     /// <summary>An earlier attempt may have taken effect.</summary>
     public bool MayBeDone { get; set; }
+
+    private FailedEndpoints Failed => _failed ??= new([], [], []);
 
     /// <summary>A living node has sent this call away. Its time begins anew, and it comes back before it gives up.</summary>
     public void SpareOneRound() => (_spared, _firstFailure) = (cluster.Count, null);
@@ -96,13 +96,13 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         cluster.OnRetry?.Invoke(failure, isFirst);
         if (failure.IsUnreachable && _isChosen)
         {
-            _unreachable[_turn % cluster.Count] = failure.Message;
-            if (_round.Add(_turn % cluster.Count) && _round.Count < cluster.Count)
+            Failed.Unreachable[_turn % cluster.Count] = failure.Message;
+            if (Failed.Round.Add(_turn % cluster.Count) && Failed.Round.Count < cluster.Count)
             {
                 return; // Nothing was sent: the next endpoint may take it at once.
             }
 
-            _round.Clear();
+            Failed.Round.Clear();
         }
 
         await Task.Delay(NextPause(), cancellation).ConfigureAwait(false);
@@ -125,7 +125,8 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         using var observed = Waits ? null : (cluster.Time as SkippingTime)?.BeginRequest();
         while (true)
         {
-            (_turn, _isChosen) = (cluster.Choice.Turn, false);
+            _turn = cluster.Choice.Turn;
+            _isChosen = false;
             var began = Stopwatch.GetTimestamp();
             try
             {
@@ -152,23 +153,21 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
     private bool MayGoOn(CallFailedException failure)
     {
-        var allTimedOut = failure.IsTimedOut && _timedOut.Add(_turn % cluster.Count) && _timedOut.Count == cluster.Count;
+        var allTimedOut = failure.IsTimedOut && Failed.TimedOut.Add(_turn % cluster.Count) && Failed.TimedOut.Count == cluster.Count;
         if (!failure.IsWorthRepeating || (allTimedOut && !cluster.WaitsForLeader) || (MayBeDone && repetition == Repetition.OnlyIfNotDone))
         {
             return false;
         }
 
         // An endpoint that has gone since its sign of life got no request. If no endpoint was chosen, all of them were asked.
-        var hasJustGone = cluster.Choice.Probes && failure.IsUnreachable && _unreachable.Count == 0;
+        var hasJustGone = cluster.Choice.Probes && failure.IsUnreachable && Failed.Unreachable.Count == 0;
         return (_isChosen && (_spared-- > 0 || hasJustGone)) || Stopwatch.GetElapsedTime(_firstFailure!.Value) < cluster.RetryFor;
     }
 
     private void Reset()
     {
         (_firstFailure, _pauses, MayBeDone, _spared) = (null, 0, false, 0);
-        _unreachable.Clear();
-        _timedOut.Clear();
-        _round.Clear();
+        _failed = null;
     }
 
     /// <summary>Pauses grow. Chance keeps many clients from coming back at the same moment.</summary>
@@ -177,7 +176,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     private ActorClusterException Explain(CallFailedException failure)
     {
         var message = failure.IsUnreachable && _isChosen
-            ? string.Join("; ", _unreachable.Values.Append(failure.Message).Distinct())
+            ? string.Join("; ", Failed.Unreachable.Values.Append(failure.Message).Distinct())
             : failure.Message;
 
         // A node refuses for lack of room or of a permission before it looks whether an earlier attempt was done. A proxy never looks.
@@ -188,4 +187,6 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         return MayBeDone && (saysNothing || failure.IsSpaceReplaced) ? new OutcomeUnknownException(message)
             : new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
     }
+
+    private sealed record FailedEndpoints(Dictionary<int, string> Unreachable, HashSet<int> Round, HashSet<int> TimedOut);
 }

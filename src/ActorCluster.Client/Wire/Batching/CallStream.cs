@@ -232,8 +232,10 @@ internal sealed class CallStream : ICallCarrier
     private async Task ReadAsync(Stream body)
     {
         var reader = new MessageReader<CallResponse>(body, CallResponse.Parser, MaxResponseMessageBytes);
+        var headers = new LastHeaders();
         while (await reader.ReadAsync().ConfigureAwait(false) is { } response)
         {
+            headers.Restore(response);
             lock (_gate)
             {
                 _isRetired |= response.Kind == ResponseKind.Closing;

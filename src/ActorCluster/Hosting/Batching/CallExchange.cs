@@ -13,11 +13,10 @@ namespace ActorCluster.Hosting.Batching;
 /// </summary>
 internal sealed class CallExchange
 {
-    private static readonly CallResponse Closing = new() { Kind = ResponseKind.Closing };
-
     private readonly Lock _gate = new();
     private readonly Dictionary<uint, CarriedCall> _running = [];
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly LastHeaders _headers = new();
     private readonly HttpContext _stream;
     private readonly Func<ClientPipeline> _pipeline;
     private readonly RequestTarget _target;
@@ -94,7 +93,7 @@ internal sealed class CallExchange
     private async Task ReadAsync()
     {
         using var stopping = _target.LinkToStop(CancellationToken.None);
-        using var atStop = stopping.Token.Register(() => Send(Closing));
+        using var atStop = stopping.Token.Register(() => Send(new() { Kind = ResponseKind.Closing }));
         var reader = new MessageReader<CallRequest>(_stream.Request.Body, CallRequest.Parser, CallProtocol.MaxCallBytes);
         while (await reader.ReadAsync() is { } request)
         {
@@ -154,6 +153,7 @@ internal sealed class CallExchange
     {
         foreach (var response in responses)
         {
+            _headers.OmitIfRepeated(response);
             await _writer.WriteAsync(response, CancellationToken.None);
         }
 

@@ -16,6 +16,8 @@ namespace ActorCluster.Hosting.Batching;
 /// </summary>
 internal sealed class CallOrigin
 {
+    private const int ContentHeaders = 2;
+
     private static readonly HashSet<string> NotInherited = new(StringComparer.OrdinalIgnoreCase)
     {
         "content-type", "content-length", "te", "grpc-encoding", ActivityHeaders.Parent, ActivityHeaders.State,
@@ -53,6 +55,7 @@ internal sealed class CallOrigin
         var request = new InProcessRequest(PipeReader.Create(new ReadOnlySequence<byte>(call.Body.Memory)))
         {
             Scheme = _scheme,
+            Headers = new HeaderDictionary(_headers.Length + (call.Headers.Count / 2) + ContentHeaders),
             Method = call.HttpMethod is "" ? HttpMethods.Post : call.HttpMethod,
             Path = path,
             QueryString = queryAt < 0 ? "" : call.Path[queryAt..],

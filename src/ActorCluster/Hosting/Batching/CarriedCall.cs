@@ -11,6 +11,9 @@ namespace ActorCluster.Hosting.Batching;
 /// <summary>One call of an <see cref="ICallCarrier"/>, which the pipeline sees as an <see cref="HttpContext"/>.</summary>
 internal sealed class CarriedCall : HttpResponseFeature, IHttpResponseBodyFeature, IHttpResponseTrailersFeature, IHttpRequestLifetimeFeature
 {
+    /// <summary>Room for the headers of a read.</summary>
+    private const int UsualHeaders = 11;
+
     private readonly CancellationTokenSource _aborted = new();
     private readonly Stack<(Func<object, Task> Run, object State)> _onCompleted = [];
     private readonly CallRequest _request;
@@ -25,6 +28,7 @@ internal sealed class CarriedCall : HttpResponseFeature, IHttpResponseBodyFeatur
         _send = send;
         _body = new(SendPieceAsync);
         RequestAborted = _aborted.Token;
+        Headers = new HeaderDictionary(UsualHeaders);
     }
 
     public override bool HasStarted => _body.HasFlushed;
@@ -114,6 +118,7 @@ internal sealed class CarriedCall : HttpResponseFeature, IHttpResponseBodyFeatur
     private void SendRest()
     {
         var response = new CallResponse { Id = _request.Id, HttpStatus = StatusCode, Body = UnsafeByteOperations.UnsafeWrap(_body.Rest) };
+        response.Headers.Capacity = 2 * (Trailers.Count + Headers.Count);
         AddHeaders(response, Trailers);
         AddHeaders(response, Headers);
         _send(response);
