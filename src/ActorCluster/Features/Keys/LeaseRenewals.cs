@@ -15,9 +15,6 @@ internal sealed class LeaseRenewals(IReplica replica, TimeProvider time)
 
     private const int MaxRenewalsAtOnce = 4096;
 
-    /// <summary>Even urgent renewals leave this gap after a shared entry. Its callers can then join the next one.</summary>
-    private static readonly TimeSpan MinGap = TimeSpan.FromMilliseconds(1);
-
     private readonly Queue<Renewal> _waiting = [];
     private TaskCompletionSource _urgentArrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private bool _isRenewing;
@@ -65,7 +62,6 @@ internal sealed class LeaseRenewals(IReplica replica, TimeProvider time)
             Array.ForEach(batch, renewal => renewal.Ttl.SetResult(renewed.GetValueOrDefault(renewal.Id)));
             if (batch.Length is > 1 and < MaxRenewalsAtOnce)
             {
-                await Task.Delay(MinGap, time);
                 await _urgentArrived.Task.WaitAsync(Gathering, time)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
             }

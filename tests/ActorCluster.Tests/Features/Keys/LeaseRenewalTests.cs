@@ -102,11 +102,6 @@ public sealed class LeaseRenewalTests : PatientTestKit
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            if (dueTime != LeaseRenewals.Gathering)
-            {
-                return base.CreateTimer(callback, state, dueTime, period);
-            }
-
             FirstTimer.TrySetResult(() => callback(state));
             return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
         }
