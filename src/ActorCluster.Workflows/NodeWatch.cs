@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Routing;
 
 namespace ActorCluster.Workflows;
 

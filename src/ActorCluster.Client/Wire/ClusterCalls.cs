@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire.Batching;
+using ActorCluster.Client.Wire.Routing;
 using Google.Protobuf;
 
 namespace ActorCluster.Client.Wire;

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Routing;
 using ActorCluster.MultiNode.Tests.Spaces;
 using Xunit;
 

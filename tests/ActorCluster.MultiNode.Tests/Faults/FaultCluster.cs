@@ -107,7 +107,8 @@ internal sealed partial class FaultCluster : IAsyncDisposable
         followsLeaders: true);
 
     /// <summary>Waits until each node that runs, or each of those given, answers a linearizable read.</summary>
-    public Task WhenServingAsync(params IEnumerable<FaultNode> asked) => Eventually.HoldsAsync("the nodes serve", () => AreServingAsync(asked));
+    public Task WhenServingAsync(params IEnumerable<FaultNode> asked) =>
+        Eventually.HoldsAsync("the nodes serve", () => AreServingAsync(asked));
 
     public async Task<bool> AreServingAsync(params IEnumerable<FaultNode> asked)
     {

@@ -33,7 +33,8 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
     /// are puts, the others compare-and-sets on what this client saw there last, and a few deletes.
     /// </summary>
     /// <exception cref="Client.Wire.UnreachableException">Nothing was sent, and nothing is recorded.</exception>
-    public Task<CallResult> AnyAsync(IKeyChannel channel, string key, Random random, CancellationToken cancellation) => random.Next(20) switch
+    public Task<CallResult> AnyAsync(
+        IKeyChannel channel, string key, Random random, CancellationToken cancellation) => random.Next(20) switch
     {
         < 10 => GetAsync(channel, key, Levels[random.Next(Levels.Length)], cancellation),
         < 15 => PutAsync(channel, key, cancellation),

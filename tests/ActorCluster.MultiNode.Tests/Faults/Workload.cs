@@ -165,7 +165,8 @@ internal sealed class Workload
             }
 
             if (result.Error is null || stopping.IsCancellationRequested) return true;
-            errors.Enqueue($"{channel.Name}: {result.Operation.Kind} after {(result.Operation.End.Nanoseconds - result.Operation.Start.Nanoseconds) / 1e6:F0} ms: {result.Error}");
+            var tookMs = (result.Operation.End.Nanoseconds - result.Operation.Start.Nanoseconds) / 1e6;
+            errors.Enqueue($"{channel.Name}: {result.Operation.Kind} after {tookMs:F0} ms: {result.Error}");
             return false;
         }
         catch (ActorCluster.Client.Wire.UnreachableException)

@@ -43,7 +43,8 @@ internal static class Tool
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new Xunit.Sdk.XunitException($"{start.FileName} {string.Join(' ', start.ArgumentList)} did not end within {limit.TotalSeconds} s");
+            throw new Xunit.Sdk.XunitException(
+                $"{start.FileName} {string.Join(' ', start.ArgumentList)} did not end within {limit.TotalSeconds} s");
         }
     }
 }

@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Routing;
 using ActorCluster.Tests.Harness;
 using Microsoft.AspNetCore.Http;
 using Xunit;

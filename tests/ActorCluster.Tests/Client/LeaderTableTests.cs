@@ -1,4 +1,5 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Routing;
 using Xunit;
 
 namespace ActorCluster.Tests.Client;

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Wire.Routing;
 using ActorCluster.Core;
 using ActorCluster.Core.Kv;
 using ActorCluster.Http;
@@ -39,7 +40,7 @@ internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms a
     {
         if (group.Leader is null)
         {
-            context.Response.Headers[Client.Wire.EndpointChoice.NoLeader] = "true";
+            context.Response.Headers[EndpointChoice.NoLeader] = "true";
         }
 
         context.Response.ContentType = "text/plain; charset=utf-8";

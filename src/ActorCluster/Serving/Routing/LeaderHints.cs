@@ -1,4 +1,5 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Routing;
 using ActorCluster.Core;
 using Microsoft.AspNetCore.Http;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Headers;
 
-namespace ActorCluster.Client.Wire;
+namespace ActorCluster.Client.Wire.Routing;
 
 /// <summary>
 /// Keeps a <see cref="LeaderTable"/> current. It reads the headers of all responses, and probes endpoints in the background, so no call

@@ -1,6 +1,6 @@
 using ActorCluster.Client.Values;
 
-namespace ActorCluster.Client.Wire;
+namespace ActorCluster.Client.Wire.Routing;
 
 /// <summary>
 /// The rules by which a client finds the endpoint of a space's leader. Responses say which node leads a space, and which node is behind an

@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 
-namespace ActorCluster.Client.Wire;
+namespace ActorCluster.Client.Wire.Routing;
 
 /// <summary>
 /// Refuses connections for a moment to an endpoint that has just let one time out. .NET opens one HTTP/2 connection at a time, and a

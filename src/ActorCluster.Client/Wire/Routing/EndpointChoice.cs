@@ -1,6 +1,6 @@
 using System.Diagnostics;
 
-namespace ActorCluster.Client.Wire;
+namespace ActorCluster.Client.Wire.Routing;
 
 /// <summary>
 /// Chooses the endpoint for a request. A frozen node still accepts connections, and a write that was sent to it cannot be repeated
