@@ -18,7 +18,7 @@ internal sealed class Failover(ClusterCalls cluster)
     {
         GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded => false,
 
-        // Overload shares this code with a full disk and an oversized request.
+        // Overload shares this code with a full disk and an oversized request. Nodes of release 0.7 tell them apart only by text.
         GrpcStatusCode.ResourceExhausted => !(status.Detail + status.Message).Contains("repeat it later", StringComparison.Ordinal),
         _ => true,
     };
