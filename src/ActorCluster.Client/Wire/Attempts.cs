@@ -184,8 +184,14 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
             || failure.Code is ErrorCodes.Unavailable or ErrorCodes.NoSpace or ErrorCodes.Unauthenticated or ErrorCodes.PermissionDenied;
 
         // A rebuilt space may have the earlier attempt.
-        return MayBeDone && (saysNothing || failure.IsSpaceReplaced) ? new OutcomeUnknownException(message)
-            : new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
+        if (MayBeDone && (saysNothing || failure.IsSpaceReplaced))
+        {
+            // The text of a refusal alone would say that nothing was applied.
+            return new OutcomeUnknownException(
+                failure.MayBeDone ? message : $"an earlier attempt may have been applied; the last one failed: {message}");
+        }
+
+        return new ActorClusterException(failure.Code == ErrorCodes.OutcomeUnknown ? ErrorCodes.Unavailable : failure.Code, message);
     }
 
     private sealed record FailedEndpoints(Dictionary<int, string> Unreachable, HashSet<int> Round, HashSet<int> TimedOut);

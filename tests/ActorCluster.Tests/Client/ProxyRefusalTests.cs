@@ -27,6 +27,7 @@ public sealed class ProxyRefusalTests
     {
         await using var proxy = await ScriptedNode.StartAsync(ScriptedNode.Lose, ScriptedNode.Json(status, body));
         using var client = new ActorClusterClient(proxy.Address);
-        await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Sagas.StartAsync("order"));
+        var unknown = await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Sagas.StartAsync("order"));
+        Assert.StartsWith("an earlier attempt may have been applied", unknown.Message);
     }
 }
