@@ -146,7 +146,7 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     public async Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(commit);
-        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(Calls.Values)) { IsNewData = true };
+        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(Calls.Values)) { IsNewData = commit.HasNewData };
         HandlerLoads.In(Calls.Space)?.Forget(commit.Batches);
         var calls = await commit.VerifyAsync(Calls, cancellationToken).ConfigureAwait(false);
         var response = await calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);

@@ -48,6 +48,10 @@ public sealed class AtomicCommit
     /// <summary>Whether <see cref="VerifyAsync"/> has anything to do.</summary>
     internal bool HasChecks => _appendChecks.Count > 0 || !_origins.IsEmpty;
 
+    /// <summary>Conditions and deletions alone are not new data, so they pass during overload.</summary>
+    internal bool HasNewData => _items.Exists(item => item.Kind != typeof(ConditionBody) && item.Kind != typeof(StreamConditionBody)
+        && item.Kind != typeof(KeyDeleteBody) && item.Kind != typeof(CancelDelayedBody));
+
     /// <summary>The cluster recognizes a repeated commit by its events' message IDs.</summary>
     internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
 

@@ -43,6 +43,26 @@ public sealed class WriteSlotsTests
     }
 
     [Fact]
+    public async Task A_commit_waits_for_a_slot_only_if_it_adds_data()
+    {
+        await using var node = await ScriptedNode.StartAsync(ScriptedNode.Json(409, """{"code":"conflict","error":"no such key"}"""));
+        using var client = new ActorClusterClient(node.Address);
+        using var givingUp = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        for (var i = 0; i < WriteSlots.SmallSlots; i++)
+        {
+            await client.Calls.NodeAt(0).Slots!.TakeAsync(space: null, bytes: 0, timeout: null, default);
+        }
+
+        var adding = client.CommitAsync(new AtomicCommit().Delete("k").Put("other", "v"), givingUp.Token);
+        var deleting = client.CommitAsync(new AtomicCommit().IfExists("k").Delete("k").CancelDelayed("t", "k"), givingUp.Token);
+
+        Assert.Equal(ErrorCodes.Conflict, (await Assert.ThrowsAsync<ActorClusterException>(() => deleting)).Code);
+        await givingUp.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => adding);
+        Assert.Single(node.Calls);
+    }
+
+    [Fact]
     public async Task A_canceled_wait_leaves_the_next_slot_to_the_write_behind_it()
     {
         using var givingUp = new CancellationTokenSource();
