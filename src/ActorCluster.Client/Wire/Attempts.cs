@@ -22,7 +22,7 @@ internal enum Repetition
 internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 {
     /// <summary>A node that is cut off holds a call for seconds. A caller with a shorter deadline never sees it fail.</summary>
-    private static readonly TimeSpan AnswerExpectedWithin = TimeSpan.FromMilliseconds(200);
+    public static readonly TimeSpan AnswerExpectedWithin = TimeSpan.FromMilliseconds(200);
 
     private FailedEndpoints? _failed;
     private long? _firstFailure;
@@ -145,7 +145,12 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
             }
             catch (OperationCanceledException) when (!Waits && Stopwatch.GetElapsedTime(began) > AnswerExpectedWithin)
             {
-                cluster.MoveOn(_turn);
+                // A node that has taken another write of this space meanwhile is busy, not cut off.
+                if (!cluster.NodeAt(_turn).HasTakenWriteWithin(Stopwatch.GetElapsedTime(began)))
+                {
+                    cluster.MoveOn(_turn);
+                }
+
                 throw;
             }
         }

@@ -41,6 +41,8 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
     private SpaceHeader? Space { get; init; }
 
+    public bool HasTakenWriteWithin(TimeSpan period) => Slots is not null && Slots.HasSucceededWithin(Space?.Space, period);
+
     public NodeCalls WithTimeout(TimeSpan? timeout) => Copy(http, timeout, Space);
 
     /// <summary>A copy for one attempt, whose requests have the headers of a <see cref="SpaceHeader"/>.</summary>

@@ -52,6 +52,10 @@ internal sealed class WriteSlots(string endpoint, TimeProvider time)
             ErrorCodes.TooManyRequests, $"{endpoint}: this client has too many writes in flight: nothing was sent; repeat it later");
     }
 
+    public bool HasSucceededWithin(string? space, TimeSpan period) =>
+        _lines.GetValueOrDefault((space, IsLarge: false))?.SinceSuccess < period
+        || _lines.GetValueOrDefault((space, IsLarge: true))?.SinceSuccess < period;
+
     internal readonly struct Slot(Line? line) : IDisposable
     {
         /// <summary>Notes that the endpoint has taken the write, and returns its result.</summary>
@@ -66,13 +70,14 @@ internal sealed class WriteSlots(string endpoint, TimeProvider time)
 
     internal sealed class Line(int slots, TimeProvider time)
     {
-        private long _succeededAt = time.GetTimestamp();
+        private long _succeededAt;
 
         public SemaphoreSlim Free { get; } = new(slots);
 
+        public TimeSpan SinceSuccess => time.GetElapsedTime(Volatile.Read(ref _succeededAt));
+
         public void NoteSuccess() => Volatile.Write(ref _succeededAt, time.GetTimestamp());
 
-        public bool IsOverdue(TimeSpan waited) =>
-            waited >= MaxWait || (waited >= MaxStall && time.GetElapsedTime(Volatile.Read(ref _succeededAt)) >= MaxStall);
+        public bool IsOverdue(TimeSpan waited) => waited >= MaxWait || (waited >= MaxStall && SinceSuccess >= MaxStall);
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Wire;
@@ -111,6 +112,30 @@ public sealed class LeaderRoutingTests : IAsyncLifetime
         _responses[Leader] = ScriptedNode.Lose;
 
         Assert.Equal(2, await NodeOfAsync(_client.Keys.GetAsync("k")));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_leader_that_holds_a_canceled_call_is_kept_only_if_it_takes_other_writes(bool takesWrite)
+    {
+        await WhenAtLeaderAsync();
+        using var givingUp = new CancellationTokenSource();
+        _responses[Leader] = call => call.Request.Path == "/v1/commit"
+            ? Task.Delay(Timeout.Infinite, call.RequestAborted)
+            : ScriptedNode.PutAsync(call);
+        var held = _client.CommitAsync(new AtomicCommit().Put("k", "v"), givingUp.Token);
+        var waited = Stopwatch.StartNew();
+        await Eventually.HoldsAsync("the response is overdue", () => waited.Elapsed > Attempts.AnswerExpectedWithin);
+        if (takesWrite)
+        {
+            await _client.Keys.PutAsync("k", "v");
+        }
+
+        await givingUp.CancelAsync();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => held);
+        Assert.Equal(takesWrite ? Leader : 0, _client.Calls.Turn);
     }
 
     [Fact]
