@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using ActorCluster.Backups;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Hosting;
 using ActorCluster.Replication.Persistence;
 using Xunit;
@@ -76,7 +77,7 @@ public sealed class SpaceRestoreTests : IAsyncLifetime
 
     [Fact]
     [Long]
-    public async Task A_default_space_becomes_a_named_one_without_its_users()
+    public async Task A_default_space_becomes_a_named_one_with_its_audit_trail_but_without_its_users()
     {
         await using var own = Node.Node.CreateClient();
         await using var file = File.OpenRead(Backup);
@@ -85,7 +86,11 @@ public sealed class SpaceRestoreTests : IAsyncLifetime
         Assert.Equal("of default", $"{(await own.InSpace("moved").Keys.GetAsync("k"))?.Value}");
         var saved = new MemoryStream();
         await own.InSpace("moved").Backups.SaveAsync(saved);
-        Assert.Equal(-1, saved.ToArray().AsSpan().IndexOf("user-of-the-cluster"u8));
+        var hash = Node.Node.Replica.View.Auth.Current.State.Users["user-of-the-cluster"].PasswordHash;
+        Assert.NotEqual(-1, (await File.ReadAllBytesAsync(Backup)).AsSpan().IndexOf(hash.Span));
+        Assert.Equal(-1, saved.ToArray().AsSpan().IndexOf(hash.Span));
+        var trail = await Client.Calls.InSpace("moved").SendAsync(new(HttpMethod.Get, "/v1/audit"), Repetition.Read, default);
+        Assert.Contains("user-of-the-cluster", $"{trail}");
     }
 
     [Fact]
