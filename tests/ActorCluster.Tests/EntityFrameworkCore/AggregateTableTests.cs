@@ -78,7 +78,8 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     {
         var app = await StartTripsAsync();
         using var scope = SpaceScope.Enter(Space);
-        string[] keys = ["a", "A", "a\0b", "a\"\\'", "\U0001F600", "1", "1.0"];
+        var withControl = IsPostgres ? "a\u0001b" : "a\0b"; // PostgreSQL's text cannot hold U+0000.
+        string[] keys = ["a", "A", withControl, "a\"\\'", "\U0001F600", "1", "1.0"];
         await Task.WhenAll(keys.Select(key => AppendAsync(key, new Planned("ann", Noon))));
         await KeysAsync(app);
         await Task.WhenAll(keys.Skip(1).Select(key => AppendAsync(key, new Visited("Oslo", 1))));

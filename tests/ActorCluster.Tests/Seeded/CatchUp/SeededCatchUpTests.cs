@@ -59,20 +59,27 @@ public sealed class SeededCatchUpTests
         Assert.Contains(results, result => result.Pages > 0);
     }
 
-    [Theory, Long]
-    [InlineData(false, "held entries were missing")]
-    [InlineData(true, "has an erased event after its purge")]
-    public void A_planted_bug_is_found(bool isInPurge, string failure)
+    [Fact, Long]
+    public void A_planted_loss_of_the_hold_is_found()
     {
-        var results = Runs(random => SeededProfile.Draw(SeededScenario.CatchUp, random) with
-        {
-            HoldBytes = SeededCatchUp.AmpleBytes,
-            Purges = isInPurge,
-            Disk = DiskProfile.Good with { DropsHold = !isInPurge, LeavesTraces = isInPurge },
-        });
+        var results = CatchUpRuns(DiskProfile.Good with { DropsHold = true }, purges: false);
 
-        Assert.Contains(failure, results.First(result => result.Failure is not null).Failure);
+        Assert.Contains("held entries were missing", results.First(result => result.Failure is not null).Failure);
     }
+
+    /// <summary>A small segment would be deleted whole, and need no rewrite.</summary>
+    [Fact, Long]
+    public void A_purge_leaves_no_trace_in_a_large_segment_unless_a_bug_is_planted()
+    {
+        var disk = DiskProfile.Good with { SegmentBytes = 16 << 20 };
+        var found = CatchUpRuns(disk with { LeavesTraces = true }, purges: true).Index().First(run => run.Item.Failure is not null);
+
+        Assert.Contains("has an erased event after its purge", found.Item.Failure);
+        Assert.Null(CatchUpRuns(disk, purges: true).ElementAt(found.Index).Failure);
+    }
+
+    private static IEnumerable<SeededResult> CatchUpRuns(DiskProfile disk, bool purges) => Runs(random =>
+        SeededProfile.Draw(SeededScenario.CatchUp, random) with { HoldBytes = SeededCatchUp.AmpleBytes, Purges = purges, Disk = disk });
 
     private static IEnumerable<SeededResult> Runs(Func<Random, SeededProfile> draw) =>
         Enumerable.Range(1, 10).Select(seed => SeededRun.Run(seed, draw, transcript: null));

@@ -13,6 +13,9 @@ internal sealed record DiskProfile(TimeSpan MaxFlush, TimeSpan MaxNotice, bool L
     /// <summary>The shortest write.</summary>
     public TimeSpan MinFlush { get; init; }
 
+    /// <summary>Small by default, so that a short run seals and deletes many segments.</summary>
+    public int SegmentBytes { get; init; } = 16 << 10;
+
     /// <inheritdoc cref="SeededJournalFolder.SkipsFlushes"/>
     public bool SkipsFlushes { get; init; }
 
@@ -53,8 +56,6 @@ internal sealed record SeededWrite(IReadOnlyList<StoredEvent> Events, Action<Seg
 /// <param name="name">Its name in the trace.</param>
 internal sealed class SeededDisk(string name)
 {
-    private const int SegmentBytes = 16 << 10;
-
     private readonly SortedDictionary<string, SegmentLog> _logs = new(StringComparer.Ordinal);
     private readonly Random _segmentIds = new(1);
     private readonly List<StoredEvent> _stored = [];
@@ -234,7 +235,7 @@ internal sealed class SeededDisk(string name)
     }
 
     private SegmentLog Mount(string persistenceId, SeededJournalFolder folder) =>
-        _logs[persistenceId] = new(folder, SegmentBytes, _segmentIds);
+        _logs[persistenceId] = new(folder, Profile.SegmentBytes, _segmentIds);
 
     private void Interrupt(SeededWrite write, Random random)
     {
