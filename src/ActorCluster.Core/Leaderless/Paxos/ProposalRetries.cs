@@ -25,6 +25,9 @@ internal sealed class ProposalRetries(
     /// <summary>Resends back off, because further copies of a large value only make a slow voter slower.</summary>
     private const int MostDoublings = 2;
 
+    /// <summary>A move renews many registers at once. Their copies could arrive faster than a busy voter reads them.</summary>
+    private const int MostDoublingsOfRenewals = 6;
+
     /// <summary>A voter has promised a higher ballot.</summary>
     public void Take(Voter from, Refused refused)
     {
@@ -108,7 +111,9 @@ internal sealed class ProposalRetries(
         }
 
         var eras = gate.Eras;
-        proposal.Due = outbox.Now + (options.ResendTicks << Math.Min(++proposal.Resends, MostDoublings));
+        var isRenewal = proposal.Batch.Concat(proposal.Waiting).All(pending => pending.Operation.Kind == RegisterOperationKind.Renew);
+        var doublings = Math.Min(++proposal.Resends, isRenewal ? MostDoublingsOfRenewals : MostDoublings);
+        proposal.Due = outbox.Now + (options.ResendTicks << doublings);
         switch (proposal.Phase)
         {
             case ProposalPhase.Reading when eras.IsSettled && !eras.Current!.IsQuorum(proposal.Answered):

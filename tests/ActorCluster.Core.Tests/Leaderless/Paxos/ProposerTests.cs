@@ -48,10 +48,12 @@ public sealed class ProposerTests
         Assert.Equal(2, results.Count(result => result.Outcome == RegisterOutcome.Done));
     }
 
-    [Fact]
-    public void Resends_to_silent_voters_back_off_to_a_limit()
+    [Theory]
+    [InlineData(RegisterOperationKind.Set, new long[] { 0, 10, 30, 70, 110, 150 })]
+    [InlineData(RegisterOperationKind.Renew, new long[] { 0, 10, 30, 70, 150 })]
+    public void Resends_to_silent_voters_back_off_further_if_no_client_waits(RegisterOperationKind kind, long[] expected)
     {
-        Write(Voters[0], "k");
+        Step(Voters[0], new ProposerInput.Requested(new RegisterOperation(1, "k", kind, new byte[] { 1 })));
         List<long> sentAt = [];
         while (now <= 150)
         {
@@ -64,7 +66,7 @@ public sealed class ProposerTests
             Step(Voters[0], new ProposerInput.Tick(++now));
         }
 
-        Assert.Equal([0, 10, 30, 70, 110, 150], sentAt);
+        Assert.Equal(expected, sentAt);
     }
 
     [Fact]
