@@ -35,12 +35,12 @@ internal sealed class RecordedCalls(string client, Action<RecordedOperation> rec
     /// <exception cref="Client.Wire.UnreachableException">Nothing was sent, and nothing is recorded.</exception>
     public Task<CallResult> AnyAsync(
         IKeyChannel channel, string key, Random random, CancellationToken cancellation) => random.Next(20) switch
-    {
-        < 10 => GetAsync(channel, key, Levels[random.Next(Levels.Length)], cancellation),
-        < 15 => PutAsync(channel, key, cancellation),
-        < 19 => CompareAndSetAsync(channel, key, cancellation),
-        _ => DeleteAsync(channel, key, cancellation),
-    };
+        {
+            < 10 => GetAsync(channel, key, Levels[random.Next(Levels.Length)], cancellation),
+            < 15 => PutAsync(channel, key, cancellation),
+            < 19 => CompareAndSetAsync(channel, key, cancellation),
+            _ => DeleteAsync(channel, key, cancellation),
+        };
 
     public Task<CallResult> GetAsync(IKeyChannel channel, string key, ReadLevel level, CancellationToken cancellation) =>
         RunAsync(Asked(OperationKind.Get, key) with { Level = level, MaxAge = level == ReadLevel.Bounded ? MaxAge : null }, async asked =>
