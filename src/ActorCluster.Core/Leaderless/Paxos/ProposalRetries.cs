@@ -41,6 +41,15 @@ internal sealed class ProposalRetries(
         }
     }
 
+    /// <summary>Ends the long backoff of a renewal, because a client now waits behind it.</summary>
+    public void Hurry(Proposal proposal)
+    {
+        if (proposal.Phase != ProposalPhase.Pausing)
+        {
+            proposal.Due = Math.Min(proposal.Due, outbox.Now + (options.ResendTicks << MostDoublings));
+        }
+    }
+
     /// <summary>Time has passed.</summary>
     public void Tick()
     {

@@ -134,6 +134,11 @@ public sealed class Proposer
     private void Request(RegisterOperation operation)
     {
         var proposal = _proposals.Add(new PendingOperation(operation, _outbox.Now));
+        if (operation.Kind != RegisterOperationKind.Renew)
+        {
+            _retries.Hurry(proposal);
+        }
+
         if (_gate.IsOpen)
         {
             _runner.Begin(proposal);

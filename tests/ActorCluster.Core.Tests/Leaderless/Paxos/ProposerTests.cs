@@ -70,6 +70,22 @@ public sealed class ProposerTests
     }
 
     [Fact]
+    public void A_write_does_not_wait_for_the_backoff_of_a_renewal()
+    {
+        Step(Voters[0], new ProposerInput.Requested(new RegisterOperation(0, "k", RegisterOperationKind.Renew)));
+        while (now <= 150)
+        {
+            Step(Voters[0], new ProposerInput.Tick(++now));
+            network.Clear();
+        }
+
+        Step(Voters[0], new ProposerInput.Requested(new RegisterOperation(1, "k", RegisterOperationKind.Set, new byte[] { 1 })));
+        PassTicks(4 * Options.ResendTicks);
+
+        Assert.Equal(RegisterOutcome.Done, Assert.Single(results).Outcome);
+    }
+
+    [Fact]
     public void A_proposal_does_not_wait_for_a_node_whose_connection_broke()
     {
         MeetHalfway("k");
