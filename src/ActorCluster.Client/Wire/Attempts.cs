@@ -127,7 +127,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
         {
             _turn = cluster.Choice.Turn;
             _isChosen = false;
-            var began = Stopwatch.GetTimestamp();
+            var began = cluster.Clock.GetTimestamp();
             try
             {
                 var current = await cluster.Choice.ChooseAsync(cancellation).ConfigureAwait(false);
@@ -143,10 +143,10 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
             {
                 await AfterAsync(e, cancellation).ConfigureAwait(false);
             }
-            catch (OperationCanceledException) when (!Waits && Stopwatch.GetElapsedTime(began) > AnswerExpectedWithin)
+            catch (OperationCanceledException) when (!Waits && cluster.Clock.GetElapsedTime(began) > AnswerExpectedWithin)
             {
                 // A node that has taken another write of this space meanwhile is busy, not cut off.
-                if (!cluster.NodeAt(_turn).HasTakenWriteWithin(Stopwatch.GetElapsedTime(began)))
+                if (!cluster.NodeAt(_turn).HasTakenWriteWithin(cluster.Clock.GetElapsedTime(began)))
                 {
                     cluster.MoveOn(_turn);
                 }

@@ -27,8 +27,8 @@ internal sealed record ClusterCalls : IDisposable
 
     public ClusterCalls(
         IReadOnlyList<string> endpoints, TimeSpan retryFor, Credentials credentials, Func<Socket>? open = null, TimeSpan? limit = null,
-        bool followsLeaders = false)
-        : this(endpoints, GrpcClient.HandlerOf(open), credentials, limit, followsLeaders) => RetryFor = retryFor;
+        bool followsLeaders = false, TimeProvider? clock = null)
+        : this(endpoints, GrpcClient.HandlerOf(open), credentials, limit, followsLeaders, clock) => RetryFor = retryFor;
 
     /// <summary>Calls to a node in this process, which <paramref name="transport"/> delivers without a connection.</summary>
     /// <param name="transport">The way to that node.</param>
@@ -43,15 +43,17 @@ internal sealed record ClusterCalls : IDisposable
     }
 
     private ClusterCalls(
-        IReadOnlyList<string> endpoints, SocketsHttpHandler handler, Credentials credentials, TimeSpan? timeout, bool followsLeaders)
+        IReadOnlyList<string> endpoints, SocketsHttpHandler handler, Credentials credentials, TimeSpan? timeout, bool followsLeaders,
+        TimeProvider? clock = null)
     {
+        Clock = clock ?? TimeProvider.System;
         Leaders = followsLeaders && endpoints.Count > 1 ? new LeaderTracker(endpoints) : null;
         _network = new(Connect(handler, credentials, Leaders));
         var http = _network.Value.Http;
         Nodes = [.. endpoints.Select((endpoint, index) => new NodeCalls(endpoint, http, timeout)
         {
             Streams = new(endpoint, http),
-            Slots = new(endpoint, TimeProvider.System),
+            Slots = new(endpoint, Clock),
             OnBatchedResponse = (space, response, sentAt) => Leaders?.Observe(index, space, response.Header, sentAt),
         })];
         Timeout = timeout;
@@ -88,6 +90,9 @@ internal sealed record ClusterCalls : IDisposable
 
     /// <summary>The time by which the cluster ends holds and leases. Only a test host replaces it.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>Measures how long an endpoint takes to respond. Unlike <see cref="Time"/>, it does not skip in a test host.</summary>
+    public TimeProvider Clock { get; } = TimeProvider.System;
 
     public SnapshotWarnings SnapshotWarnings { get; } = new();
 

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Wire;
@@ -119,14 +118,17 @@ public sealed class LeaderRoutingTests : IAsyncLifetime
     [InlineData(false)]
     public async Task A_leader_that_holds_a_canceled_call_is_kept_only_if_it_takes_other_writes(bool takesWrite)
     {
+        var clock = new HeldTime();
+        await _client.DisposeAsync();
+        var endpoints = ActorCluster.Client.Wire.Endpoints.Parse(Endpoints);
+        _client = new(new ClusterCalls(endpoints, TimeSpan.Zero, Credentials.None, followsLeaders: true, clock: clock));
         await WhenAtLeaderAsync();
         using var givingUp = new CancellationTokenSource();
         _responses[Leader] = call => call.Request.Path == "/v1/commit"
             ? Task.Delay(Timeout.Infinite, call.RequestAborted)
             : ScriptedNode.PutAsync(call);
         var held = _client.CommitAsync(new AtomicCommit().Put("k", "v"), givingUp.Token);
-        var waited = Stopwatch.StartNew();
-        await Eventually.HoldsAsync("the response is overdue", () => waited.Elapsed > Attempts.AnswerExpectedWithin);
+        clock.Now += 2 * Attempts.AnswerExpectedWithin;
         if (takesWrite)
         {
             await _client.Keys.PutAsync("k", "v");

@@ -2,6 +2,7 @@ using System.Net;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
+using ActorCluster.Tests.Harness;
 using Google.Protobuf;
 using Xunit;
 
@@ -110,15 +111,6 @@ public sealed class WriteSlotsTests
     /// <returns>One of the slots.</returns>
     private async Task<WriteSlots.Slot> TakeAllAsync() =>
         (await Task.WhenAll(Enumerable.Range(0, WriteSlots.LargeSlots).Select(_ => TakeAsync())))[0];
-
-    private sealed class HeldTime : TimeProvider
-    {
-        public TimeSpan Now { get; set; }
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Now.Ticks;
-    }
 
     private sealed class RefusingNode : HttpMessageHandler
     {
