@@ -44,11 +44,14 @@ async function interact(provider, request, response) {
   await provider.interactionFinished(request, response, { login: { accountId }, consent: { grantId: await grant.save() } });
 }
 
+// Exporting a new key object can deadlock Node.js 20, so the generator encodes the key itself.
+const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048, privateKeyEncoding: { format: 'jwk' } });
+
 // Only require() searches NODE_PATH.
 import(pathToFileURL(require.resolve('oidc-provider'))).then(({ default: Provider }) => {
   const provider = new Provider(issuer, {
     clients: [...services, dashboard],
-    jwks: { keys: [generateKeyPairSync('rsa', { modulusLength: 2048 }).privateKey.export({ format: 'jwk' })] },
+    jwks: { keys: [privateKey] },
     pkce: { required: () => true },
     issueRefreshToken: () => true,
     rotateRefreshToken: true,
