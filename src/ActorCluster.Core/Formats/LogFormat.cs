@@ -30,11 +30,14 @@ internal static class LogFormat
     /// <summary>Release 0.8: adds archives, paused spaces and flow control for workflows.</summary>
     public const int Archives = 8;
 
+    /// <summary>Release 0.9: a cancel waits for running activities, and limits follow the running workers.</summary>
+    public const int RunningWork = 9;
+
     /// <summary>Every running member must know this format. It is the latest one of the release before this.</summary>
     public const int Minimum = SafeDeployments;
 
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
-    public const int Known = Archives;
+    public const int Known = RunningWork;
 
     /// <summary>The formats on which an entry can record an agreement.</summary>
     public static IEnumerable<int> Recorded => Enumerable.Range(CheckedOutcomes, Known - CheckedOutcomes + 1);
@@ -42,6 +45,7 @@ internal static class LogFormat
     /// <summary>The first format that has a kind.</summary>
     public static int ThatAdded(int kind) => kind switch
     {
+        >= LogKind.AgreeOnRunningWork => RunningWork,
         >= LogKind.AgreeOnArchives => Archives,
         >= LogKind.AgreeOnSafeDeployments => SafeDeployments,
         >= LogKind.AgreeOnCheckedOutcomes => CheckedOutcomes,
@@ -65,6 +69,7 @@ internal static class LogFormat
         CheckedOutcomes => LogKind.AgreeOnCheckedOutcomes,
         SafeDeployments => LogKind.AgreeOnSafeDeployments,
         Archives => LogKind.AgreeOnArchives,
+        RunningWork => LogKind.AgreeOnRunningWork,
         _ => throw new ArgumentOutOfRangeException(nameof(format), format, "no entry records this format"),
     };
 }

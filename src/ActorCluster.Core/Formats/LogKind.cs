@@ -79,4 +79,7 @@ internal static class LogKind
     public const int AbortTransaction = 1931;
     public const int ReserveTopic = 1932;
     public const int SetRateLimit = 1960;
+
+    // Format 9
+    public const int AgreeOnRunningWork = 1970;
 }

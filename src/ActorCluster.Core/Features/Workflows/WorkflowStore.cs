@@ -64,6 +64,7 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
     {
         { HasFormat6Workflows: true } => new Format6Workflows(),
         { HasFormat7Workflows: true } => new Format7Workflows(),
+        { HasFormat8Workflows: true } => new Format8Workflows(),
         _ => new WorkflowRuleFactory(),
     });
 

@@ -43,6 +43,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>An erasure does not list the events that it leaves as long as they were.</summary>
     public bool OmitsUnshortenedEvents => agreedFormat < LogFormat.Archives;
 
+    /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
+    public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
+
     /// <summary>Workflows follow <see cref="Format7Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat7Workflows => agreedFormat < LogFormat.Archives;
 

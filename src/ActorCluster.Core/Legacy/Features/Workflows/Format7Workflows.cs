@@ -6,7 +6,7 @@ using ActorCluster.Core.Workflows.Rules;
 namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>The workflow rules of release 0.7.0. <see cref="Format7Instances"/> has those that an instance keeps for good.</summary>
-internal class Format7Workflows : WorkflowRuleFactory
+internal class Format7Workflows : Format8Workflows
 {
     public override InstanceTable InstanceTable(RuleContext context, Totals totals) => new Format7InstanceTable(context, totals);
 
