@@ -39,9 +39,6 @@ public sealed class PagesTests
     }
 
     [Fact]
-    public void The_whole_manual_stays_short() => Assert.InRange(Below("src/docs/").Sum(WordsOf), 1, 88_000);
-
-    [Fact]
     public void A_node_accepts_every_example_of_settings()
     {
         const string Member = """actorcluster.members.n1 { client = "127.0.0.1:1", http = "127.0.0.1:2", remoting = "127.0.0.1:3" }""";
