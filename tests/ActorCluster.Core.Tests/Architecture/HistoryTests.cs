@@ -56,6 +56,7 @@ public sealed partial class HistoryTests
             "FirstReleaseTables: SqliteDatabase",
             "Format6Workflows: WorkflowStore",
             "Format7Workflows: WorkflowStore",
+            "Format8Workflows: WorkflowStore",
             "LeaselessLog: KvStore",
             "RetiredEventKinds: KafkaKinds TopicKinds",
             "RetiredWorkflowKinds: WorkflowKinds",
