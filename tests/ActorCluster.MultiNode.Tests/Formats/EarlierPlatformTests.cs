@@ -16,7 +16,7 @@ using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Formats;
 
-/// <summary>The data folders and backups that 0.6.0 and 0.7.0 have written: see record-platform in ActorCluster.Tests/Formats.</summary>
+/// <summary>The data folders and backups that 0.6.0 to 0.8.0 have written: see record-platform in ActorCluster.Tests/Formats.</summary>
 public sealed class EarlierPlatformTests : IDisposable
 {
     /// <summary>The first recording with blocked workflows, transactions, compressed batches and further tenants.</summary>
@@ -39,11 +39,15 @@ public sealed class EarlierPlatformTests : IDisposable
     [InlineData(9, Source.Folder)]
     [InlineData(9, Source.Backup)]
     [InlineData(9, Source.ScheduledBackup)]
+    [InlineData(10, Source.Folder)]
+    [InlineData(10, Source.Backup)]
+    [InlineData(10, Source.ScheduledBackup)]
     public Task The_data_of_all_spaces_is_there_and_its_work_goes_on(int recording, Source source) => RunAsync(recording, source, "");
 
     [Theory, Long]
     [InlineData(8)]
     [InlineData(9)]
+    [InlineData(10)]
     public Task The_same_holds_on_Akka_Persistence_Sql(int recording) => RunAsync(recording, Source.Folder, Faults.FaultCluster.SqlJournal);
 
     public void Dispose() => Directory.Delete(_recorded, recursive: true);
@@ -87,7 +91,7 @@ public sealed class EarlierPlatformTests : IDisposable
         Assert.True(restore.ExitCode == 0, $"{restore}");
     }
 
-    private static async Task CompareAsync(ServedNode node, string space, IEnumerable<string[]> answers)
+    internal static async Task CompareAsync(ServedNode node, string space, IEnumerable<string[]> answers)
     {
         // This client waits until the space serves.
         await using var client = new ActorClusterClient(OptionsOf(node, space));
@@ -107,10 +111,10 @@ public sealed class EarlierPlatformTests : IDisposable
         }
     }
 
-    private static ActorClusterClientOptions OptionsOf(ServedNode node, string space) =>
+    internal static ActorClusterClientOptions OptionsOf(ServedNode node, string space) =>
         new() { Endpoints = node.Client, Space = space, RetryFor = ServedNode.Patience };
 
-    private static HttpClient HttpOf(ServedNode node, string space) => new(new SocketsHttpHandler { UseProxy = false })
+    internal static HttpClient HttpOf(ServedNode node, string space) => new(new SocketsHttpHandler { UseProxy = false })
     {
         BaseAddress = new($"http://{node.Http}/v1/"),
         DefaultRequestHeaders = { { "Accept", "application/json" }, { "actorcluster-space", space } },
@@ -210,13 +214,5 @@ public sealed class EarlierPlatformTests : IDisposable
         {
             Assert.True(JsonNode.DeepEquals(recorded, current), $"{path} was {recorded?.ToJsonString()}, and is {current?.ToJsonString()}");
         }
-    }
-
-    /// <summary>Starts soon after the recording. By today's date, its timers, transactions and tombstones would have expired.</summary>
-    private sealed class RecordedTime(DateTimeOffset start) : TimeProvider
-    {
-        private readonly long _startTimestamp = System.GetTimestamp();
-
-        public override DateTimeOffset GetUtcNow() => start + GetElapsedTime(_startTimestamp);
     }
 }
