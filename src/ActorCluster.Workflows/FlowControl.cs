@@ -15,8 +15,8 @@ public static class FlowControl
     private const int MaxPriority = 100;
 
     /// <summary>
-    /// Declares the limit of one of the worker's activities. It stays in the cluster until a worker declares another one, or an empty one.
-    /// An operator's values take precedence.
+    /// Declares the limit of one of the worker's activities. The strictest values of the connected workers apply, and stay when no
+    /// worker declares any. An operator's values take precedence.
     /// </summary>
     /// <param name="worker">The result of <see cref="WorkflowServices.AddWorkflows"/>.</param>
     /// <param name="name">The task. The host's start fails if the worker lacks it.</param>

@@ -82,4 +82,5 @@ internal static class LogKind
 
     // Format 9
     public const int AgreeOnRunningWork = 1970;
+    public const int WorkerLimits = 1971; // a worker with its declared limits, or the expiry of declarations and slots
 }

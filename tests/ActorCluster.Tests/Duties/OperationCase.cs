@@ -166,6 +166,8 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new GuardedChange("none", "e", new PurgeWorkflow("none")))),
         new(Data, Of(new GuardedChange("none", "e", new TerminateWorkflow("none", Large)))),
         new(Nothing, Of(new ConnectWorker(new(9, "n9") { Limits = Replication.Given.Settings(Replication.Given.N1).Workflows.Limits }))),
+        new(Nothing, Of(new ConnectWithLimits([], new(9, "n9") { Limits = ActorCluster.Settings.WorkflowSettings.Default.Limits }))),
+        new(Nothing, Of(new ExpireClaims([new(Token, 0)]))),
         new(Nothing, Of(new StopWorker(9, HasStopped: false))),
         new(Nothing, Of(new DisconnectWorker(9, 0))),
         new(Nothing, Of(new ExpireWorker(9, 0))),

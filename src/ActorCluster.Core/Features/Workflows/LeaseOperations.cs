@@ -6,24 +6,36 @@ using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Workflows;
 
-/// <summary>An operation that needs the current lease of a work item.</summary>
+/// <summary>An operation that needs the current lease of a work item. A late one still frees the slot of its attempt.</summary>
 internal abstract record LeaseOperation(WorkToken Token, WorkKind Kind) : WorkflowOperation
 {
     public static Rejection Stale { get; } = new(
         RejectionReason.NotFound,
         "the completion token is not valid: the work item is completed or has gone to another worker, or its instance was stopped");
 
-    public sealed override Rejection? Check(RuleContext context) => LeaseIn(context.Open<WorkflowStore>()) is null ? Stale : null;
+    private bool EndsAttempt => Kind == WorkKind.Activity && this is not StageWork;
+
+    public sealed override Rejection? Check(RuleContext context)
+    {
+        var workflows = context.Open<WorkflowStore>();
+        var freesSlot = EndsAttempt && workflows.Work.Overruns.Find(Token) is not null;
+        return freesSlot || LeaseIn(workflows) is not null ? null : Stale;
+    }
 
     protected sealed override int Change(WorkflowStore workflows)
     {
-        if (LeaseIn(workflows) is not { } lease)
+        var lease = LeaseIn(workflows);
+        if (lease is not null)
         {
-            return 0;
+            Change(workflows, lease);
         }
 
-        Change(workflows, lease);
-        return 1;
+        if (EndsAttempt)
+        {
+            workflows.Work.Overruns.End(Token);
+        }
+
+        return lease is null ? 0 : 1;
     }
 
     protected abstract void Change(WorkflowStore workflows, WorkItem lease);
@@ -53,7 +65,7 @@ internal sealed record AbandonWork(WorkToken Token, WorkKind Kind, string Reason
     }
 }
 
-/// <summary>Takes back an activity that a circuit breaker has refused. No worker has seen it, so it uses no attempt.</summary>
+/// <summary>Takes back an activity that no worker has seen, such as one that a circuit breaker has refused. It uses no attempt.</summary>
 internal sealed record PostponeWork(WorkToken Token, long DueUnixMs) : LeaseOperation(Token, WorkKind.Activity)
 {
     protected override void Change(WorkflowStore workflows, WorkItem lease) => workflows.Work.Delay(lease, DueUnixMs);

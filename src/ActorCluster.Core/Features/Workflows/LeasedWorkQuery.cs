@@ -20,12 +20,13 @@ internal sealed record LeasedWorkQuery(long Worker, long AfterLease, bool Stream
 
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {
-        if (context.Open<WorkflowStore>().Work.FindWorker(Worker) is not { Worker.IsClosed: false } worker)
+        var work = context.Open<WorkflowStore>().Work;
+        if (work.FindWorker(Worker) is not { Worker.IsClosed: false } worker)
         {
             return (new LeasedWork([], HasMore: false) { IsGone = true }, null);
         }
 
-        var empty = new LeasedWork([], HasMore: true);
+        var empty = new LeasedWork([], HasMore: true) { Unsent = work.Overruns.After(Worker, AfterLease) };
         List<LeasedItem> items = [];
         var bytes = 0L;
         foreach (var lease in worker.After(AfterLease))
@@ -126,4 +127,7 @@ internal sealed record LeasedWork(IReadOnlyList<LeasedItem> Items, bool HasMore)
 {
     /// <summary>Whether the worker is not registered, or no longer.</summary>
     public bool IsGone { get; init; }
+
+    /// <summary>The attempts that hold slots although their leases ended before the stream sent them.</summary>
+    public IReadOnlyList<WorkToken> Unsent { get; init; } = [];
 }

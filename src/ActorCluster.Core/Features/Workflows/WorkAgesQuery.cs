@@ -1,5 +1,6 @@
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 
 namespace ActorCluster.Core.Workflows;
 
@@ -29,7 +30,12 @@ internal sealed record WorkAgesQuery : RuleQuery
             [.. running.OrderBy(each => each.SinceUnixMs).Take(MaxNames)],
             workflows.Totals.Parked,
             workflows.Totals.Blocked);
-        return (ages with { Paused = paused.Count() }, null);
+        var overrun = workflows.Work.Overruns.All.Where(FillsLimit).MinBy(each => each.SinceUnixMs);
+        return (ages with { Paused = paused.Count(), OldestOverrun = overrun }, null);
+
+        bool FillsLimit(Overrun attempt) =>
+            limits.Find(WorkKind.Activity, attempt.Name)?.HoldOf(context.Store, attempt.Key, context.NowUnixMs)
+                is LimitHold.Concurrency or LimitHold.KeyConcurrency;
     }
 
     /// <summary>An item that an earlier release has queued has no time. Its owner was last changed no later than that.</summary>
@@ -54,4 +60,7 @@ internal sealed record WorkAges(IReadOnlyList<QueueAge> Queues, IReadOnlyList<Ru
 {
     /// <summary>How many paused activities and workflows have work that waits.</summary>
     public int Paused { get; init; }
+
+    /// <summary>Among those whose limits have no free slot; null if there is none.</summary>
+    public Overrun? OldestOverrun { get; init; }
 }

@@ -7,18 +7,20 @@ namespace ActorCluster.Core.Workflows;
 /// <summary>Registers a worker.</summary>
 internal sealed record ConnectWorker(Worker Worker) : WorkflowOperation
 {
-    protected override int Change(WorkflowStore workflows)
+    public static int Register(WorkflowStore workflows, Worker worker)
     {
-        if (workflows.Work.FindWorker(Worker.Id) is not { } known)
+        if (workflows.Work.FindWorker(worker.Id) is not { } known)
         {
-            workflows.Work.Save(Worker with { ConnectedUnixMs = workflows.NowUnixMs });
+            workflows.Work.Save(worker with { ConnectedUnixMs = workflows.NowUnixMs });
             workflows.Blocked.Wake();
             return 1;
         }
 
-        SecondRegistration.Apply(workflows.Work, known, Worker);
+        SecondRegistration.Apply(workflows.Work, known, worker);
         return 0;
     }
+
+    protected override int Change(WorkflowStore workflows) => Register(workflows, Worker);
 }
 
 /// <summary>A worker's stream has ended. It has not received the leases after <paramref name="LastSentLease"/>.</summary>
@@ -44,27 +46,30 @@ internal sealed record StopWorker(long Id, bool HasStopped) : WorkflowOperation
 {
     protected override int Change(WorkflowStore workflows)
     {
-        if (workflows.Work.FindWorker(Id) is not { } worker)
-        {
-            return 0;
-        }
-
+        var worker = workflows.Work.FindWorker(Id);
         if (HasStopped)
         {
-            workflows.Redelivery.Release(worker);
+            if (worker is not null)
+            {
+                workflows.Redelivery.Release(worker);
+            }
+
+            // These outlast the worker's row.
+            workflows.Work.Overruns.EndAfter(Id, lease: 0);
+            workflows.Declarations.Withdraw([Id]);
         }
-        else
+        else if (worker is not null)
         {
             workflows.Work.Save(worker.Worker with { IsStopping = true });
         }
 
-        return 1;
+        return worker is null ? 0 : 1;
     }
 }
 
-/// <summary>A worker reports on the activities that it runs. Tokens of leases that have ended are ignored.</summary>
+/// <summary>A worker reports on the activities that it runs. Unknown tokens are ignored.</summary>
 /// <param name="Heartbeats">The attempts whose code has sent a heartbeat.</param>
-/// <param name="Detached">The attempts that go on although their stream has ended. They stay with the worker for a while.</param>
+/// <param name="Detached">The attempts that go on although their stream or their lease has ended. They are kept for a while.</param>
 internal sealed record ConfirmAttempts(IReadOnlyList<WorkToken> Heartbeats, IReadOnlyList<WorkToken> Detached) : WorkflowOperation
 {
     /// <summary>Workers report each second, so this outlasts an election and a change of node.</summary>
@@ -73,6 +78,7 @@ internal sealed record ConfirmAttempts(IReadOnlyList<WorkToken> Heartbeats, IRea
     protected override int Change(WorkflowStore workflows)
     {
         var now = workflows.NowUnixMs;
+        workflows.Work.Overruns.Renew(Detached);
         return Update(Heartbeats, lease => lease with { HeartbeatUnixMs = now })
             + Update(Detached, lease => lease with { HeldUntilUnixMs = Math.Max(lease.HeldUntilUnixMs, now + HoldMs) });
 

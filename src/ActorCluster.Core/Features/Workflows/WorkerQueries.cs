@@ -1,5 +1,6 @@
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Core.Workflows.Rules;
 
 namespace ActorCluster.Core.Workflows;
@@ -60,13 +61,21 @@ internal sealed record WorkflowDutiesQuery(long KeepEndedMs) : RuleQuery
             [.. open.Select(each => each.Worker)],
             WorkflowCounts.Of(workflows),
             WithLeases ? [.. open.SelectMany(each => each.After(0))] : []);
-        return (duties, null);
+        return (duties with { Overruns = [.. workflows.Work.Overruns.All], AbsentWorkers = [.. workflows.Declarations.Absent] }, null);
     }
 }
 
 /// <summary>The due time is <see cref="long.MaxValue"/> if nothing is due. Workers whose streams have ended are left out.</summary>
 internal sealed record WorkflowDuties(long DueUnixMs, IReadOnlyList<Worker> Workers, WorkflowCounts Counts, IReadOnlyList<WorkItem> Leases)
-    : QueryResult;
+    : QueryResult
+{
+    public IReadOnlyList<Overrun> Overruns { get; init; } = [];
+
+    /// <inheritdoc cref="Declarations.Absent"/>
+    public IReadOnlyList<long> AbsentWorkers { get; init; } = [];
+
+    public bool HasClaims => Overruns.Count + AbsentWorkers.Count > 0;
+}
 
 /// <summary>Which of a worker's attempts should stop, because nothing awaits their results any more.</summary>
 internal sealed record UnwantedAttemptsQuery(IReadOnlyList<WorkToken> Attempts) : RuleQuery
@@ -74,11 +83,16 @@ internal sealed record UnwantedAttemptsQuery(IReadOnlyList<WorkToken> Attempts) 
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {
         var work = context.Open<WorkflowStore>().Work;
-        return (new UnwantedAttempts([.. Attempts.Where(token => !IsWanted(work.FindByAttempt(token)))]), null);
+        List<WorkToken> overruns = [.. Attempts.Where(token => work.Overruns.Find(token) is not null)];
+        return (new UnwantedAttempts([.. Attempts.Where(token => !IsWanted(work.FindByAttempt(token)))]) { Overruns = overruns }, null);
 
         bool IsWanted(WorkItem? item) => item is { State: not WorkState.GivenUp } && (item.IsRepeat
             || (WorkflowRows.Instance(context.Store, item.Key.Id) is { } instance && !instance.Status.IsEnded()));
     }
 }
 
-internal sealed record UnwantedAttempts(IReadOnlyList<WorkToken> Attempts) : QueryResult;
+internal sealed record UnwantedAttempts(IReadOnlyList<WorkToken> Attempts) : QueryResult
+{
+    /// <summary>The attempts in the query, wanted or not, that keep their slots only while they are confirmed.</summary>
+    public IReadOnlyList<WorkToken> Overruns { get; init; } = [];
+}

@@ -55,15 +55,19 @@ internal static class WorkflowCoding
         Codec.Of<GuardedChange>(WriteGuarded, (ref from) => new(from.Text(), from.Text(), Decode(from.Bytes()))),
         Codec.Of<ChangeLimit>(ChangeLimit.Write, ChangeLimit.Read),
         Codec.Of<StartOrSignal>(WriteStartOrSignal, (ref from) => new(from.Text(), from.OptionalText(), ReadStart(ref from))),
+        Codec.Of<ConnectWithLimits>(ConnectWithLimits.Write, ConnectWithLimits.Read),
+        Codec.Of<ExpireClaims>(ExpireClaims.Write, ExpireClaims.Read),
     ];
 
     private static readonly Dictionary<Type, int> Places = All.Index().ToDictionary(each => each.Item.Type, each => each.Index);
 
-    /// <summary>Operations that release 0.7.0 cannot read have a kind of their own, which waits for the members' agreement.</summary>
-    public static int KindOf(WorkflowOperation operation) =>
-        operation is ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true }
-            ? LogKind.WorkflowControl
-            : LogKind.Workflow;
+    /// <summary>Operations that an earlier release cannot read have a kind of their own, which waits for the members' agreement.</summary>
+    public static int KindOf(WorkflowOperation operation) => operation switch
+    {
+        ConnectWithLimits or ExpireClaims => LogKind.WorkerLimits,
+        ChangeLimit or StartOrSignal or StartWorkflow { PrefersCurrentVersion: true } => LogKind.WorkflowControl,
+        _ => LogKind.Workflow,
+    };
 
     public static ReadOnlyMemory<byte> Encode(WorkflowOperation operation)
     {

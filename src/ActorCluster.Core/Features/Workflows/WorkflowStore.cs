@@ -24,6 +24,7 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
         Work = rules.Dispatcher(context, Totals, this);
         Redelivery = rules.Redelivery(context, Work);
         Blocked = new(context, Work, Totals);
+        Declarations = new(context.Store, Totals, Work);
         Inboxes = new(this);
         Lifecycle = rules.Lifecycle(this);
         Entities = rules.EntityMail(this);
@@ -47,6 +48,8 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
     public Redelivery Redelivery { get; }
 
     public BlockedTurns Blocked { get; }
+
+    public Declarations Declarations { get; }
 
     public Activities Activities { get; }
 

@@ -10,9 +10,9 @@ namespace ActorCluster.Workflows;
 /// So it does not depend on which node leads.
 /// </summary>
 /// <param name="service">The node's workflows.</param>
-/// <param name="worker">The worker, without its ID.</param>
+/// <param name="registration">The worker and its limits.</param>
 /// <param name="streamsHistory">Whether the worker can fetch a long history by itself.</param>
-internal sealed class WorkerSession(WorkflowService service, Worker worker, bool streamsHistory)
+internal sealed class WorkerSession(WorkflowService service, WorkerRegistration registration, bool streamsHistory)
 {
     private static readonly TimeSpan DisconnectWithin = TimeSpan.FromMilliseconds(750);
 
@@ -30,6 +30,12 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
 
     /// <inheritdoc cref="LeasedWorkQuery.Kept"/>
     public KeptHistories? Kept { get; init; }
+
+    /// <summary>Whether the worker reports the activities that it runs.</summary>
+    public bool SendsReports { get; init; }
+
+    /// <summary>Whether the session registers its worker again when it is woken.</summary>
+    public bool IsOutdated => registration.IsOutdated;
 
     public void Wake() => _wakes.Writer.TryWrite(true);
 
@@ -52,7 +58,7 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
             {
                 await WaitWhilePausedAsync(send, cancellation);
                 _isPingDue = 1; // The first ping tells the worker that it is registered.
-                await service.ExecuteAsync(new ConnectWorker(worker with { Id = id }), cancellation);
+                await registration.SubmitAsync(id, cancellation);
                 await SendLeasesAsync(id, send, cancellation);
             }
             finally
@@ -114,10 +120,20 @@ internal sealed class WorkerSession(WorkflowService service, Worker worker, bool
         while (await service.AskAsync<LeasedWork>(query with { AfterLease = _lastSentLease }, Consistency.Local, cancellation)
             is { IsGone: false } leased && !service.IsPaused())
         {
+            if (registration.IsOutdated)
+            {
+                await registration.SubmitAsync(id, cancellation);
+            }
+
             if (Interlocked.Exchange(ref _isPingDue, 0) == 1)
             {
                 await send([], cancellation);
                 await EndLostCallsAsync(id, cancellation);
+            }
+
+            if (leased.Unsent.Count > 0)
+            {
+                await Task.WhenAll(leased.Unsent.Select(token => PostponeAsync(new(token, DueUnixMs: 0)))).WaitAsync(cancellation);
             }
 
             if (leased.Items is [.., var last])

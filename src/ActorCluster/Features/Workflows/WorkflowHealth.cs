@@ -20,19 +20,21 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
     /// <summary>Longer than the restart of a worker.</summary>
     private static readonly TimeSpan UnservedWarningAfter = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan QueueWarningAfter = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan OverrunWarningAfter = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
 
     private static readonly WorkflowsQuery FirstPage = new(Limit: 1000)
     {
         Statuses = WorkflowStatuses.Running,
         Waits = WaitDepth.ForList,
-        Problems = [WaitProblem.Retrying],
+        Problems = [WaitProblem.Retrying, WaitProblem.Deadlock],
     };
 
     private volatile WorkAges _ages = new([], [], 0, 0);
     private volatile int _retrying;
+    private volatile int _deadlocked;
     private long _agesIndex;
-    private Scan _scan = new(Index: 0, Next: null, Found: 0);
+    private Scan _scan = new(Index: 0, Next: null);
     private long _scanDueMs;
 
     public WorkAges Ages => _ages;
@@ -45,6 +47,7 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         WaitProblem.Parked => _ages.Parked,
         WaitProblem.Mismatch => _ages.Mismatched,
         WaitProblem.Unserved => _ages.Queues.Count(each => each.IsUnserved),
+        WaitProblem.Deadlock => _deadlocked,
         _ => _retrying,
     };
 
@@ -60,7 +63,7 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
 
         if ((_scan.Next is not null || index != _scan.Index) && time.NowMs >= _scanDueMs)
         {
-            await ScanAsync(_scan.Next is null ? new(index, Next: null, Found: 0) : _scan);
+            await ScanAsync(_scan.Next is null ? new(index, Next: null) : _scan);
         }
     }
 
@@ -73,9 +76,9 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
             yield return new($"{parked} parked: see 'actorcluster workflow parked'", "workers");
         }
 
-        if (ages.Paused > 0)
+        foreach (var warning in WarningsOfLimits(ages))
         {
-            yield return new("work waits for a paused activity or workflow: see 'actorcluster workflow limit list'", "workers");
+            yield return warning;
         }
 
         if (ages.Mismatched > 0)
@@ -104,6 +107,26 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
     private static Concern Listed(string text, WaitProblem problem) =>
         new($"{text}: see 'actorcluster workflow list --problem {Words.Of(problem)}'", $"workflows?problem={Words.Of(problem)}");
 
+    private IEnumerable<Concern> WarningsOfLimits(WorkAges ages)
+    {
+        if (ages.Paused > 0)
+        {
+            yield return new("work waits for a paused activity or workflow: see 'actorcluster workflow limit list'", "workers");
+        }
+
+        if (ages.OldestOverrun is { } overrun && AgeOf(overrun.SinceUnixMs) >= OverrunWarningAfter)
+        {
+            var attempt = showsNames() ? $"an attempt of activity '{overrun.Name}'" : "an attempt of an activity";
+            yield return new($"{attempt} was given up, but still runs and holds a slot: restart its worker, or raise the limit", "workers");
+        }
+
+        if (_deadlocked is > 0 and var deadlocked)
+        {
+            var parents = PlainText.Count(deadlocked, "parent workflow holds", "parent workflows hold");
+            yield return Listed($"{parents} the slots that children wait for", WaitProblem.Deadlock);
+        }
+    }
+
     /// <summary>Names the queues beyond an age; null if there are none.</summary>
     private string? Older(WorkAges ages, bool isUnserved, TimeSpan age)
     {
@@ -123,10 +146,12 @@ internal sealed class WorkflowHealth(WorkflowService service, Func<long> applied
         var page = await service.AskAsync<WorkflowPage>(FirstPage with { After = scan.Next }, Consistency.Local, CancellationToken.None);
         var pauseMs = Math.Min(PausePerRead * time.GetElapsedTime(began).TotalMilliseconds, LongestPause.TotalMilliseconds);
         _scanDueMs = time.NowMs + (long)pauseMs;
-        _scan = scan with { Next = page.Next, Found = scan.Found + page.Workflows.Count };
-        _retrying = page.Next is null ? _scan.Found : Math.Max(_retrying, _scan.Found);
+        var deadlocked = page.Workflows.Count(each => each.Waits[0].Problem == WaitProblem.Deadlock);
+        _scan = new(scan.Index, page.Next, scan.Retrying + page.Workflows.Count - deadlocked, scan.Deadlocked + deadlocked);
+        _retrying = page.Next is null ? _scan.Retrying : Math.Max(_retrying, _scan.Retrying);
+        _deadlocked = page.Next is null ? _scan.Deadlocked : Math.Max(_deadlocked, _scan.Deadlocked);
     }
 
     /// <summary>One pass over the running instances, which began at an applied index. Next is null when it has ended.</summary>
-    private sealed record Scan(long Index, string? Next, int Found);
+    private sealed record Scan(long Index, string? Next, int Retrying = 0, int Deadlocked = 0);
 }

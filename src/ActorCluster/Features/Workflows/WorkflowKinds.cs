@@ -18,6 +18,7 @@ internal sealed class WorkflowKinds : IOperationSet
         RetiredWorkflowKinds.Workflow(CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.Workflow, WorkflowCoding.Decode, CostOf),
         new HandCodedKind<WorkflowOperation>(LogKind.WorkflowControl, WorkflowCoding.Decode, CostOf),
+        new HandCodedKind<WorkflowOperation>(LogKind.WorkerLimits, WorkflowCoding.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
@@ -43,8 +44,9 @@ internal sealed class WorkflowKinds : IOperationSet
         RetryParkedWork or ResolveWork or ChangeLimit => SteersWork,
         StageWork or CompleteWork => ContinuesWork,
         ConnectWorker connect => ContinuesWork with { Heap = new(HeapKind.Workers, Dispatcher.WeightOf(connect.Worker)) },
+        ConnectWithLimits connect => CostOf(new ConnectWorker(connect.Worker)),
         AbandonWork or PostponeWork or ConfirmAttempts or AdvanceWorkflows => StoresNothing,
-        RenewWorkers or StopWorker or DisconnectWorker or ExpireWorker => StoresNothing,
+        RenewWorkers or StopWorker or DisconnectWorker or ExpireWorker or ExpireClaims => StoresNothing,
         PurgeWorkflow => FreesSpace,
         _ => throw Undeclared(operation),
     };

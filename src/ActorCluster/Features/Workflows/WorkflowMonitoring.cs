@@ -16,7 +16,7 @@ internal static class WorkflowMonitoring
         Gauges("workflow.items", "{item}", "Work items of workflows by state: queued, leased or parked.",
             () => service.Counts is { } all ? [Items("queued", all.Queued), Items("leased", all.Leased), Items("parked", all.Parked)] : [],
             "state"),
-        Gauges("workflow.problems", "{problem}", "Parked items, mismatched instances, unserved queues and instances that keep retrying.",
+        Gauges("workflow.problems", "{problem}", "Parked items, unserved queues, and instances with any other problem.",
             () => ByWord<WaitProblem>("problem", problem => health.CountOf(problem)), "problem"),
         Gauges("workflow.queue.age", "s", "Time for which the oldest item of a queue has waited for a worker.",
             () => QueueAges(health), "kind", "name", "version", "hub"),

@@ -2,6 +2,7 @@ using ActorCluster.Background;
 using ActorCluster.Client.Values;
 using ActorCluster.Core.Spaces;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Machine;
 
 namespace ActorCluster.Workflows;
@@ -15,6 +16,7 @@ namespace ActorCluster.Workflows;
 internal sealed class WorkflowUpkeep(WorkflowService service, TimeProvider realTime)
 {
     private readonly WorkerUpkeep _workers = new(service.Node, service.Settings.WorkerTimeout);
+    private readonly ClaimUpkeep _claims = new(service.Settings.WorkerTimeout, service.Settings.Limits.ActivityTimeoutMs);
     private volatile LeadershipChanged? _leadership;
 
     /// <summary>The last change that <see cref="_workers"/> was told of. Only the task's runs use the two.</summary>
@@ -56,6 +58,8 @@ internal sealed class WorkflowUpkeep(WorkflowService service, TimeProvider realT
         });
     }
 
+    private bool SendsNoReports(long worker) => service.Sessions.GetValueOrDefault(worker) is { SendsReports: false };
+
     private NextRun NextAt(long dueUnixMs) =>
         NextRun.At(_leadership is { IsSelf: true } ? dueUnixMs : long.MaxValue, service.Time, _workers.Interval);
 
@@ -73,10 +77,18 @@ internal sealed class WorkflowUpkeep(WorkflowService service, TimeProvider realT
         {
             _followed = leadership;
             _workers.LeadershipChanged(leadership.IsSelf);
+            _claims.LeadershipChanged(leadership.IsSelf);
         }
 
+        foreach (var (_, session) in service.Sessions.Where(each => each.Value.IsOutdated))
+        {
+            session.Wake();
+        }
+
+        var nowUnixMs = service.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var operations = _workers.Decide(duties.Workers, service.Sessions.ContainsKey, realTime.GetElapsedTime(0));
-        if (_workers.IsLeader && duties.DueUnixMs <= service.Time.GetUtcNow().ToUnixTimeMilliseconds())
+        operations.AddRange(_claims.Decide(duties, SendsNoReports, realTime.GetElapsedTime(0), nowUnixMs));
+        if (_workers.IsLeader && duties.DueUnixMs <= nowUnixMs)
         {
             operations.Add(new AdvanceWorkflows(keepEndedMs));
         }
@@ -86,7 +98,7 @@ internal sealed class WorkflowUpkeep(WorkflowService service, TimeProvider realT
             (await service.SubmitAsync(operations, cancellation)).EnsureSuccess();
         }
 
-        var isIdle = duties.Workers.Count == 0 && !(_workers.IsLeader && duties.DueUnixMs != long.MaxValue);
+        var isIdle = duties.Workers.Count == 0 && !(_workers.IsLeader && (duties.DueUnixMs != long.MaxValue || duties.HasClaims));
         return isIdle ? NextRun.WhenWoken : NextAt(duties.DueUnixMs);
     }
 }

@@ -13,11 +13,15 @@ public enum FlowBug
     NewLeaderForgetsRates,
     LostWorkerKeepsSlots,
     KeysShareOneQueue,
+    SlotEndsWithLease,
+    LastDeclarationWins,
+    ClaimsNeverExpire,
 }
 
 /// <summary>
 /// Instances of one large and two small customers, under limits that the seed picks, while workers are lost and leaders change. The
-/// checks count what the workers get. A second replica never restarts, and must end with the same rows.
+/// second worker declares looser limits. The checks count what the workers run, also after a timeout or the end of its instance.
+/// A second replica never restarts, and must end with the same rows.
 /// </summary>
 internal sealed class FlowSimulation(ulong seed, FlowBug bug)
 {
@@ -34,6 +38,10 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
     private readonly HashSet<string> _begun = [];
     private readonly Dictionary<WorkToken, (string Key, long AtUnixMs)> _grants = [];
     private readonly Dictionary<string, int> _overtakes = Keys.ToDictionary(key => key, _ => 0);
+    private readonly ClaimUpkeep _upkeep = new(TimeSpan.FromSeconds(5), Limits.ActivityTimeoutMs);
+
+    /// <summary>The attempts that a living worker has received and not finished.</summary>
+    private readonly List<LeasedItem> _running = [];
     private List<LeasedItem> _held = [];
     private LimitSettings _ofSteps = LimitSettings.None;
     private LimitSettings _ofFlows = LimitSettings.None;
@@ -42,8 +50,7 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
     {
         _ofSteps = new(_rng.Between(1, 4), 4 * _rng.Between(0, 2), _rng.Between(0, 2), 3 * _rng.Between(0, 1));
         _ofFlows = new(MaxConcurrent: 4, MaxConcurrentPerKey: _rng.Between(1, 2));
-        Apply(new ChangeLimit(WorkKind.Activity, "step", LimitChange.Declare, _ofSteps));
-        Apply(new ChangeLimit(WorkKind.Turn, "flow", LimitChange.Declare, _ofFlows));
+        _upkeep.LeadershipChanged(isLeader: true);
         Array.ForEach(_workers, Connect);
         Start("big");
         for (var step = 0; step < 200; step++)
@@ -52,14 +59,17 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
             Work();
         }
 
-        for (var step = 0; _open.Count > 0; step++)
+        for (var step = 0; _open.Count + _running.Count > 0; step++)
         {
             Require(step < 2000, "a slot has leaked: work waits for ever");
             Work();
         }
 
+        Array.ForEach(_workers, id => Apply(new StopWorker(id, HasStopped: true)));
+        Pass(0);
         Pass(10_000);
-        Require(!_rig.Rows().Exists(row => row[..3] is "150" or "171" or "172" or "174" or "175"), "a slot has leaked");
+        Pass(10_000);
+        Require(!_rig.Rows().Exists(row => row[..3] is "150" or "166" or "167" or "171" or "172" or "174" or "175"), "a slot has leaked");
         Require(_rig.Rows().SequenceEqual(_steady.Rows()), "a restart has changed the rows");
     }
 
@@ -75,6 +85,7 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
             case 3 or 4:
                 var place = _rng.Between(0, 1);
                 Plant(FlowBug.LostWorkerKeepsSlots, _workers[place]);
+                _running.RemoveAll(item => item.Token.Worker == _workers[place]);
                 Apply(new ExpireWorker(_workers[place], Renewals: 0));
                 _workers[place] += 2;
                 Connect(_workers[place]);
@@ -82,11 +93,14 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
             case 5:
                 _rig.Restart();
                 _rig.Term = new(_rig.Term.Value + 1);
+                _upkeep.LeadershipChanged(isLeader: true);
                 Plant(FlowBug.NewLeaderForgetsSlots);
                 Plant(FlowBug.NewLeaderForgetsRates);
                 break;
             case 6 when _open.Count > 2:
-                Apply(new TerminateWorkflow(_open[_rng.Between(0, _open.Count - 1)], null));
+                var ended = _open[_rng.Between(0, _open.Count - 1)];
+                Apply(new TerminateWorkflow(ended, null));
+                Apply(new PurgeWorkflow(ended));
                 break;
             case 7 when _held.Count > 0:
                 Apply(new AbandonWork(_held[0].Token, _held[0].Kind, "busy"));
@@ -95,18 +109,32 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
                 // Most of these attempts have ended, or were lost with their workers.
                 Apply(new CompleteWork(_grants.Keys.ElementAt(_rng.Between(0, _grants.Count - 1)), WorkKind.Activity, [Result()]));
                 break;
+            case 9 when _running.Count > 0:
+                _running.RemoveAt(0); // Its response is lost.
+                break;
+            case 10 when _running.Count > 0:
+                Apply(new ResolveWork(_running[0].Id, WorkAction.Retry) { TaskId = _running[0].New[0].TaskId });
+                break;
+            case 11:
+                for (var halfSeconds = _rng.Between(1, 16); halfSeconds > 0; halfSeconds--)
+                {
+                    Pass(500);
+                }
+
+                break;
         }
     }
 
     private void Work()
     {
-        if (_held.Count == 0 || _rng.Between(0, 2) == 0)
+        List<LeasedItem> items = [.. _held.Where(each => each.Kind == WorkKind.Turn), .. _running];
+        if (items.Count == 0 || _rng.Between(0, 2) == 0)
         {
             Pass(_rng.Between(0, 150));
             return;
         }
 
-        var item = _held[_rng.Between(0, _held.Count - 1)];
+        var item = items[_rng.Between(0, items.Count - 1)];
         Apply(new CompleteWork(item.Token, item.Kind, item.Kind == WorkKind.Activity ? [Result()] : ResponseTo(item)));
     }
 
@@ -116,10 +144,11 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
         if (turn.Past is [])
         {
             string[] tags = bug == FlowBug.KeysShareOneQueue ? [WorkflowTags.Key, "all"] : [];
-            return [.. Enumerable.Range(0, steps).Select(task => Tagged(task, "step", tags))];
+            return [.. Enumerable.Range(0, steps).Select(task => Tagged(task, "step", [.. tags, WorkflowTags.Timeout, "1000"]))];
         }
 
-        return turn.Past!.Concat(turn.New).Count(each => each.Kind == WorkflowEventKind.ActivityCompleted) == steps ? [End()] : [];
+        var kinds = turn.Past!.Concat(turn.New).Select(each => each.Kind);
+        return kinds.Count(kind => kind is WorkflowEventKind.ActivityCompleted or WorkflowEventKind.ActivityFailed) == steps ? [End()] : [];
     }
 
     private void Start(string key)
@@ -128,7 +157,20 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
         Apply(new StartWorkflow(_open[^1], "flow", null) { Tags = new Dictionary<string, string> { [WorkflowTags.Key] = key } });
     }
 
-    private void Connect(long id) => Apply(new ConnectWorker(WorkerOf(id, slots: 3) with { Limits = Limits with { MaxAttempts = 100 } }));
+    private void Connect(long id)
+    {
+        var isStrict = id % 2 == 1;
+        ChangeLimit[] limits =
+        [
+            new(WorkKind.Activity, "step", LimitChange.Declare, isStrict ? _ofSteps : new(MaxConcurrent: 30, PerSecond: 0)),
+            new(WorkKind.Turn, "flow", LimitChange.Declare, isStrict ? _ofFlows : LimitSettings.None),
+        ];
+        Apply(new ConnectWithLimits(limits, WorkerOf(id, slots: 3) with { Limits = Limits with { MaxAttempts = 100 } }));
+        if (bug == FlowBug.LastDeclarationWins)
+        {
+            Array.ForEach(limits, Apply);
+        }
+    }
 
     /// <summary>Like a leader, this proposes nothing unless the rules say that something is due.</summary>
     private void Pass(long ms)
@@ -137,6 +179,18 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
         if (_rig.Ask<WorkflowDuties>(new WorkflowDutiesQuery(0)).DueUnixMs <= _rig.NowUnixMs)
         {
             Apply(new AdvanceWorkflows(0));
+        }
+
+        Plant(FlowBug.SlotEndsWithLease);
+        if (_rig.Ask<UnwantedAttempts>(new UnwantedAttemptsQuery(_running.ConvertAll(item => item.Token))).Overruns is [_, ..] reported)
+        {
+            Apply(new ConfirmAttempts([], reported));
+        }
+
+        if (bug != FlowBug.ClaimsNeverExpire)
+        {
+            var duties = _rig.Ask<WorkflowDuties>(new WorkflowDutiesQuery(0));
+            _upkeep.Decide(duties, _ => false, TimeSpan.FromMilliseconds(_rig.NowUnixMs), _rig.NowUnixMs).ForEach(Apply);
         }
     }
 
@@ -157,13 +211,15 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
         _held = [.. _workers.SelectMany(worker => _rig.Held(worker))];
         _open.RemoveAll(id => _rig.Info(id)!.Status.IsEnded());
         _begun.UnionWith(_held.Select(item => item.Id));
-        var running = _held.FindAll(item => item.Kind == WorkKind.Activity);
-        foreach (var item in running.Where(each => _grants.TryAdd(each.Token, (KeyOf(each.Id), _rig.NowUnixMs))))
+        _running.RemoveAll(item => item.Token == (operation as LeaseOperation)?.Token);
+        var leased = _held.FindAll(item => item.Kind == WorkKind.Activity);
+        foreach (var item in leased.Where(each => _grants.TryAdd(each.Token, (KeyOf(each.Id), _rig.NowUnixMs))))
         {
-            CheckFairness(KeyOf(item.Id), running);
+            _running.Add(item);
+            CheckFairness(KeyOf(item.Id), leased);
         }
 
-        CheckCounts(running.Select(item => KeyOf(item.Id)), _ofSteps.MaxConcurrent, _ofSteps.MaxConcurrentPerKey, "too many run at once");
+        CheckCounts(_running.Select(item => KeyOf(item.Id)), _ofSteps.MaxConcurrent, _ofSteps.MaxConcurrentPerKey, "too many run at once");
         CheckCounts(_open.Intersect(_begun).Select(KeyOf), _ofFlows.MaxConcurrent, _ofFlows.MaxConcurrentPerKey, "too many run at once");
         CheckCounts(GrantsOfLastSecond(), _ofSteps.PerSecond, _ofSteps.PerSecondPerKey, "too many begin in a second");
     }
@@ -177,12 +233,12 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
         Require((most == 0 || counts.Sum() <= most) && (mostPerKey == 0 || counts.TrueForAll(count => count <= mostPerKey)), finding);
     }
 
-    private void CheckFairness(string served, List<LeasedItem> running)
+    private void CheckFairness(string served, List<LeasedItem> leased)
     {
         var work = _rig.State.Context.Open<WorkflowStore>().Work;
         foreach (var key in Keys)
         {
-            var isServed = key == served || running.Exists(item => KeyOf(item.Id) == key);
+            var isServed = key == served || leased.Exists(item => KeyOf(item.Id) == key) || work.Overruns.All.Any(each => each.Key == key);
             var waits = !isServed && _open.Where(id => KeyOf(id) == key).SelectMany(work.ItemsOf)
                 .Any(item => item is { Kind: WorkKind.Activity, State: Core.Workflows.Dispatch.WorkState.Queued });
             _overtakes[key] = waits ? _overtakes[key] + 1 : 0;
@@ -201,6 +257,10 @@ internal sealed class FlowSimulation(ulong seed, FlowBug bug)
             {
                 var leases = workflows.Work.FindWorker(Worker)!.After(0).ToList();
                 leases.ForEach(item => workflows.Work.Update(item with { HoldsSlot = false }));
+            }
+            else if (Bug == FlowBug.SlotEndsWithLease)
+            {
+                Array.ForEach(workflows.Work.Workers, each => workflows.Work.Overruns.EndAfter(each.Worker.Id, lease: 0));
             }
             else if (Bug == FlowBug.NewLeaderForgetsRates)
             {

@@ -12,6 +12,9 @@ public sealed class FlowSimulationTests
     [InlineData(FlowBug.NewLeaderForgetsSlots, "too many run at once")]
     [InlineData(FlowBug.NewLeaderForgetsRates, "too many begin in a second")]
     [InlineData(FlowBug.LostWorkerKeepsSlots, "a slot has leaked")]
+    [InlineData(FlowBug.SlotEndsWithLease, "too many run at once")]
+    [InlineData(FlowBug.LastDeclarationWins, "too many")]
+    [InlineData(FlowBug.ClaimsNeverExpire, "a slot has leaked")]
     [InlineData(FlowBug.KeysShareOneQueue, "a key starves")]
     public void A_planted_bug_is_found(FlowBug bug, string finding)
     {

@@ -60,8 +60,9 @@ public sealed class RandomOperationTests
             rig.Apply(new PurgeWorkflow(id));
         }
 
+        rig.Apply(new StopWorker(1, HasStopped: true), new StopWorker(2, HasStopped: true));
         rig.Pass(10_000);
-        Assert.DoesNotContain(rig.Rows(), row => row[..3] is "171" or "172" or "174" or "175");
+        Assert.DoesNotContain(rig.Rows(), row => row[..3] is "166" or "167" or "171" or "172" or "174" or "175");
 
         // The rows of entities, whose IDs begin with '@', stay.
         var left = rig.Rows().Where(row => row[..3] is "144" or "145" or "146" or "147" or "148" or "168" or "169" or "170");

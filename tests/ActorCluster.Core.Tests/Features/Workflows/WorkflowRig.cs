@@ -152,7 +152,7 @@ internal sealed class WorkflowRig
 
     public List<string> Rows() =>
     [
-        .. from table in Enumerable.Range(144, 16).Concat(Enumerable.Range(168, 8))
+        .. from table in Enumerable.Range(144, 16).Concat(Enumerable.Range(166, 10))
            from row in State.Context.Store.Rows(new Table((byte)table), [], [])
            select $"{table} {Convert.ToHexString(row.Key)} {Convert.ToHexString(row.Value)}",
     ];

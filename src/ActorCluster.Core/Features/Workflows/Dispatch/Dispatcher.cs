@@ -45,6 +45,7 @@ internal class Dispatcher
         _owners = owners;
         _placement = new(this, _backlog, _ready, owners);
         Late = late;
+        Overruns = new(context, Limits);
         foreach (var row in _store.Rows(WorkflowTables.Workers, [], []))
         {
             var worker = FieldCoding.Decode(row.Value, Worker.Read);
@@ -62,6 +63,8 @@ internal class Dispatcher
     }
 
     public LateAttempts Late { get; }
+
+    public Overruns Overruns { get; }
 
     public Limiter Limits => _backlog.Limits;
 
@@ -233,6 +236,7 @@ internal class Dispatcher
         }
 
         _placement.Finish();
+        Overruns.Flush();
         foreach (var id in _changed)
         {
             _context.NotifyOnce(new WorkerChanged(id));
@@ -318,6 +322,9 @@ internal class Dispatcher
     /// <summary>The time that an item gets when it is queued or parked.</summary>
     protected virtual long SinceOf(WorkItem item) => _context.NowUnixMs;
 
+    /// <summary>Whether an attempt keeps its slot when its lease ends. It does unless its worker is lost.</summary>
+    protected virtual bool MayOverrun(WorkItem lease, WorkerSlots worker) => _context.NowUnixMs < worker.LossDueOf(lease);
+
     private void ForgetIfDone(WorkerSlots worker)
     {
         if (worker is { Worker.IsClosed: true, Count: 0 })
@@ -345,7 +352,7 @@ internal class Dispatcher
 
     private void Reweigh()
     {
-        var bytes = (_queues.Count + Limits.Count) * (long)QueueBytes;
+        var bytes = ((_queues.Count + Limits.Count) * (long)QueueBytes) + (Overruns.All.Count * (long)LeaseBytes);
         foreach (var worker in Workers)
         {
             bytes += worker.Count * (long)LeaseBytes;
@@ -362,7 +369,14 @@ internal class Dispatcher
         worker.Remove(lease);
         if (lease is { Kind: WorkKind.Activity, HoldsSlot: true })
         {
-            Limits.Release(lease.Kind, lease.Name, lease.Flow.Key);
+            if (MayOverrun(lease, worker))
+            {
+                Overruns.Add(lease);
+            }
+            else
+            {
+                Limits.Release(lease.Kind, lease.Name, lease.Flow.Key);
+            }
         }
 
         _freed.Add(item.Worker);

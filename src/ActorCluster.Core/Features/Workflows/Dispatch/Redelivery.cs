@@ -26,6 +26,7 @@ internal class Redelivery(RuleContext context, Dispatcher work)
             IsStopping = worker.Worker.IsStopping || isOrderly,
         });
         worker.After(lastSentLease).ToList().ForEach(work.Offer);
+        work.Overruns.EndAfter(worker.Worker.Id, lastSentLease);
         foreach (var activity in worker.After(0).Where(item => isOrderly && item.Kind == WorkKind.Activity).ToList())
         {
             work.Update(activity with { HeldUntilUnixMs = context.NowUnixMs + OrderlyGraceMs });

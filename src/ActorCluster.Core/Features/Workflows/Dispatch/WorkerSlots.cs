@@ -30,9 +30,10 @@ internal sealed class WorkerSlots(Worker worker)
     public IEnumerable<WorkItem> After(long lease) =>
         lease == long.MaxValue ? [] : _order.GetViewBetween(lease + 1, long.MaxValue).Select(number => _items[number]);
 
-    public long DeadlineOf(WorkItem item) => Math.Min(
-        Worker.IsClosed ? Math.Max(Worker.GraceEndUnixMs, item.HeldUntilUnixMs) : long.MaxValue,
-        FirstTimeoutOf(item));
+    public long DeadlineOf(WorkItem item) => Math.Min(LossDueOf(item), FirstTimeoutOf(item));
+
+    /// <summary>When an item counts as lost, because the worker's stream has ended.</summary>
+    public long LossDueOf(WorkItem item) => Worker.IsClosed ? Math.Max(Worker.GraceEndUnixMs, item.HeldUntilUnixMs) : long.MaxValue;
 
     public long FirstTimeoutOf(WorkItem item) => Math.Min(ResultDueOf(item), HeartbeatDueOf(item));
 

@@ -1,12 +1,13 @@
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Dispatch;
 
 namespace ActorCluster.Core.Workflows.Flow;
 
 /// <summary>The numbers are stored.</summary>
 internal enum LimitChange : byte
 {
-    /// <summary>A worker's values replace those that were declared before.</summary>
+    /// <summary>Replaces the declared values. See <see cref="Declarations"/>.</summary>
     Declare,
 
     /// <summary>An operator's values go over the declared ones, and outlast deployments.</summary>
@@ -22,6 +23,11 @@ internal enum LimitChange : byte
 /// <summary>Changes the limit of an activity, or with <see cref="WorkKind.Turn"/> of a workflow. Work that runs is not stopped.</summary>
 internal sealed record ChangeLimit(WorkKind Kind, string Name, LimitChange Action, LimitSettings Settings) : WorkflowOperation
 {
+    public static Rejection TooMany { get; } =
+        new(RejectionReason.Conflict, $"a space has at most {Limiter.MaxLimits} limits: use keys, or delete some");
+
+    public LimitId Id => LimitId.Of(Kind, Name);
+
     public static ChangeLimit Read(ref CompactReader reader) =>
         new(reader.Choice<WorkKind>(), reader.Text(), reader.Choice<LimitChange>(), LimitSettings.Read(ref reader));
 
@@ -38,7 +44,7 @@ internal sealed record ChangeLimit(WorkKind Kind, string Name, LimitChange Actio
         var limits = context.Open<WorkflowStore>().Work.Limits;
         if (limits.Count >= Limiter.MaxLimits && limits.Find(Kind, Name) is null && !Changed(new(Kind, Name)).IsEmpty)
         {
-            return new(RejectionReason.Conflict, $"a space has at most {Limiter.MaxLimits} limits: use keys, or delete some");
+            return TooMany;
         }
 
         if (Name == WorkflowNames.Stuck || Name.StartsWith(WorkflowNames.Commit, StringComparison.Ordinal))
@@ -49,9 +55,9 @@ internal sealed record ChangeLimit(WorkKind Kind, string Name, LimitChange Actio
         return WorkflowNames.CheckName("name", Name) ?? Settings.Check();
     }
 
-    protected override int Change(WorkflowStore workflows)
+    /// <summary>Returns 0 if the limit stays the same.</summary>
+    public int ApplyTo(Dispatcher work)
     {
-        var work = workflows.Work;
         var before = work.Limits.Find(Kind, Name) ?? new(Kind, Name);
         var after = Changed(before);
         if (after == before)
@@ -70,6 +76,8 @@ internal sealed record ChangeLimit(WorkKind Kind, string Name, LimitChange Actio
         work.ReviewQueues();
         return 1;
     }
+
+    protected override int Change(WorkflowStore workflows) => ApplyTo(workflows.Work);
 
     private FlowLimit Changed(FlowLimit limit) => Action switch
     {

@@ -1,3 +1,4 @@
+using System.Numerics;
 using ActorCluster.Core.Records;
 
 namespace ActorCluster.Core.Workflows.Flow;
@@ -18,6 +19,15 @@ internal sealed record LimitSettings(
     public static LimitSettings Read(ref CompactReader reader) => new(
         (int?)reader.OptionalNumber(), ReadRate(ref reader), (int?)reader.OptionalNumber(), ReadRate(ref reader), reader.OptionalText(),
         (int?)reader.OptionalNumber());
+
+    /// <summary>The lower of each count and rate. The key and the priority are the newer ones, where those are set.</summary>
+    public static LimitSettings Strictest(LimitSettings newer, LimitSettings older) => newer.Over(older) with
+    {
+        MaxConcurrent = Lower(newer.MaxConcurrent, older.MaxConcurrent),
+        PerSecond = Lower(newer.PerSecond, older.PerSecond),
+        MaxConcurrentPerKey = Lower(newer.MaxConcurrentPerKey, older.MaxConcurrentPerKey),
+        PerSecondPerKey = Lower(newer.PerSecondPerKey, older.PerSecondPerKey),
+    };
 
     /// <summary>These values, and the other's where these are unset.</summary>
     public LimitSettings Over(LimitSettings other) => new(
@@ -53,6 +63,9 @@ internal sealed record LimitSettings(
         writer.OptionalText(KeyFrom);
         writer.OptionalNumber(Priority);
     }
+
+    private static T? Lower<T>(T? one, T? other)
+        where T : struct, INumber<T> => new[] { one, other }.Where(value => value is { } set && !T.IsZero(set)).Min() ?? one ?? other;
 
     private static bool IsRate(double? rate) => rate is null or 0 or (>= 1e-6 and <= 1e6);
 

@@ -5,7 +5,7 @@ using ActorCluster.Core.Workflows.Rows;
 namespace ActorCluster.Core.Workflows.Flow;
 
 /// <summary>
-/// Grants and takes back the slots of limits. An activity holds a slot for one lease, and an instance from its first lease to its end.
+/// Grants and takes back the slots of limits. An activity holds a slot for one attempt, and an instance from its first lease to its end.
 /// Only the limits are in memory, because users have any number of keys.
 /// </summary>
 internal sealed class Limiter(RuleContext context, KeyLanes lanes)

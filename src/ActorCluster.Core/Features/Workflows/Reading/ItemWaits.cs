@@ -20,6 +20,8 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
 
     private Dictionary<LimitId, FlowLimit> Limits => field ??= FlowLimit.All(rows).ToDictionary(limit => limit.Id);
 
+    private ILookup<LimitId, Overrun> Overruns => field ??= Overrun.All(rows).ToLookup(each => LimitId.Of(WorkKind.Activity, each.Name));
+
     public Wait Of(WorkItem item, FailedAttempts? failures = null)
     {
         var isUnserved = item.State == WorkState.Queued && !IsServed(QueueName.Of(item));
@@ -90,8 +92,15 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
     /// <summary>Null unless a limit has held the item at the last operation.</summary>
     private string? TextOfHold(WorkItem item) => LimitId.Of(item) is { } id && Limits.TryGetValue(id, out var limit)
         && limit.HoldOf(rows, item.Flow.Key, new Totals(rows).LastOperationUnixMs) is { } hold
-            ? WaitText.Held(item, limit.Effective, hold)
+            ? WaitText.Held(item, limit.Effective, hold) + WaitText.Overruns(OverrunsBehind(id, item.Flow.Key, hold))
             : null;
+
+    private int OverrunsBehind(LimitId limit, string key, LimitHold hold) => hold switch
+    {
+        LimitHold.Concurrency => Overruns[limit].Count(),
+        LimitHold.KeyConcurrency => Overruns[limit].Count(each => each.Key == key),
+        _ => 0,
+    };
 
     private bool IsServed(QueueName queue)
     {

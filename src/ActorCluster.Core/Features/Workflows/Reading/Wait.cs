@@ -20,6 +20,9 @@ internal enum WaitProblem
     /// <summary>Several attempts in a row have failed or given no result.</summary>
     Retrying,
 
+    /// <summary>A child cannot start, because waiting parents hold all slots of its limit.</summary>
+    Deadlock,
+
     /// <summary>No connected worker accepts the work.</summary>
     Unserved,
 

@@ -11,6 +11,7 @@ internal sealed class WaitReader(IStoreReader rows, WaitDepth depth)
     private const int BytesPerRow = 1 << 10;
 
     private readonly ItemWaits _items = new(rows, depth.HidesOthers);
+    private readonly SlotDeadlocks _deadlocks = new(rows);
 
     /// <summary>The rows that have been read. A large one counts once for each KiB.</summary>
     public long Cost { get; private set; }
@@ -88,9 +89,10 @@ internal sealed class WaitReader(IStoreReader rows, WaitDepth depth)
                 return new(WaitKind.Timer, WaitText.Timer) { SinceUnixMs = item.SinceUnixMs, UntilUnixMs = item.Number };
             case WorkKind.Child:
                 var action = steps.ActionOf(item.Key.TaskId);
-                return new(WaitKind.Child, WaitText.Child(item.Name, action?.Name, failures))
+                var isDeadlock = _deadlocks.Blocks(instance, item.Name);
+                return new(WaitKind.Child, WaitText.Child(item.Name, action?.Name, failures) + (isDeadlock ? WaitText.Deadlock : ""))
                 {
-                    Problem = ProblemOf(failures),
+                    Problem = isDeadlock ? WaitProblem.Deadlock : ProblemOf(failures),
                     Target = item.Name,
                     SinceUnixMs = action?.AtUnixMs ?? 0,
                 };

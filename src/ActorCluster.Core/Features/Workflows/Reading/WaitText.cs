@@ -7,6 +7,7 @@ namespace ActorCluster.Core.Workflows.Reading;
 /// <param name="hidesOthers">See <see cref="WaitDepth.HidesOthers"/>.</param>
 internal sealed class WaitText(bool hidesOthers)
 {
+    public const string Deadlock = "; it or a descendant cannot start, because waiting parents hold all slots of its limit";
     public const string Timer = "a timer";
     public const string StartTime = "its scheduled start";
 
@@ -53,6 +54,8 @@ internal sealed class WaitText(bool hidesOthers)
             _ => FormattableString.Invariant($"{work}, held by its limit of {limit.PerSecondPerKey} a second for {key}"),
         };
     }
+
+    public static string Overruns(int count) => count == 0 ? "" : $"; attempts that were given up but still run hold {count} of the slots";
 
     public static string Resume(IReadOnlyList<WorkflowEvent> unread) => $"an operator to resume it{Unread(unread)}";
 

@@ -77,6 +77,12 @@ internal static class WorkflowTables
     /// <summary>Due time and the key of a usage. Or time 0 and the key of a changed limit → the next usage to look at.</summary>
     public static readonly Table LimitTimers = new(175);
 
+    /// <summary>Worker's ID → the limits that it has declared. See <see cref="Flow.Declarations"/>.</summary>
+    public static readonly Table Declarations = new(166);
+
+    /// <summary>Worker and lease → <see cref="Flow.Overrun"/>.</summary>
+    public static readonly Table Overruns = new(167);
+
     public static StoreKey KeyOf(WorkToken token) => KeyOf(token.Worker).Number(token.Lease);
 
     public static StoreKey KeyOf(string id) => new StoreKey().Text(id);

@@ -10,6 +10,8 @@ namespace ActorCluster.Core.Workflows.Rules;
 /// </summary>
 internal class Descendants(WorkflowStore workflows)
 {
+    public static IEnumerable<string> All(IStoreReader rows) => rows.Rows(WorkflowTables.Descendants, [], []).Select(DescendantIn);
+
     public virtual void Add(Instance ancestor, Instance descendant)
     {
         ancestor.HasDescendants = true;
@@ -53,18 +55,18 @@ internal class Descendants(WorkflowStore workflows)
 
     private static StoreKey KeyOf(string ancestor, string descendant) => WorkflowTables.KeyOf(ancestor).Text(descendant);
 
+    private static string DescendantIn(StoreRow row)
+    {
+        var key = new StoreKeyReader(row.Key);
+        key.Text();
+        return key.Text();
+    }
+
     private List<string> Listed(Instance instance)
     {
         return !instance.HasDescendants
             ? []
             : [.. workflows.Store.RowsWithPrefix(WorkflowTables.Descendants, WorkflowTables.KeyOf(instance.Id)).Select(DescendantIn)];
-
-        static string DescendantIn(StoreRow row)
-        {
-            var key = new StoreKeyReader(row.Key);
-            key.Text();
-            return key.Text();
-        }
     }
 
     private List<Instance> TakeListed(Instance instance)

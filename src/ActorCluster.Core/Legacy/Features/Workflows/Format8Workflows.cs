@@ -1,8 +1,20 @@
+using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Rows;
 
 namespace ActorCluster.Core.Legacy.Workflows;
 
 /// <summary>The workflow rules of release 0.8.0.</summary>
 internal class Format8Workflows : WorkflowRuleFactory
 {
+    public override Dispatcher Dispatcher(RuleContext context, Totals totals, IWorkOwners owners) =>
+        new Format8Dispatcher(context, totals, new LateAttempts(context), owners);
+}
+
+/// <summary>An attempt frees its slot with its lease.</summary>
+internal sealed class Format8Dispatcher(RuleContext context, Totals totals, LateAttempts late, IWorkOwners owners)
+    : Dispatcher(context, totals, late, owners)
+{
+    protected override bool MayOverrun(WorkItem lease, WorkerSlots worker) => false;
 }

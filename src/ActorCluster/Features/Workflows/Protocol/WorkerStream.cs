@@ -29,16 +29,16 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
     public async Task SendWorkAsync(P.GetWorkItemsRequest request, CancellationToken cancellation)
     {
         DropWhenUnreachable();
-        if (call.GetHttpContext().Request.Headers[WorkerProtocol.LimitsHeader].ToString() is { Length: > 0 } limits)
-        {
-            // The limits are in force before the worker gets its first item.
-            await Task.WhenAll(DeclaredLimits.Parse(limits).Select(change => service.ExecuteAsync(change, cancellation)));
-        }
-
+        var headers = call.GetHttpContext().Request.Headers;
+        var limits = headers[WorkerProtocol.LimitsHeader].ToString() is { Length: > 0 } declared ? DeclaredLimits.Parse(declared) : [];
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
         var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(service);
-        var session = new WorkerSession(service, WorkerOf(request), streamsHistory) { Kept = notes?.Kept };
+        var session = new WorkerSession(service, new(service, WorkerOf(request), limits), streamsHistory)
+        {
+            Kept = notes?.Kept,
+            SendsReports = headers.ContainsKey(WorkerProtocol.ReportsHeader),
+        };
         await session.RunAsync(SendAsync, new StreamEnd(call).Judge, cancellation);
 
         async ValueTask SendAsync(IReadOnlyList<LeasedItem> items, CancellationToken sending)

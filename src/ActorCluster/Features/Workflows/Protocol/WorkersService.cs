@@ -32,7 +32,7 @@ internal sealed class WorkersService(WorkflowService service, ResponseEndpoint r
         return new CompletionStatuses { Items = { await Task.WhenAll(statuses).WaitAsync(call.RequestAborted) } };
     }
 
-    /// <summary>A report on activities whose stream is open and that send no heartbeats costs no log entry.</summary>
+    /// <summary>A report on activities whose stream and lease are open and that send no heartbeats costs no log entry.</summary>
     public async ValueTask<IMessage?> ReportWork(ReadOnlySequence<byte> bytes, HttpContext call)
     {
         var report = WorkReport.Parser.ParseFrom(bytes);
@@ -44,6 +44,11 @@ internal sealed class WorkersService(WorkflowService service, ResponseEndpoint r
         }
 
         var unwanted = await service.AskAsync<UnwantedAttempts>(new UnwantedAttemptsQuery(running), Consistency.Linearizable, cancellation);
+        if (unwanted.Overruns.Count > 0)
+        {
+            await service.ExecuteAsync(new ConfirmAttempts([], unwanted.Overruns), cancellation);
+        }
+
         return new WorkReportResponse { Unwanted = { unwanted.Attempts.Select(token => token.ToString()) } };
     }
 

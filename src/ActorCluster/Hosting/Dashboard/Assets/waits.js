@@ -7,7 +7,7 @@ import { duration, number, shorten, time, visible } from './format.js';
 import { instanceLink } from './links.js';
 import { badge, field, folded, table } from './parts.js';
 
-export const problems = { parked: 'bad', mismatch: 'bad', unserved: 'warn', retrying: 'warn' };
+export const problems = { parked: 'bad', mismatch: 'bad', unserved: 'warn', deadlock: 'bad', retrying: 'warn' };
 
 export const change = (id, verb, query, body) => post(path`v1/workflows/${id}/${verb}`, query, body);
 

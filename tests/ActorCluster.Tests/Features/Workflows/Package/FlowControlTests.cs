@@ -1,13 +1,19 @@
 using ActorCluster.Client;
+using ActorCluster.Core;
+using ActorCluster.Core.Workflows;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
+using Microsoft.Extensions.Hosting;
 using Xunit;
+using Flow = ActorCluster.Core.Workflows.Flow;
 
 namespace ActorCluster.Tests.Workflows.Package;
 
 public sealed class FlowControlTests : Deployments
 {
+    private readonly TaskCompletionSource _bank = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     [Fact]
     public async Task A_declared_rate_is_paused_overridden_and_reset_and_urgent_work_goes_first()
     {
@@ -56,4 +62,98 @@ public sealed class FlowControlTests : Deployments
             () => DeployAsync(_ => { }, worker => worker.LimitActivity("setp", new() { MaxConcurrent = 1 })));
         Assert.Contains("setp", misspelled.Message);
     }
+
+    [Fact]
+    public async Task The_strictest_limit_of_the_connected_workers_applies_during_and_after_a_trial_deployment()
+    {
+        var first = await DeployWithLimitAsync(1);
+        var trial = await DeployWithLimitAsync(30);
+        await trial.StopAsync();
+        await StartAsync();
+        await Eventually.HoldsAsync("the bank is called", () => !Done.IsEmpty);
+        Assert.True(await LimitAsync() is { Running: 1, Waiting: 9 });
+
+        await DeployWithLimitAsync(3);
+        Assert.True(await LimitAsync() is { Running: 1, Waiting: 9 });
+        _bank.SetResult();
+        await EndAsync();
+        await first.StopAsync();
+        await Eventually.HoldsAsync("the limit is raised", async () => (await LimitAsync()).Limit.Effective.MaxConcurrent == 3);
+    }
+
+    [Fact]
+    public async Task An_attempt_that_ignores_its_timeout_keeps_its_slot_until_it_returns()
+    {
+        await DeployWithLimitAsync(1, firstCall: new TaskOptions().WithTimeout(TimeSpan.FromSeconds(1)));
+        await StartAsync();
+        await Eventually.HoldsAsync(
+            "the worker confirms the attempt",
+            async () => (await AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(0))).Overruns is [{ Renewals: > 0 }]);
+
+        await Clock.AdvanceAsync(TimeSpan.FromHours(2));
+        await AwaitWarningAsync("activity 'bank' was given up, but still runs");
+        Assert.Single(Done);
+        _bank.SetResult();
+        await EndAsync();
+        Assert.Equal(10, Done.Count);
+    }
+
+    [Fact]
+    public async Task An_attempt_that_ends_before_it_is_sent_frees_its_slot()
+    {
+        await Client.PauseAsync(LimitTarget.Activity, "bank");
+        await DeployWithLimitAsync(1);
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        var resume = new Flow.ChangeLimit(WorkKind.Activity, "bank", Flow.LimitChange.Resume, Flow.LimitSettings.None);
+        Assert.Null((await Node.Replica.WorkflowService.SubmitAsync([resume, new TerminateWorkflow("a", null)])).Failure);
+        await StartAsync("b");
+        await AwaitItemAsync("the next instance has had its turn", item => item.Kind == WorkKind.Activity, "b");
+        Assert.True(await LimitAsync() is { Running: 1, Waiting: 9 });
+    }
+
+    [Fact]
+    [Long]
+    public async Task The_limit_and_the_slot_of_a_worker_that_has_died_expire()
+    {
+        var dying = await DeployWithLimitAsync(1);
+        await StartAsync();
+        await Eventually.HoldsAsync("the bank is called", () => !Done.IsEmpty);
+        await Client.TerminateInstanceAsync("a");
+        dying.Dispose();
+
+        await DeployWithLimitAsync(3);
+        await Eventually.HoldsAsync("both have expired", async () => await LimitAsync() is { Running: 0, Limit.Declared.MaxConcurrent: 3 });
+    }
+
+    [Fact]
+    public async Task A_parent_that_holds_its_childs_slot_is_a_warning()
+    {
+        await DeployAsync(
+            tasks => tasks.AddOrchestratorFunc("flow", context => context.CallSubOrchestratorAsync("flow")),
+            worker => worker.LimitWorkflow("flow", new() { MaxConcurrent = 1 }));
+        await StartAsync();
+
+        await AwaitWarningAsync("holds the slots that children wait for: see 'actorcluster workflow list --problem deadlock'");
+    }
+
+    private Task<IHost> DeployWithLimitAsync(int most, TaskOptions? firstCall = null) => DeployAsync(
+        tasks => tasks
+            .AddOrchestratorFunc("flow", context =>
+                Task.WhenAll(Enumerable.Range(0, 10).Select(call => context.CallActivityAsync("bank", null, call == 0 ? firstCall : null))))
+            .AddActivityFunc("bank", async _ =>
+            {
+                Done.Enqueue("bank");
+                await _bank.Task;
+            }),
+        worker => worker.LimitActivity("bank", new() { MaxConcurrent = most }));
+
+    private Task AwaitWarningAsync(string text) => Eventually.HoldsAsync(
+        text, () => Node.Replica.WorkflowHealth.Warnings().Any(warning => warning.Text.Contains(text, StringComparison.Ordinal)));
+
+    private async Task<Flow.LimitInfo> LimitAsync() => Assert.Single((await AskAsync<Flow.LimitList>(new Flow.LimitsQuery())).Limits);
+
+    private Task<T> AskAsync<T>(Query query)
+        where T : QueryResult => Node.Replica.WorkflowService.AskAsync<T>(query, Consistency.Linearizable, default);
 }
