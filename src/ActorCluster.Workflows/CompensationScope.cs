@@ -81,7 +81,7 @@ public sealed class CompensationScope
             ScopePart.Current = new(this, IsCompensation: false);
             var running = steps(this);
 
-            // In a canceled run, the steps end by an exception and run their finally blocks. Otherwise they are left waiting.
+            // In a canceled run, the steps end by an exception. Otherwise they are left waiting.
             if (!CleansUp && await Task.WhenAny(running, CanceledRun.Current?.Stalled ?? _canceled) != running)
             {
                 _isInterrupted = true;
@@ -98,9 +98,9 @@ public sealed class CompensationScope
             ScopePart.Current = new(this, IsCompensation: true);
             _isCompensating = _compensations.Count > 0;
             await OutlastCancellationAsync(CompensateAsync());
-            if (!CleansUp && CanceledRun.Current is { HasNotice: true } && failure is not WorkflowCanceledException)
+            if (!CleansUp && CanceledRun.Current is { HasNotice: true })
             {
-                throw new WorkflowCanceledException(); // The caller may tolerate the earlier failure, and would go on.
+                throw OrchestratorState.CanceledException(); // The caller may tolerate an earlier failure, and would go on.
             }
 
             throw;

@@ -25,12 +25,8 @@ internal sealed class OrchestratorState
     public static OrchestratorState Of(TaskOrchestrationContext context) => All.GetValue(context, static key => new(key));
 
     /// <summary>Like the failure of an activity that the cancellation has interrupted.</summary>
-    public static Exception CanceledException()
-    {
-        var canceled = new WorkflowCanceledException();
-        var details = new TaskFailureDetails("Canceled", canceled.Message, null, null, null);
-        return CanceledRun.Current is null ? new TaskFailedException(CancelEvent, taskId: -1, details) : canceled;
-    }
+    public static Exception CanceledException() =>
+        CanceledRun.Current?.Exceptions.Of(WaitKind.Task, CancelEvent) ?? CancelExceptions.FailedTask(CancelEvent);
 
     /// <summary>Sends two events around a task. The cluster does not end a canceled instance between them.</summary>
     public static async Task KeepRunningAsync(TaskOrchestrationContext context, Task task, string label)

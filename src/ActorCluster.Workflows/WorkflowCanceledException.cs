@@ -1,27 +1,26 @@
-using ActorCluster.Workflows.Canceling;
-
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// Thrown in an orchestrator, wherever it waits, when its instance is canceled. Clean up in <c>finally</c>, or in a <c>catch</c> that
-/// rethrows. If the code swallows the exception, its next step throws it again.
+/// Thrown once by each wait that is open when an orchestrator's instance is canceled. The code then runs as written, so a <c>catch</c>
+/// or <c>finally</c> can clean up, and code that swallows the exception goes on. Inside a canceled
+/// <see cref="WorkflowExtensions.WithCompensationAsync{T}"/>, each further step throws it again.
 /// </summary>
 /// <remarks>
 /// It is no <see cref="Microsoft.DurableTask.TaskFailedException"/> and no <see cref="OperationCanceledException"/>, so code that
-/// tolerates a failed step or an event's timeout does not go on.
+/// tolerates a failed step or an event's timeout does not go on. See also <see cref="WorkflowServices.UseTaskFailedOnCancel"/>.
 /// </remarks>
 public sealed class WorkflowCanceledException : Exception
 {
+    internal const string DefaultMessage = "the workflow instance was canceled";
+
     /// <summary>Creates the exception, for example for a unit test of an orchestrator.</summary>
     public WorkflowCanceledException()
-        : base("the workflow instance was canceled")
+        : base(DefaultMessage)
     {
     }
 
-    internal WorkflowCanceledException(string message)
-        : base(message)
+    internal WorkflowCanceledException(Exception wrapper)
+        : base(wrapper.Message, wrapper)
     {
     }
-
-    internal ThrowPoint LastThrow { get; set; }
 }

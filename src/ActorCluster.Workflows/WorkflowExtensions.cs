@@ -57,7 +57,7 @@ public static class WorkflowExtensions
 
     /// <summary>
     /// Runs steps. If they throw, runs their compensations in reverse order and then rethrows the exception. If the instance is canceled,
-    /// that exception is a <see cref="WorkflowCanceledException"/>.
+    /// that exception is a <see cref="WorkflowCanceledException"/>, and no further step runs, not even in a <c>catch</c> or <c>finally</c>.
     /// </summary>
     /// <remarks>
     /// On a worker of <see cref="WorkflowServices.AddWorkflows"/>, a compensation's activities wait up to 10 s for activities of the steps
@@ -94,7 +94,7 @@ public static class WorkflowExtensions
 
     /// <summary>
     /// Completes when an operator has canceled the instance. Code outside <see cref="WithCompensationAsync{T}"/> can await this beside a
-    /// timer or an event, and then clean up. The instance is terminated when the tasks that it has begun since then are done.
+    /// timer or an event, and then clean up. It completes before the open waits fail.
     /// </summary>
     /// <param name="context">The orchestrator's context.</param>
     public static Task WaitForCancelAsync(this TaskOrchestrationContext context)

@@ -50,6 +50,7 @@ public static class WorkflowServices
         services.AddHostedService<WorkReporter>();
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).Configure<ClusterChannel, IServiceProvider>(
             (options, channel, host) => options.CallInvoker = InvokerOf(host, worker.Name, channel, host.GetRequiredService<HeldWork>()));
+        services.PostConfigure<GrpcDurableTaskWorkerOptions>(worker.Name, options => ActionInterceptor.PutFirst(options.Interceptors));
 
         // Without this, the SDK fails an instance whose call has an input of 4 MB. A node fails only that call.
         services.Configure<GrpcDurableTaskWorkerOptions>(
@@ -59,7 +60,7 @@ public static class WorkflowServices
             .PostConfigure(options => options.DataConverter = options.DataConverter as ScopeTags ?? new ScopeTags(options.DataConverter));
         services.AddOptions<DurableTaskRegistry>(worker.Name)
             .PostConfigure<IServiceProvider>(FaultyActivities.WrapAll)
-            .PostConfigure<IServiceProvider>(CanceledTurns.Register);
+            .PostConfigure<IServiceProvider>((registry, host) => new CancelOrchestrator(host, worker.Name).AddTo(registry));
         return worker;
     }
 
@@ -101,6 +102,19 @@ public static class WorkflowServices
         ArgumentNullException.ThrowIfNull(worker);
         ArgumentOutOfRangeException.ThrowIfLessThan(timeout, TimeSpan.Zero);
         worker.Services.Configure<WorkerStopOptions>(options => options.Timeout = timeout);
+        return worker;
+    }
+
+    /// <summary>
+    /// Makes a cancel fail activities, children and compensation scopes with a <see cref="TaskFailedException"/> of the error type
+    /// <c>Canceled</c>, as on a worker of the plain SDK. Choose this for code that cleans up in <c>catch (TaskFailedException)</c>. Timers,
+    /// events and entities still throw <see cref="WorkflowCanceledException"/>.
+    /// </summary>
+    /// <param name="worker">The result of <see cref="AddWorkflows"/>.</param>
+    public static IDurableTaskWorkerBuilder UseTaskFailedOnCancel(this IDurableTaskWorkerBuilder worker)
+    {
+        ArgumentNullException.ThrowIfNull(worker);
+        worker.Services.Configure<CancelExceptions>(worker.Name, options => options.FailsTasks = true);
         return worker;
     }
 

@@ -6,13 +6,14 @@ using Microsoft.Extensions.Logging;
 namespace ActorCluster.Workflows.Canceling;
 
 /// <summary>The SDK's context, with each wait passed through a <see cref="CanceledRun"/>.</summary>
-internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRun run) : TaskOrchestrationContext
+internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRun run, CanceledTurn turn, object? startInput)
+    : TaskOrchestrationContext
 {
-    public override TaskName Name => CanceledTurns.WithoutSuffix(sdk.Name.Name);
+    public override TaskName Name => turn.Workflow;
 
     public override string InstanceId => sdk.InstanceId;
 
-    public override ParentOrchestrationInstance? Parent => sdk.Parent;
+    public override ParentOrchestrationInstance? Parent => turn is { ParentName: { } name, ParentId: { } id } ? new(name, id) : null;
 
     public override DateTime CurrentUtcDateTime => sdk.CurrentUtcDateTime;
 
@@ -26,7 +27,7 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
 
     protected override ILoggerFactory LoggerFactory => sdk.ReplaySafeLoggerFactory;
 
-    public override T GetInput<T>() => sdk.GetInput<T>()!;
+    public override T GetInput<T>() => (T)startInput!;
 
     public override Guid NewGuid() => sdk.NewGuid();
 
@@ -38,10 +39,10 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
     public override void ContinueAsNew(ContinueAsNewOptions options) => sdk.ContinueAsNew(options);
 
     public override Task<T> CallActivityAsync<T>(TaskName name, object? input = null, TaskOptions? options = null) =>
-        run.Begin(WaitKind.Call, () => sdk.CallActivityAsync<T>(name, input, options), name.Name);
+        run.Begin(WaitKind.Task, () => sdk.CallActivityAsync<T>(name, input, options), name.Name);
 
     public override Task<T> CallSubOrchestratorAsync<T>(TaskName orchestratorName, object? input = null, TaskOptions? options = null) =>
-        run.Begin(WaitKind.Child, () => sdk.CallSubOrchestratorAsync<T>(orchestratorName, input, options), orchestratorName.Name);
+        run.Begin(WaitKind.Task, () => sdk.CallSubOrchestratorAsync<T>(orchestratorName, input, options), orchestratorName.Name);
 
     /// <summary>The SDK splits a long timer into several. An interrupted one must not set its next part.</summary>
     public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken) => run.Begin(WaitKind.Timer, async () =>
@@ -55,7 +56,7 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
     {
         if (!OrchestratorState.CancelEvent.Equals(eventName, StringComparison.OrdinalIgnoreCase))
         {
-            return run.Begin(WaitKind.Event, () => sdk.WaitForExternalEvent<T>(eventName, cancellationToken), eventName);
+            return run.Begin(WaitKind.Event, () => ReceiveAsync<T>(eventName, cancellationToken), eventName);
         }
 
         run.IsHandledByCode = true;
@@ -74,9 +75,28 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
         return default!;
     }
 
+    /// <summary>An interrupted wait must leave its event to the cleanup.</summary>
+    private Task<T> ReceiveAsync<T>(string eventName, CancellationToken cancellationToken)
+    {
+        var interruption = new CancellationTokenSource();
+        var received = sdk.WaitForExternalEvent<T>(eventName, interruption.Token);
+        var result = new TaskCompletionSource<T>();
+        _ = ForwardAsync();
+        OpenWait.Interruption.Register(interruption.Cancel);
+        cancellationToken.Register(interruption.Cancel);
+        return result.Task;
+
+        // The replay must see the code's own token in the exception, as the turns before the cancel did.
+        async Task ForwardAsync()
+        {
+            await Task.WhenAny(received);
+            _ = received.IsCanceled ? result.TrySetCanceled(cancellationToken) : result.TrySetFromTask(received);
+        }
+    }
+
     private sealed class CancelableEntities(TaskOrchestrationEntityFeature sdk, CanceledRun run) : TaskOrchestrationEntityFeature
     {
-        private WaitKind KindOfCall => sdk.InCriticalSection() ? WaitKind.LockedCall : WaitKind.Call;
+        private WaitKind KindOfCall => sdk.InCriticalSection() ? WaitKind.LockedCall : WaitKind.Entity;
 
         public override Task<T> CallEntityAsync<T>(
             EntityInstanceId id, string operationName, object? input = null, CallEntityOptions? options = null) =>
@@ -94,7 +114,7 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
         }
 
         public override Task<IAsyncDisposable> LockEntitiesAsync(IEnumerable<EntityInstanceId> entityIds) =>
-            run.Begin(WaitKind.Call, () => sdk.LockEntitiesAsync(entityIds), name: "lock");
+            run.Begin(WaitKind.Entity, () => sdk.LockEntitiesAsync(entityIds), name: "lock");
 
         public override bool InCriticalSection([NotNullWhen(true)] out IReadOnlyList<EntityInstanceId>? entityIds) =>
             sdk.InCriticalSection(out entityIds);

@@ -1,58 +1,46 @@
-using System.Runtime.ExceptionServices;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Canceling;
 
 /// <summary>
 /// One replay of a canceled instance. Up to the cluster's notice it changes nothing. From the notice on, the open waits get no results.
-/// At the cancel event, which follows when the children have ended, they throw <see cref="WorkflowCanceledException"/>.
+/// At the cancel event, which follows when the children have ended, each of them fails once. The code then runs as written, except that
+/// a canceled scope takes no further step.
 /// </summary>
 /// <remarks>This is orchestrator code: one thread runs it, and a task's continuations run before its completion returns.</remarks>
-internal sealed class CanceledRun
+internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions exceptions)
 {
     public const string NoticeEvent = "actorcluster.canceling";
+
+    /// <summary>Marks a history that follows this class's rule. A worker of release 0.8.0 cannot replay it, and leaves it alone.</summary>
+    public const string CleanupEvent = "actorcluster.cleanup";
 
     /// <summary>A loop that ignores its refused steps would never yield its thread. After so many, its next step never ends.</summary>
     private const int MaxRefusals = 10_000;
 
     private static readonly AsyncLocal<CanceledRun?> Ambient = new();
 
-    /// <summary>
-    /// Whether an exception has reached the current method since the cancellation, so that it may be in a <c>catch</c> or <c>finally</c>.
-    /// The value flows to the methods that it calls, but not back to its caller. So code does not go on after <c>Task.WhenAny</c>, or
-    /// after a helper that has swallowed the exception.
-    /// </summary>
-    private static readonly AsyncLocal<bool> IsUnwinding = new();
-
-    /// <summary>Flows in the same way. Null if only other exceptions have reached the method.</summary>
-    private static readonly AsyncLocal<Unwinding?> LastCancel = new();
-
     /// <summary>In the order in which they began, which is the same in each replay.</summary>
     private readonly SortedDictionary<int, OpenWait> _open = [];
     private readonly TaskCompletionSource _canceled = new();
     private readonly TaskCompletionSource _stalled = new();
-    private readonly TaskOrchestrationContext _sdk;
-    private readonly SwallowedThrows _swallowed;
-    private readonly DryRun? _dry;
-    private readonly RefusedSteps _refused;
+    private readonly TaskCompletionSource _finished = new();
+    private readonly RefusedSteps _refused = new(sdk);
+
+    /// <summary>The calls of locked entities that were open at the notice. Each gets its result, and the next wait fails instead.</summary>
+    private readonly HashSet<OpenWait> _spared = [];
+    private bool _interruptsNewWaits;
+    private bool _hasCodeEnded;
     private int _waits;
     private int _refusals;
 
     /// <summary>How many completions are running their continuations. Until they return, the code may still begin a wait.</summary>
     private int _completing;
 
-    static CanceledRun() => AppDomain.CurrentDomain.FirstChanceException += NoteException;
-
-    private CanceledRun(TaskOrchestrationContext sdk, SwallowedThrows swallowed, DryRun? dry)
-    {
-        _sdk = sdk;
-        _swallowed = swallowed;
-        _dry = dry;
-        _refused = new(sdk, swallowed);
-    }
-
     /// <summary>Null outside the code of a canceled instance.</summary>
     public static CanceledRun? Current => Ambient.Value;
+
+    public CancelExceptions Exceptions => exceptions;
 
     public Task Canceled => _canceled.Task;
 
@@ -61,62 +49,53 @@ internal sealed class CanceledRun
 
     public bool HasNotice { get; private set; }
 
-    /// <summary>Whether the code awaits the cancel event itself. It may then clean up without an exception, and return a result.</summary>
+    /// <summary>Whether the code awaits the cancel event itself.</summary>
     public bool IsHandledByCode { get; set; }
 
-    private static bool IsInScope => ScopePart.Current is { IsUndoing: false, Scope.CleansUp: false };
+    protected TaskOrchestrationContext Sdk => sdk;
 
-    private static ThrowPoint LastThrow => LastCancel.Value?.Point ?? default;
+    protected bool IsInCanceledScope => HasNotice && ScopePart.Current is { IsUndoing: false, Scope.CleansUp: false };
 
-    private bool MayTakeAnyStep => !HasNotice || ScopePart.Current is { IsUndoing: true } || (IsHandledByCode && !IsInScope);
-
-    public static async Task<object?> RunAsync(
-        ITaskOrchestrator code, TaskOrchestrationContext sdk, object? input, SwallowedThrows swallowed, DryRun? dry)
+    public virtual async Task<object?> RunAsync(Func<Task<object?>> code)
     {
-        var run = new CanceledRun(sdk, swallowed, dry);
-        Ambient.Value = run;
-        _ = run.InterruptAsync();
+        Ambient.Value = this;
+        _ = InterruptAsync();
         try
         {
-            var result = await code.RunAsync(new CancelableContext(sdk, run), input);
-            return run.HasNotice && !run.IsHandledByCode ? throw new WorkflowCanceledException() : result;
+            return await code();
         }
-        catch (WorkflowCanceledException) when (run._refused.Exist)
+        catch (Exception wrapper) when (wrapper is not WorkflowCanceledException && CancelExceptions.IsCancel(wrapper))
         {
-            throw new WorkflowCanceledException(run._refused.Message);
+            throw new WorkflowCanceledException(wrapper); // To the cluster, any other type is a failed cleanup.
+        }
+        finally
+        {
+            _hasCodeEnded = true;
         }
     }
 
-    /// <summary>Begins a call of the SDK, unless the cancellation forbids it.</summary>
+    /// <summary>Begins a call of the SDK, unless the cancel forbids it.</summary>
     public Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name)
     {
-        var isAdmitted = Admit(name);
-        if (isAdmitted && _dry is { HasReachedCancel: true })
-        {
-            return _dry.NextResult<T>();
-        }
-
-        var isRefused = !isAdmitted || WaitsTooLong(kind);
         var result = new TaskCompletionSource<T>();
-        var wait = new OpenWait(kind, result.Task, result.SetException);
-        if (isRefused && Canceled.IsCompleted)
+        var wait = new OpenWait(kind, name, result.Task, result.SetException);
+        var isAdmitted = Admit(name);
+        if (!isAdmitted && Canceled.IsCompleted)
         {
             if (++_refusals <= MaxRefusals)
             {
-                wait.Fail(LastThrow);
+                wait.Fail(exceptions);
             }
-
-            return result.Task;
         }
-
-        var task = isRefused ? null : wait.Begin(call);
-        _open.Add(++_waits, wait);
-        if (task is null)
+        else if (!isAdmitted || (_interruptsNewWaits && !wait.IsOfCompensation))
         {
+            _open.Add(++_waits, wait);
             wait.Interrupt();
         }
         else
         {
+            var task = wait.Begin(call);
+            _open.Add(++_waits, wait);
             _ = ForwardAsync(_waits, wait, task, result);
         }
 
@@ -128,94 +107,89 @@ internal sealed class CanceledRun
     {
         if (!Admit(name))
         {
-            throw new WorkflowCanceledException { LastThrow = LastThrow };
+            throw new WorkflowCanceledException();
         }
     }
 
-    private static void NoteException(object? sender, FirstChanceExceptionEventArgs thrown)
+    protected virtual bool Admit(string name)
     {
-        if (Current is { HasNotice: true })
-        {
-            IsUnwinding.Value = true;
-            if (thrown.Exception.GetBaseException() is WorkflowCanceledException canceled)
-            {
-                canceled.LastThrow = canceled.LastThrow with { Throws = canceled.LastThrow.Throws + 1 };
-                LastCancel.Value = new(canceled, canceled.LastThrow);
-            }
-        }
-    }
-
-    /// <summary>Returns false if the code is canceled and is not cleaning up.</summary>
-    private bool Admit(string name)
-    {
-        if (MayTakeAnyStep)
-        {
-            return true;
-        }
-
-        if (!IsUnwinding.Value)
-        {
-            return false;
-        }
-
-        // The turns before the cancel event had no dry run, and must replay as they ran.
-        if (Canceled.IsCompleted && _swallowed.Contains(LastThrow, IsInScope))
+        if (IsInCanceledScope)
         {
             _refused.Add(name);
-            return false;
         }
 
-        if (LastCancel.Value is { } after)
-        {
-            _dry?.NoteStep(after, IsInScope);
-        }
-
-        return true;
+        return !IsInCanceledScope;
     }
 
-    /// <summary>Cleanup waits for no event. Compensations follow a scope's steps, so those may not wait for long either.</summary>
-    private bool WaitsTooLong(WaitKind kind) =>
-        !MayTakeAnyStep && (kind == WaitKind.Event || (IsInScope && kind is WaitKind.Timer or WaitKind.Child));
+    /// <summary>The cluster cannot see a wait for an event, so it is told when the code has finished.</summary>
+    protected virtual void AnnounceCleanup()
+    {
+        sdk.SendEvent(sdk.InstanceId, CleanupEvent, "");
+        _ = OrchestratorState.KeepRunningAsync(sdk, _finished.Task, label: "cleanup");
+    }
+
+    /// <summary>A timer must not win a <c>Task.WhenAny</c>, because the code would take that for a timeout.</summary>
+    protected virtual bool FailsLast(OpenWait wait) => wait.Kind == WaitKind.Timer;
 
     private async Task InterruptAsync()
     {
-        await _sdk.WaitForExternalEvent<object?>(NoticeEvent);
-        _sdk.SendEvent(_sdk.InstanceId, NoticeEvent, "");
+        await sdk.WaitForExternalEvent<object?>(NoticeEvent);
+        sdk.SendEvent(sdk.InstanceId, NoticeEvent, "");
+        AnnounceCleanup();
         HasNotice = true;
-        foreach (var wait in _open.Values.Where(each => !each.IsOfCompensation && each.Kind != WaitKind.LockedCall).ToList())
+        List<OpenWait> waits = [.. _open.Values.Where(wait => !wait.IsOfCompensation)];
+        waits.FindAll(wait => wait.Kind != WaitKind.LockedCall).ForEach(wait => wait.Interrupt());
+
+        // Beside a failed activity, the wait after a locked call may be cleanup already.
+        if (!IsHandledByCode && !waits.Exists(wait => wait.Kind == WaitKind.Task))
         {
-            wait.Interrupt();
+            _spared.UnionWith(waits.Where(wait => wait.Kind == WaitKind.LockedCall));
         }
 
-        await _sdk.WaitForExternalEvent<object?>(OrchestratorState.CancelEvent);
-        _dry?.HasReachedCancel = true;
-        Complete(FailInterruptedWaits);
+        await sdk.WaitForExternalEvent<object?>(OrchestratorState.CancelEvent);
+        Complete(() =>
+        {
+            _canceled.SetResult();
+            FailInterruptedWaits();
+        });
     }
 
     private void FailInterruptedWaits()
     {
-        List<KeyValuePair<int, OpenWait>> waits = [.. _open];
-        foreach (var locked in _open.Values.Where(wait => wait.Kind == WaitKind.LockedCall))
-        {
-            _ = OrchestratorState.KeepRunningAsync(_sdk, locked.Ended.Task, label: "lock");
-        }
-
-        _canceled.SetResult();
-        foreach (var (number, wait) in waits.Where(each => each.Value.IsInterrupted))
+        foreach (var (number, wait) in _open.Where(each => each.Value.IsInterrupted).OrderBy(each => FailsLast(each.Value)).ToList())
         {
             _open.Remove(number);
-            wait.Fail(new(number, Throws: 0));
+            wait.Fail(exceptions);
         }
     }
 
     private async Task ForwardAsync<T>(int number, OpenWait wait, Task<T> call, TaskCompletionSource<T> result)
     {
         await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext | ConfigureAwaitOptions.SuppressThrowing);
-        if (!wait.IsInterrupted)
+        if (wait.IsInterrupted)
         {
-            _open.Remove(number);
-            wait.Ended.SetResult();
+            return;
+        }
+
+        _open.Remove(number);
+        if (_spared.Remove(wait) && !IsInCanceledScope && call.IsCompletedSuccessfully)
+        {
+            Complete(() => InterruptWaitsAfter(() => result.SetFromTask(call)));
+        }
+        else
+        {
             Complete(() => result.SetFromTask(call));
+        }
+    }
+
+    private void InterruptWaitsAfter(Action completion)
+    {
+        _interruptsNewWaits = true;
+        completion();
+        _interruptsNewWaits = false;
+        if (Canceled.IsCompleted)
+        {
+            FailInterruptedWaits();
         }
     }
 
@@ -223,10 +197,25 @@ internal sealed class CanceledRun
     {
         _completing++;
         completion();
-        _completing--;
-        if (_completing == 0 && _open.Count == 0 && Canceled.IsCompleted)
+        if (_completing == 1 && Canceled.IsCompleted)
         {
-            _stalled.TrySetResult();
+            CheckForEnd();
+        }
+
+        _completing--;
+    }
+
+    private void CheckForEnd()
+    {
+        if (_open.Count == 0)
+        {
+            _stalled.TrySetResult(); // A scope may begin its compensations now.
+        }
+
+        if (_open.Values.All(wait => _hasCodeEnded && !wait.IsOfCompensation && wait.Kind is WaitKind.Timer or WaitKind.Event))
+        {
+            _open.Values.ToList().ForEach(wait => wait.Interrupt());
+            _finished.TrySetResult();
         }
     }
 }

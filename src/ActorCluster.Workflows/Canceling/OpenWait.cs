@@ -4,18 +4,20 @@ namespace ActorCluster.Workflows.Canceling;
 
 internal enum WaitKind
 {
-    /// <summary>An activity, a commit, a lock, or an entity's operation.</summary>
-    Call,
+    /// <summary>An activity, a commit or a child.</summary>
+    Task,
+
+    /// <summary>A lock, or an entity's operation.</summary>
+    Entity,
 
     /// <summary>An operation of a locked entity. It is not interrupted: until it ends, the SDK lets no cleanup call that entity.</summary>
     LockedCall,
-    Child,
-    Timer,
     Event,
+    Timer,
 }
 
 /// <summary>A call of the SDK that the code of a <see cref="CanceledRun"/> may be awaiting.</summary>
-internal sealed class OpenWait(WaitKind kind, Task result, Action<Exception> fail)
+internal sealed class OpenWait(WaitKind kind, string name, Task result, Action<Exception> fail)
 {
     /// <summary>Flows into the SDK's retry loop.</summary>
     private static readonly AsyncLocal<OpenWait?> Ambient = new();
@@ -27,9 +29,6 @@ internal sealed class OpenWait(WaitKind kind, Task result, Action<Exception> fai
 
     public WaitKind Kind => kind;
 
-    /// <summary>Completes just before the code gets the call's result or failure.</summary>
-    public TaskCompletionSource Ended { get; } = new();
-
     public bool IsOfCompensation { get; } = ScopePart.Current is { IsUndoing: true };
 
     public bool IsInterrupted => _interrupted.IsCancellationRequested;
@@ -39,10 +38,10 @@ internal sealed class OpenWait(WaitKind kind, Task result, Action<Exception> fai
     {
         if (Ambient.Value is { IsInterrupted: true })
         {
-            const string message = "the workflow instance was canceled";
+            const string message = WorkflowCanceledException.DefaultMessage;
             throw new Dtfx.Exceptions.TaskFailedException(message)
             {
-                FailureDetails = new("Canceled", message, stackTrace: null, innerFailure: null, isNonRetriable: true),
+                FailureDetails = new(CancelExceptions.ErrorType, message, stackTrace: null, innerFailure: null, isNonRetriable: true),
             };
         }
     }
@@ -63,9 +62,9 @@ internal sealed class OpenWait(WaitKind kind, Task result, Action<Exception> fai
 
     public void Interrupt() => _interrupted.Cancel();
 
-    public void Fail(ThrowPoint after)
+    public void Fail(CancelExceptions exceptions)
     {
-        fail(new WorkflowCanceledException { LastThrow = after });
+        fail(exceptions.Of(kind, name));
         _ = result.Exception; // The code may have left this wait long ago. That must not raise UnobservedTaskException.
     }
 }

@@ -1,3 +1,5 @@
+using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Legacy.Canceling;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Replay;
@@ -19,9 +21,15 @@ internal sealed class HistoryReplay(ExportedHistory history)
     {
         InstanceId = history.InstanceId,
         ExecutionId = _start!.OrchestrationInstance.ExecutionId,
-        PastEvents = { history.Events.TakeWhile(each => each is { ExecutionTerminated: null, ExecutionCompleted: null }) },
+        PastEvents = { Replayable.TakeWhile(each => each is { ExecutionTerminated: null, ExecutionCompleted: null }) },
         EntityParameters = new() { EntityMessageReorderWindow = new() },
     };
+
+    /// <summary>A cancel that has ended under an earlier release's rule is not checked.</summary>
+    private IEnumerable<P.HistoryEvent> Replayable =>
+        _end?.FailureDetails is not null && EarlierCanceledRun.StepsIn(history.Events) is not null
+            ? history.Events.TakeWhile(each => each.EventRaised?.Name != CanceledRun.NoticeEvent)
+            : history.Events;
 
     /// <summary>Returns null if the code matches the history.</summary>
     /// <param name="actions">The worker's response; null if it has given the turn back.</param>

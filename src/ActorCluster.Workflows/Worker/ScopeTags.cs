@@ -15,9 +15,9 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
     /// <summary>Compares keys by reference.</summary>
     private static readonly ConditionalWeakTable<string, Tuple<string, string>> ByInput = [];
 
-    public static void AddTo(P.OrchestratorResponse? response)
+    public static void AddTo(P.OrchestratorResponse response)
     {
-        foreach (var action in response?.Actions ?? [])
+        foreach (var action in response.Actions)
         {
             if (action.ScheduleTask is { Input: { } input } activity && ByInput.TryGetValue(input, out var tag))
             {
@@ -34,7 +34,8 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
         return text;
     }
 
-    public override object? Deserialize(string? data, Type targetType) => values.Deserialize(data, targetType);
+    public override object? Deserialize(string? data, Type targetType) =>
+        targetType == typeof(CancelOrchestrator.RawInput) ? new CancelOrchestrator.RawInput(data) : values.Deserialize(data, targetType);
 
     public override T? Deserialize<T>(string? data)
         where T : default => values.Deserialize<T>(data);

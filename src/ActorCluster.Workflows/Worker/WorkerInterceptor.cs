@@ -36,7 +36,7 @@ internal sealed class WorkerInterceptor(
             return continuation(request, context);
         }
 
-        CanceledTurns.HideSecondNames(limits.WorkItemFilters);
+        CanceledTurns.HideOrchestrator(limits.WorkItemFilters);
         Metadata headers = [.. context.Options.Headers ?? [], new(WorkerProtocol.ReportsHeader, "true")];
         headers.Add(WorkerProtocol.TurnNote, "true");
         if (newestVersion() is { } version)
@@ -84,7 +84,6 @@ internal sealed class WorkerInterceptor(
                     return (TResponse)(object)await CompleteAsync(result, context.Options).ConfigureAwait(false);
                 }
 
-                ScopeTags.AddTo(request as P.OrchestratorResponse);
                 if (channel.Calls is { } calls)
                 {
                     await CommitChecks.RunAsync(request as P.OrchestratorResponse, calls, context.Options.CancellationToken)
@@ -204,7 +203,7 @@ internal sealed class WorkerInterceptor(
 
                 if (Current.OrchestratorRequest is { } turn)
                 {
-                    await canceled.RedirectAsync(turn).ConfigureAwait(false);
+                    canceled.Redirect(turn);
                 }
 
                 if (!work.IsStopping)

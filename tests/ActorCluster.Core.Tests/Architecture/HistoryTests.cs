@@ -50,6 +50,7 @@ public sealed partial class HistoryTests
         [
             "AliasRecords: InboxTable",
             "ChecksumMark: SqliteDatabase TablesCheck",
+            "EarlierCanceledRun: ActionInterceptor CancelOrchestrator CanceledTurns HistoryReplay",
             "EarlierRules: EventStore RuleContext",
             "FiledSegments: ActorLoader",
             "FirstManifests: BackupManifest",

@@ -19,6 +19,8 @@ internal sealed record RetryParkedWork(string Id) : WorkflowOperation
         var skipped = WorkflowFailure.Permanent("Skipped", $"an operator has skipped it after it was parked: {item.Reason}");
         switch (item)
         {
+            case { Cause: WorkCause.FailedCleanup } when !skips:
+                break;
             case { Kind: WorkKind.Activity, Name: WorkflowNames.Stuck }:
                 workflows.Inboxes.Resolve(item, new(WorkflowEventKind.ActivityCompleted) { Data = skips ? "\"skip\"" : "\"retry\"" });
                 break;

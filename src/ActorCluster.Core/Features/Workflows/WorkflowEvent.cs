@@ -93,6 +93,7 @@ internal sealed record WorkflowEvent(WorkflowEventKind Kind)
 
 internal sealed record WorkflowFailure(string Type, string Message)
 {
+    public const string CanceledType = "Canceled";
     public const string LimitType = "LimitExceeded";
     public const string TakenIdType = "AlreadyExists";
     public const string OversizedChildType = "InputTooLarge";
@@ -110,7 +111,7 @@ internal sealed record WorkflowFailure(string Type, string Message)
     public static WorkflowFailure OfLimit(string what, long size, string setting, long limit) =>
         Permanent(LimitType, $"{what}: {size}; actorcluster.workflows.{setting} allows {limit}");
 
-    public static WorkflowFailure Canceled(string message) => Permanent("Canceled", message);
+    public static WorkflowFailure Canceled(string message) => Permanent(CanceledType, message);
 
     /// <summary>The type is .NET's, so that <c>IsCausedBy&lt;TimeoutException&gt;()</c> finds it.</summary>
     public static WorkflowFailure OfTimeout(string message) => new("System.TimeoutException", message);

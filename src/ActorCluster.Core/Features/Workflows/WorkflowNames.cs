@@ -26,6 +26,19 @@ internal static class WorkflowNames
     /// <inheritdoc cref="Compensating"/>
     public const string Compensated = "actorcluster.compensated";
 
+    /// <summary>
+    /// A worker of <c>AddWorkflows</c> sends this event after <see cref="Canceling"/>. Its code then fails with
+    /// <see cref="CanceledException"/> unless the cleanup has failed.
+    /// </summary>
+    public const string Cleanup = "actorcluster.cleanup";
+
+    /// <summary>Begins the name of an event by which that worker records a step that a canceled scope has refused.</summary>
+    public const string RefusedPrefix = "actorcluster.refused:";
+
+    public const string CanceledException = "ActorCluster.Workflows.WorkflowCanceledException";
+
+    public static bool IsRefusal(string? name) => name?.StartsWith(RefusedPrefix, StringComparison.Ordinal) == true;
+
     public static bool IsEntity(string id) => id.StartsWith('@');
 
     /// <summary>The name in a valid entity ID.</summary>

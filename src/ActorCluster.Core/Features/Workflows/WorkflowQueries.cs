@@ -24,6 +24,9 @@ internal sealed record WorkflowInfo(
     /// <summary>Whether it was canceled, and has not ended yet.</summary>
     public bool IsCanceling { get; init; }
 
+    /// <summary>The steps after a cancel. Null unless it was canceled, and the query asks for this one instance's waits.</summary>
+    public IReadOnlyList<string>? AfterCancel { get; init; }
+
     /// <summary>The most serious first. Empty unless the query asks for waits.</summary>
     public IReadOnlyList<Wait> Waits { get; init; } = [];
 

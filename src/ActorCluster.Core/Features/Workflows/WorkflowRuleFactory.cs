@@ -25,6 +25,10 @@ internal class WorkflowRuleFactory
 
     public virtual Descendants Descendants(WorkflowStore workflows) => new(workflows);
 
+    public virtual CanceledAttempts CanceledAttempts(WorkflowStore workflows) => new(workflows);
+
+    public virtual CancelOutcome CancelOutcome(WorkflowStore workflows) => new(workflows);
+
     public virtual Turn Turn(WorkflowStore workflows, Instance instance) => new(workflows, instance);
 
     public virtual EntityTurn EntityTurn(WorkflowStore workflows, WorkItem turn) => new(workflows, turn);

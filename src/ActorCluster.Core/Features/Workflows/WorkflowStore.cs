@@ -31,6 +31,8 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
         Activities = rules.Activities(this);
         Outages = rules.Outages(this);
         Descendants = rules.Descendants(this);
+        CanceledAttempts = rules.CanceledAttempts(this);
+        CancelOutcome = rules.CancelOutcome(this);
     }
 
     public RuleContext Context { get; }
@@ -54,6 +56,10 @@ internal sealed class WorkflowStore : IStatePart<WorkflowStore>, IWorkOwners
     public Activities Activities { get; }
 
     public Descendants Descendants { get; }
+
+    public CanceledAttempts CanceledAttempts { get; }
+
+    public CancelOutcome CancelOutcome { get; }
 
     public Outages Outages { get; }
 

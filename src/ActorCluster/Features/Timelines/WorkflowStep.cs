@@ -81,7 +81,9 @@ internal sealed class WorkflowStep : TimelineStep
         At = TimeOf(workflow.CreatedUnixMs),
         State = workflow.Status.Text(),
         Error = Excerpts.Of(workflow.Failure),
-        Note = workflow.Waits is [var wait, ..] ? $"waits for {Excerpts.Of(wait.Text)}" : null,
+        Note = Excerpts.Join(
+            workflow.Waits is [var wait, ..] ? $"waits for {Excerpts.Of(wait.Text)}" : null,
+            workflow.AfterCancel is { } steps ? $"after the cancel: {string.Join("; ", steps.Select(step => Excerpts.Of(step)))}" : null),
     };
 
     private TimelineStep ActivityOf(ActivityRun run) => new(new(ItemKind.Activity, run.Call.Name!)

@@ -76,6 +76,7 @@ public sealed class CompensationTests
     {
         _rig.Turn("a", Activity(0), Timer(1, long.MaxValue / 2));
         Assert.Equal((1, 0), (_rig.Do(new CancelWorkflow("a", "no stock")), _rig.Do(new CancelWorkflow("a", null))));
+        _rig.Pass(WaitMs);
 
         Assert.Equal(
             [WorkflowNames.Canceling, "Canceled", WorkflowNames.Cancel],

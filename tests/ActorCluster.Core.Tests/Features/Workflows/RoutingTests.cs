@@ -102,6 +102,7 @@ public sealed class RoutingTests
         rig.Do(new ConnectWorker(WorkerOf(1) with { NewestVersion = "2" }));
         rig.Turn("a", Activity(0));
         rig.Do(new CancelWorkflow("a", null));
+        rig.Pass(Core.Workflows.Rules.Compensations.WaitMs);
 
         Assert.Equal((null, "ActivityFailed 0, EventRaised"), (rig.Info("a")!.Version, rig.Turn("a")));
     }

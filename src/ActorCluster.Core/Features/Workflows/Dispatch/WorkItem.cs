@@ -45,8 +45,11 @@ internal enum WorkCause : byte
     /// <summary>Its worker or that worker's node has stopped in order.</summary>
     Interrupted,
 
-    /// <summary>A compensation waits for a step that still runs.</summary>
+    /// <summary>A compensation, or the turn of a canceled instance, waits for a step that still runs.</summary>
     AwaitsStep,
+
+    /// <summary>The item has nothing to run. It stays parked until an operator has done a canceled instance's cleanup by hand.</summary>
+    FailedCleanup,
 }
 
 /// <summary>Where an item's version comes from, which decides the workers that have it. The numbers are stored.</summary>
@@ -160,7 +163,7 @@ internal sealed record WorkItem(WorkKey Key, WorkKind Kind, string Name = "", st
     /// <summary>The scope that the activity compensates; empty for none.</summary>
     public string Undoes { get; init; } = "";
 
-    /// <summary>When this step's compensations stop waiting for it; 0 until there is one.</summary>
+    /// <summary>When compensations or a cancel stop waiting for this step; 0 until they begin to.</summary>
     public long UndoAtUnixMs { get; init; }
 
     /// <summary>Whether it is a compensation that runs again after a late step. No code awaits its result.</summary>

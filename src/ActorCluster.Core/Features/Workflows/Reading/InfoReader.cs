@@ -22,8 +22,17 @@ internal sealed class InfoReader(IStoreReader rows, bool withPayloads)
 
     private WaitReader? Waits => field ??= Depth is null ? null : new(rows, Depth);
 
-    public WorkflowInfo? Find(string id) =>
-        WorkflowRows.Instance(rows, id) is { } instance ? Describe(instance, WaitsOf(instance)) : null;
+    public WorkflowInfo? Find(string id)
+    {
+        if (WorkflowRows.Instance(rows, id) is not { } instance)
+        {
+            return null;
+        }
+
+        var info = Describe(instance, WaitsOf(instance));
+        var showsCleanup = Depth is not null && instance.Cancel != CancelStage.None;
+        return showsCleanup ? info with { AfterCancel = new CleanupSteps(rows, instance).Describe() } : info;
+    }
 
     public List<Wait> WaitsOf(Instance instance) => instance.Status.IsEnded() && !_hasParked ? [] : Waits?.Read(instance) ?? [];
 

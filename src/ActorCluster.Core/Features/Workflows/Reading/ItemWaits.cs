@@ -29,7 +29,7 @@ internal sealed class ItemWaits(IStoreReader rows, bool hidesOthers)
         var kind = item.Kind switch
         {
             WorkKind.Turn => WaitKind.Turn,
-            WorkKind.Activity => WaitKind.Activity,
+            WorkKind.Activity => item.Cause == WorkCause.FailedCleanup ? WaitKind.Cleanup : WaitKind.Activity,
             _ => WaitKind.Entity,
         };
         var held = item.State == WorkState.Queued && !isUnserved ? TextOfHold(item) : null;

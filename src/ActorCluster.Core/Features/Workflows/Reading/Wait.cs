@@ -12,6 +12,7 @@ internal enum WaitKind
     Child,
     Event,
     Timer,
+    Cleanup,
 }
 
 /// <summary>Why a wait is unlikely to end without an operator. A later one is more serious.</summary>

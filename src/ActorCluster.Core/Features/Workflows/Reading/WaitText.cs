@@ -84,12 +84,14 @@ internal sealed class WaitText(bool hidesOthers)
         var attempt = item.Attempt + (failures?.Count ?? 0);
         return item switch
         {
+            { Cause: WorkCause.FailedCleanup } => $"an operator to clean up by hand, and then to skip this: {Cut(item.Reason)}",
             { Name: WorkflowNames.Stuck, Kind: WorkKind.Activity } => $"an operator to retry or skip a parked step: {Cut(item.Reason)}",
             { State: WorkState.Parked } => $"{work}, which is parked: {Cut(item.Reason)}",
             { IsBlocked: true } => $"a worker whose code matches its history; the last one reported: {Cut(item.LastError)}",
             _ when isUnserved => $"{Queue(QueueName.Of(item))}, which no connected worker offers{Earlier(item, failures)}",
             { State: WorkState.Leased } => $"{work}, running on {WorkerName(worker)}, attempt {attempt}{Earlier(item, failures)}",
             { State: WorkState.Queued } => $"{work}, queued until a worker has room{Earlier(item, failures)}",
+            { Cause: WorkCause.AwaitsStep, Kind: WorkKind.Turn } => "its canceled activities to end, before it cleans up",
             { Cause: WorkCause.AwaitsStep } => $"{work}, a compensation that lets its step finish first",
             { Cause: WorkCause.None, Losses: 0, Abandons: 0, Kind: WorkKind.Activity } => $"{work}, held back by its circuit breaker",
             { Cause: WorkCause.None, Losses: 0, Abandons: 0 } => $"{work}, which collects more results first",
@@ -115,7 +117,7 @@ internal sealed class WaitText(bool hidesOthers)
     private static string Earlier(FailedAttempts? failures) =>
         failures is null ? "" : $"; the last attempt failed with {Error(failures.Last)}";
 
-    private static string Error(WorkflowFailure? failure) => failure is null ? "no error" : Cut($"{failure.Type}: {failure.Message}");
+    public static string Error(WorkflowFailure? failure) => failure is null ? "no error" : Cut($"{failure.Type}: {failure.Message}");
 
     public static string Cut(string text, int maxLength = MaxErrorLength) =>
         text.Length <= maxLength ? text : text[..(char.IsHighSurrogate(text[maxLength - 1]) ? maxLength - 1 : maxLength)] + "…";

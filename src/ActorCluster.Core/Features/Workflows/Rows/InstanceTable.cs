@@ -57,6 +57,11 @@ internal class InstanceTable(RuleContext context, Totals totals)
             _store.SetPayload(instance.Id, slot, null);
         }
 
+        if (instance.Cancel != CancelStage.None)
+        {
+            _store.SetPayload(instance.Id, PayloadSlot.LateResults, null);
+        }
+
         NoteChange(instance, id, isPurged: true);
     }
 

@@ -99,4 +99,7 @@ internal enum PayloadSlot : byte
     End,
     CustomStatus,
     EntityState,
+
+    /// <summary>The tags name the numbers of the activities that have succeeded after a cancel had failed them.</summary>
+    LateResults,
 }

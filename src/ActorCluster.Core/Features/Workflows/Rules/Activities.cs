@@ -100,6 +100,11 @@ internal class Activities(WorkflowStore workflows)
         var isCurrent = item.State == WorkState.Leased && item.Token == attempt;
         item = Work.Late.Forget(item, attempt);
         _compensations.RepeatAfter(item);
+        if (item.State == WorkState.GivenUp && result?.Kind == WorkflowEventKind.ActivityCompleted)
+        {
+            workflows.CanceledAttempts.NoteSuccess(item);
+        }
+
         if (item.State != WorkState.GivenUp)
         {
             Finish(isCurrent ? item : Work.Late.Keep(item), result!, parksRepeat: true);
@@ -233,7 +238,7 @@ internal class Activities(WorkflowStore workflows)
             var reason = $"the compensation was repeated after a late step, and has failed: {failure.Message}";
             Work.Park(item, reason[..Math.Min(reason.Length, MaxReasonLength)]);
         }
-        else if (item is { Scope: not "", LateAttempts.Count: > 0 })
+        else if (item is { LateAttempts.Count: > 0 } and ({ Scope: not "" } or { UndoAtUnixMs: > 0 }))
         {
             WorkflowInvariants.CheckResult(Work, item);
             Work.Delay(item, workflows.NowUnixMs + GivenUpForMs, WorkState.GivenUp);

@@ -63,8 +63,8 @@ internal sealed class Cancellation(WorkflowStore workflows)
             case CancelStage.Interrupted:
                 RaiseAfterChildren(instance);
                 break;
-            case CancelStage.Raised when !IsCleaningUp(instance):
-                workflows.Lifecycle.End(instance, EndOf(instance));
+            case CancelStage.Raised when !IsCleaningUp(instance) && !workflows.CancelOutcome.AsksForEnd(instance, actions):
+                workflows.CancelOutcome.End(instance, ofCode: null);
                 break;
         }
     }
@@ -128,7 +128,7 @@ internal sealed class Cancellation(WorkflowStore workflows)
         {
             if (item is { Kind: WorkKind.Activity, Undoes: "", Name: not WorkflowNames.Stuck })
             {
-                workflows.Activities.Close(item, Activities.Failed(FailureOf(instance)));
+                workflows.Activities.Close(workflows.CanceledAttempts.Await(item), Activities.Failed(FailureOf(instance)));
             }
             else if (item.Kind == WorkKind.Child)
             {
@@ -137,6 +137,7 @@ internal sealed class Cancellation(WorkflowStore workflows)
         }
 
         RaiseAfterChildren(instance);
+        workflows.CanceledAttempts.HoldTurn(instance);
     }
 
     /// <summary>So a parent compensates after its children.</summary>

@@ -37,7 +37,7 @@ internal sealed class Compensations(WorkflowStore workflows)
         return untilUnixMs;
     }
 
-    /// <summary>A step has been removed. The compensations that waited only for it are due now.</summary>
+    /// <summary>A step has been removed. The compensations and the turn that waited only for it are due now.</summary>
     public void ReleaseAfter(WorkItem step)
     {
         if (step.UndoAtUnixMs == 0)
@@ -49,7 +49,7 @@ internal sealed class Compensations(WorkflowStore workflows)
         var awaited = items.FindAll(each => each.UndoAtUnixMs > workflows.NowUnixMs);
         foreach (var held in items.Where(each => each is { State: WorkState.Delayed, Cause: WorkCause.AwaitsStep }))
         {
-            if (!awaited.Exists(each => IsStepOf(held, each)))
+            if (!awaited.Exists(each => held.Kind == WorkKind.Turn || IsStepOf(held, each)))
             {
                 Work.Delay(held, workflows.NowUnixMs);
             }
@@ -59,7 +59,7 @@ internal sealed class Compensations(WorkflowStore workflows)
     /// <summary>An attempt of a step has ended. The activities that have compensated the step so far run again.</summary>
     public void RepeatAfter(WorkItem step)
     {
-        if (step.UndoAtUnixMs == 0 || step.UndoAtUnixMs > workflows.NowUnixMs
+        if (step.Scope == "" || step.UndoAtUnixMs == 0 || step.UndoAtUnixMs > workflows.NowUnixMs
             || workflows.Instances.Find(step.Key.Id) is not { } instance || instance.ExecutionId != step.Key.ExecutionId)
         {
             return;

@@ -72,7 +72,8 @@ internal sealed class Inboxes(WorkflowStore workflows)
         var dueUnixMs = Math.Max(instance.HasHadTurn ? 0 : instance.StartAtUnixMs, now + PauseMsOf(instance));
         var known = workflows.Work.Find(key);
         var turn = known ?? TurnOf(instance);
-        if (dueUnixMs <= now && known is null or { State: WorkState.Delayed, Losses: 0, Abandons: 0, IsBlocked: false })
+        var isPaced = known is { State: WorkState.Delayed, Losses: 0, Abandons: 0, IsBlocked: false, Cause: not WorkCause.AwaitsStep };
+        if (dueUnixMs <= now && (known is null || isPaced))
         {
             workflows.Work.Offer(turn);
         }

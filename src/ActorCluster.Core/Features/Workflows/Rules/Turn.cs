@@ -110,7 +110,9 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         }
     }
 
-    protected virtual bool IsCompensationMark(WorkflowEvent sent) => sent.Name is WorkflowNames.Compensating or WorkflowNames.Compensated;
+    protected virtual bool IsCompensationMark(WorkflowEvent sent) =>
+        sent.Name is WorkflowNames.Compensating or WorkflowNames.Compensated or WorkflowNames.Cleanup
+        || WorkflowNames.IsRefusal(sent.Name);
 
     private static WorkflowEvent ForHistory(WorkflowEvent action) =>
         action is { Commit: null, Failure: null } ? action : action with { Commit = null, Failure = null };
@@ -120,8 +122,8 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         var isCanceled = instance.Cancel != CancelStage.None;
         switch (end)
         {
-            case { Kind: WorkflowEventKind.Continued } or { Status: WorkflowStatus.Failed } when isCanceled:
-                workflows.Lifecycle.End(instance, Cancellation.EndOf(instance, end.Failure));
+            case not null when isCanceled:
+                workflows.CancelOutcome.End(instance, end);
                 break;
             case { Kind: WorkflowEventKind.Ended }:
                 workflows.Lifecycle.End(instance, end);

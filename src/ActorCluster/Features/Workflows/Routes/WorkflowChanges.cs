@@ -53,6 +53,12 @@ internal sealed class WorkflowChanges(WorkflowService service)
         }
         else if (await FindAsync(id, context.RequestAborted) is var found && found.Parked > 0 && isPlain && action != WorkAction.Fail)
         {
+            if (action == WorkAction.Retry && found is { Parked: 1, Waits: [{ Kind: WaitKind.Cleanup }, ..] })
+            {
+                var problem = $"the cleanup of workflow instance '{id}' cannot run again: do it by hand, and then skip it";
+                throw new CommandFailedException(Failures.Of(new Rejection(RejectionReason.Conflict, problem)));
+            }
+
             changed = (await service.ExecuteAsync(parkedChange, context.RequestAborted)).Changed;
         }
         else
@@ -137,7 +143,8 @@ internal sealed class WorkflowChanges(WorkflowService service)
 
         return retries;
 
-        static bool IsRetryUseful(Wait wait) => wait is { IsRunning: false, Problem: not (null or WaitProblem.Unserved) };
+        static bool IsRetryUseful(Wait wait) =>
+            wait is { IsRunning: false, Kind: not WaitKind.Cleanup, Problem: not (null or WaitProblem.Unserved) };
     }
 
     private static string ObstacleOf(WorkflowInfo instance, BulkChange change) => change switch

@@ -48,13 +48,14 @@ internal sealed record WaitReply(
 internal sealed record WorkflowReply(
     string Id, string Name, string? Version, string Status, DateTimeOffset CreatedAt, DateTimeOffset UpdatedAt, string? Parent,
     int Parked, long HistoryEvents, long HistoryBytes, IReadOnlyDictionary<string, string>? Tags, WorkflowFailureReply? Failure,
-    string? Input, string? Output, string? CustomStatus, string? TaskHub, bool IsCanceling, IReadOnlyList<WaitReply> Waits, long WaitCount)
+    string? Input, string? Output, string? CustomStatus, string? TaskHub, bool IsCanceling, IReadOnlyList<WaitReply> Waits, long WaitCount,
+    IReadOnlyList<string>? AfterCancel)
 {
     public static WorkflowReply Of(WorkflowInfo info) => new(
         info.Id, info.Name, info.Version, Words.Of(info.Status), DateTimeOffset.FromUnixTimeMilliseconds(info.CreatedUnixMs),
         DateTimeOffset.FromUnixTimeMilliseconds(info.UpdatedUnixMs), info.ParentId, info.Parked, info.HistoryEvents, info.HistoryBytes,
         info.Tags, WorkflowFailureReply.Of(info.Failure), info.Input, info.Output, info.CustomStatus, info.Hub is "" ? null : info.Hub,
-        info.IsCanceling, [.. info.Waits.Select(WaitReply.Of)], info.WaitCount);
+        info.IsCanceling, [.. info.Waits.Select(WaitReply.Of)], info.WaitCount, info.AfterCancel);
 }
 
 internal sealed record WorkflowList(IReadOnlyList<WorkflowReply> Workflows, string? Next);

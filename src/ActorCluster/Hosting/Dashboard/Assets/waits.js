@@ -26,11 +26,11 @@ const retryButton = id => action('Retry', `The work of ${id} is handed out again
 
 const skipButton = id => confirmed('Skip', {
   question: `Give up the parked work of ${id}?`,
-  effect: 'A stuck compensation counts as done, so do that by hand first. An activity or an entity operation fails.',
+  effect: 'A stuck compensation or a failed cleanup counts as done, so do that by hand first. An activity or an entity operation fails.',
   done: `${id} goes on.`,
 }, () => change(id, 'skip'));
 
-const parkedButtons = (id, kind) => [retryButton(id), kind !== 'turn' && skipButton(id)];
+const parkedButtons = (id, kind) => [kind !== 'cleanup' && retryButton(id), kind !== 'turn' && skipButton(id)];
 
 /** Each attempt of a retry policy has a new task, which may come while a dialog is open. So the name is used where it is unique. */
 function activityButtons(id, { taskId: task, activity, problem }, waits) {

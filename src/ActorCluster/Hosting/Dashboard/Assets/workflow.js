@@ -76,6 +76,7 @@ export const workflow = {
       })),
       found.waits.length > 0 && section('Waits for', waitTable(found.id, found.waits),
         found.waitCount > found.waits.length && h('p', {}, `And ${number(found.waitCount - found.waits.length)} more.`)),
+      found.afterCancel && section('After the cancel', h('div', { class: 'card' }, found.afterCancel.map(step => h('div', {}, visible(step))))),
       found.customStatus && section('Custom status', valueBlock(found.customStatus)),
       steps.length > 0 && section('Timeline', h('ol', { class: 'card timeline' },
         steps.slice(from, from + stepsShown).map(step => stepItem(step, began, end, isEnded || Boolean(history.next))))),

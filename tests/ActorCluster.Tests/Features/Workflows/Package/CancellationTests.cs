@@ -1,4 +1,3 @@
-using ActorCluster.Client;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;
@@ -55,10 +54,8 @@ public sealed class CancellationTests : Deployments
         Assert.Equal((OrchestrationRuntimeStatus.Terminated, "item 0, close"), ((await EndAsync()).RuntimeStatus, Steps));
     }
 
-    [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Every_kind_of_wait_runs_its_cleanup_and_no_further_step(bool swallows)
+    [Fact]
+    public async Task Every_kind_of_wait_runs_its_cleanup_and_no_further_step()
     {
         var day = TimeSpan.FromDays(1);
         var retry = TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromHours(1)));
@@ -77,8 +74,7 @@ public sealed class CancellationTests : Deployments
             ["entity"] = context => context.Entities.CallEntityAsync(locked, "take"),
             ["lock"] = context => context.Entities.LockEntitiesAsync(locked),
             ["all"] = context => Task.WhenAll(context.CallActivityAsync("unserved"), context.CreateTimer(day, default)),
-            ["any"] = context => Task.WhenAny(context.WaitForExternalEvent<bool>("never"), context.CreateTimer(day, default)),
-            ["swallowing helper"] = context => Record.ExceptionAsync(() => context.CallActivityAsync("unserved")),
+            ["any"] = context => Task.WhenAny(context.WaitForExternalEvent<bool>("never"), context.CreateTimer(day, default)).Unwrap(),
         };
         var attempts = 0;
         await DeployAsync(tasks => tasks
@@ -95,7 +91,8 @@ public sealed class CancellationTests : Deployments
         await Clock.AdvanceAsync(5 * day);
 
         Assert.All(await Task.WhenAll(ids.Select(EndAsync)), end => Assert.Equal(OrchestrationRuntimeStatus.Terminated, end.RuntimeStatus));
-        Assert.Equal(ids.SelectMany(id => new[] { $"{id}: release", $"{id}: report" }).Order(), Done.Order());
+        Assert.Equal(ids.Select(id => $"{id}: report").Concat(waits.Keys.Select(id => $"{id}: release")).Order(), Done.Order());
+        Assert.Contains("'step' did not run, because its scope was canceled", (await InfoAsync("timer/scoped")).AfterCancel!);
         Assert.Equal(6, attempts);
         var histories = Cluster.ExportWorkflowHistoriesAsync("flow");
         Assert.Equal(ids.Length, await WorkflowReplay.VerifyAsync(histories, tasks => tasks.AddOrchestratorFunc("flow", FlowAsync)));
@@ -123,7 +120,7 @@ public sealed class CancellationTests : Deployments
                 {
                     await waits[context.InstanceId.Split('/')[0]](context);
                 }
-                catch (Exception tolerated) when (tolerated is TaskFailedException or OperationCanceledException || swallows)
+                catch (Exception tolerated) when (tolerated is TaskFailedException or OperationCanceledException)
                 {
                     context.SetCustomStatus("the optional step has failed");
                 }
@@ -210,156 +207,81 @@ public sealed class CancellationTests : Deployments
         Assert.Equal((OrchestrationRuntimeStatus.Terminated, "close"), ((await EndAsync()).RuntimeStatus, Steps));
     }
 
-    [Theory]
-    [InlineData(1, "release, refund, report")]
-    [InlineData(3, "release, refund, report")]
-    [InlineData(50, "refund, report")]
-    public async Task Steps_of_a_scope_that_swallow_the_cancellation_charge_nothing(int mails, string expected)
-    {
-        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
-        {
-            try
-            {
-                await context.WithCompensationAsync(undo => OrderAsync(context, undo));
-            }
-            finally
-            {
-                await context.CallActivityAsync("step", "report");
-            }
-        }));
-        await Client.WaitForInstanceStartAsync(await StartAsync());
-
-        await CancelAsync();
-
-        Assert.Equal((OrchestrationRuntimeStatus.Terminated, expected), ((await EndAsync()).RuntimeStatus, Steps));
-
-        async Task OrderAsync(TaskOrchestrationContext context, CompensationScope undo)
-        {
-            undo.Add("refund", () => context.CallActivityAsync("step", "refund"));
-            try
-            {
-                for (var mail = 0; mail < mails; mail++)
-                {
-                    try
-                    {
-                        await context.CallActivityAsync(mail == 0 ? "unserved" : "step", "mail");
-                    }
-                    catch (Exception tolerated) when (tolerated is not OutOfMemoryException)
-                    {
-                        context.SetCustomStatus("a mail was not sent");
-                    }
-                }
-
-                await context.CallActivityAsync("step", "charge");
-            }
-            finally
-            {
-                await context.CommitAsync(new AtomicCommit().PutValue("released", true));
-                await context.CallActivityAsync("step", "release");
-            }
-        }
-    }
-
     [Fact]
-    public async Task A_monitor_that_tolerates_every_failure_ends()
+    public async Task Outside_a_scope_the_wait_after_a_locked_operation_fails()
     {
+        var account = new EntityInstanceId(nameof(Account), "1");
         await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
         {
-            while (true)
+            await using var locked = await context.Entities.LockEntitiesAsync(account);
+            await context.Entities.CallEntityAsync(account, nameof(Account.Add), -10);
+            try
             {
-                try
-                {
-                    await context.CallActivityAsync("step", "poll");
-                    await context.CreateTimer(TimeSpan.FromHours(1), default);
-                }
-                catch (Exception tolerated) when (tolerated is not OutOfMemoryException)
-                {
-                    context.SetCustomStatus("the last poll has failed");
-                }
+                await context.CallActivityAsync("step", "pay out");
+            }
+            catch (WorkflowCanceledException)
+            {
+                await context.Entities.CallEntityAsync(account, nameof(Account.Add), 11);
+                throw;
             }
         }));
         await StartAsync();
         await Clock.SettleAsync();
 
         await CancelAsync();
+        await Clock.SettleAsync();
+        await DeployAsync(tasks => tasks.AddEntity<Account>(nameof(Account)));
 
-        Assert.Equal((OrchestrationRuntimeStatus.Terminated, "poll"), ((await EndAsync()).RuntimeStatus, Steps));
-    }
-
-    [Theory]
-    [InlineData("rethrows", "refund 7, release")]
-    [InlineData("wraps", "refund 7, release")]
-    [InlineData("declares", "refund 7, release")]
-    [InlineData("swallows", "release")]
-    public async Task A_catch_cleans_up_or_the_failure_names_its_refused_step(string manner, string expected)
-    {
-        await DeployAsync(tasks => tasks.AddActivityFunc("lookup", _ => new Payment(7)).AddOrchestratorFunc("flow", async context =>
-        {
-            try
-            {
-                await context.CallActivityAsync("unserved");
-            }
-            catch (WorkflowCanceledException canceled)
-            {
-                await (manner == "declares" ? context.WaitForCancelAsync() : Task.CompletedTask);
-                var payment = await context.CallActivityAsync<Payment>("lookup");
-                await context.CallActivityAsync("step", $"refund {payment.Id}");
-                switch (manner)
-                {
-                    case "rethrows":
-                        throw;
-                    case "wraps":
-                        throw new InvalidOperationException("the order has failed", canceled);
-                }
-            }
-            finally
-            {
-                await context.CallActivityAsync("step", "release");
-            }
-        }));
-        await Client.WaitForInstanceStartAsync(await StartAsync());
-
-        await CancelAsync();
-
-        var details = (await EndAsync()).FailureDetails?.StackTrace ?? "";
-        Assert.Equal(expected, Steps);
-        Assert.Equal(manner == "swallows", details.Contains("did not run after the cancel: lookup", StringComparison.Ordinal));
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, ""), ((await EndAsync()).RuntimeStatus, Steps));
+        Assert.Equal(1, (await Client.Entities.GetEntityAsync<int>(account))!.State);
     }
 
     [Fact]
-    [Long]
-    public async Task Code_whose_dry_run_does_not_end_takes_no_further_step()
+    public async Task A_running_debit_gets_its_token_and_ends_before_its_refund()
     {
-        var released = new TaskCompletionSource();
-        await DeployAsync(tasks => tasks.AddActivityFunc("lookup", _ => new Payment(7)).AddOrchestratorFunc("flow", async context =>
-        {
-            try
+        var began = new TaskCompletionSource();
+        await DeployAsync(tasks => tasks
+            .AddActivityFunc("debit", async context =>
             {
-                await context.CallActivityAsync("unserved");
-            }
-            catch (WorkflowCanceledException)
+                began.SetResult();
+                await Task.WhenAny(new TaskCompletionSource().Task.WaitAsync(context.GetCancellationToken()));
+                Done.Enqueue("debit");
+            })
+            .AddOrchestratorFunc("flow", async context =>
             {
-                context.SetCustomStatus("a mail was not sent");
-            }
-
-            if (await context.CallActivityAsync<Payment>("lookup") is { Id: 0 })
-            {
-                ((IAsyncResult)released.Task).AsyncWaitHandle.WaitOne();
-            }
-
-            await context.CallActivityAsync("step", "charge");
-        }));
-        await Client.WaitForInstanceStartAsync(await StartAsync());
+                await Task.WhenAny(context.CallActivityAsync("debit"));
+                await context.CallActivityAsync("step", "refund");
+            }));
+        await StartAsync();
+        await began.Task;
 
         await CancelAsync();
-        var end = await EndAsync();
-        released.SetResult();
+        await EndAsync();
 
-        Assert.Equal("", Steps);
-        Assert.Contains("lookup. The replay that looks for a rethrow has failed", end.FailureDetails?.StackTrace, StringComparison.Ordinal);
+        Assert.Equal("debit, refund", Steps);
+        Assert.Equal(["activity 'debit' was interrupted, but completed", "activity 'step' completed"], (await InfoAsync()).AfterCancel);
     }
 
-    private sealed record Payment(int Id);
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Cleanup_gets_an_event_of_the_name_that_it_was_waiting_for(bool isEarly)
+    {
+        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            await Task.WhenAny(context.WaitForExternalEvent<string>("parcel"));
+            await context.CreateTimer(TimeSpan.FromHours(1), default);
+            await context.CallActivityAsync("step", await context.WaitForExternalEvent<string>("parcel"));
+        }));
+        await Client.WaitForInstanceStartAsync(await StartAsync());
+        await CancelAsync();
+
+        await Clock.AdvanceAsync(TimeSpan.FromMinutes(isEarly ? 1 : 120));
+        await Client.RaiseEventAsync("a", "parcel", "returned");
+        await Clock.AdvanceAsync(TimeSpan.FromHours(2));
+
+        Assert.Equal((OrchestrationRuntimeStatus.Completed, "returned"), ((await EndAsync()).RuntimeStatus, Steps));
+    }
 
     private sealed class Account : TaskEntity<int>
     {

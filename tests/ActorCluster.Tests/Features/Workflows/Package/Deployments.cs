@@ -4,6 +4,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Storage;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Reading;
 using ActorCluster.Testing;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
@@ -76,6 +77,12 @@ public abstract class Deployments : IAsyncLifetime
     }
 
     protected Task CancelAsync(string id = "a") => Service.ExecuteAsync(new CancelWorkflow(id, "by a test"), default);
+
+    private protected async Task<WorkflowInfo> InfoAsync(string id = "a")
+    {
+        var query = new WorkflowQuery(id, WithPayloads: true) { Waits = WaitDepth.ForOne };
+        return (await Service.AskAsync<WorkflowFound>(query, Consistency.Local, default)).Workflow!;
+    }
 
     private protected Task AwaitItemAsync(string what, Predicate<WorkItem> matches, string id = "a") => Eventually.HoldsAsync(
         what, async () => (await Service.AskAsync<Items>(new ItemsQuery(id), Consistency.Local, default)).All.Exists(matches));

@@ -1,3 +1,4 @@
+using ActorCluster.Workflows;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.DurableTask;
@@ -32,6 +33,18 @@ public sealed class PayloadCodecTests : Deployments
         Assert.Equal("0!1!2!3!4!5!6!7!8!9!", (await EndAsync(await StartAsync())).ReadOutputAs<string>());
     }
 
+    [Fact]
+    public async Task A_step_stays_in_its_scope_when_an_interceptor_replaces_its_input()
+    {
+        await DeployAsync(
+            tasks => tasks.AddOrchestratorFunc("flow", flow => flow.WithCompensationAsync(_ => flow.CallActivityAsync("unserved"))),
+            worker => worker.Services.Configure<GrpcDurableTaskWorkerOptions>(options => options.Interceptors.Add(new ReversingCodec())));
+
+        await StartAsync();
+
+        await AwaitItemAsync("the step has its scope", item => item.Scope == "1");
+    }
+
     private static string Reversed(string text) => string.Concat(text.Reverse());
 
     private sealed class ReversingCodec : Interceptor
@@ -44,6 +57,11 @@ public sealed class PayloadCodecTests : Deployments
             if (request is P.ActivityResponse activity)
             {
                 activity.Result = Reversed(activity.Result);
+            }
+
+            if (request is P.OrchestratorResponse { Actions: [{ ScheduleTask: { Name: "unserved" } call }] })
+            {
+                call.Input = Reversed(call.Input);
             }
 
             return continuation(request, context);

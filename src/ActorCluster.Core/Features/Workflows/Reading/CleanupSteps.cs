@@ -1,0 +1,136 @@
+using ActorCluster.Core.Storage;
+using ActorCluster.Core.Workflows.Rows;
+using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
+
+namespace ActorCluster.Core.Workflows.Reading;
+
+/// <summary>What a cancel has interrupted, and the steps that the instance has taken since, according to its history.</summary>
+internal sealed class CleanupSteps
+{
+    private const int MaxInterruptedShown = 10;
+    private const int MaxStepsShown = 50;
+
+    private readonly IStoreReader _rows;
+    private readonly Instance _instance;
+    private readonly List<Step> _interrupted = [];
+    private readonly List<string> _refused = [];
+    private readonly List<Step> _taken = [];
+
+    public CleanupSteps(IStoreReader rows, Instance instance)
+    {
+        _rows = rows;
+        _instance = instance;
+        var history = instance.History.Page(rows).Events;
+        var cancel = history.FindIndex(each => each is { Kind: Kind.EventRaised, Name: WorkflowNames.Canceling or WorkflowNames.Cancel });
+        HashSet<int> endedBefore = [.. history.Take(cancel < 0 ? history.Count : cancel).Where(IsResult).Select(each => each.TaskId)];
+        var results = history.Where(IsResult).ToLookup(IdOf);
+        Dictionary<(string?, string?, string?), Step> failed = [];
+        foreach (var action in history.Where(each => each.IsAction))
+        {
+            var step = new Step(action, results[IdOf(action)].LastOrDefault());
+            var isLater = instance.Cancel >= CancelStage.Interrupted && action.TaskId >= instance.FirstTaskAfterCancel;
+            IsMarked |= action is { Kind: Kind.EventSent, Name: WorkflowNames.Cleanup };
+            if (action.Kind == Kind.EventSent && WorkflowNames.IsRefusal(action.Name))
+            {
+                _refused.Add(action.Name![WorkflowNames.RefusedPrefix.Length..]);
+            }
+            else if (HasEffect(action) && (isLater || (step.IsCompensation && !endedBefore.Contains(action.TaskId))))
+            {
+                Take(step, failed);
+            }
+            else if (step.IsCanceled)
+            {
+                _interrupted.Add(step);
+            }
+        }
+
+        _taken.RemoveAll(step => step.IsRetried);
+    }
+
+    public bool Exist => _taken.Count > 0;
+
+    /// <summary>Whether the worker has sent <see cref="WorkflowNames.Cleanup"/>.</summary>
+    public bool IsMarked { get; }
+
+    /// <summary>Describes a step whose last attempt has failed. A failed compensation has been before an operator already.</summary>
+    public string? FirstFailure =>
+        _taken.Find(step => step is { Result.Failure: not null, IsCompensation: false, IsCanceled: false }) is { } step ? Text(step) : null;
+
+    /// <summary>One sentence for each step.</summary>
+    public List<string> Describe()
+    {
+        var late = _rows.Payload(_instance.Id, PayloadSlot.LateResults)?.Tags;
+        List<string> lines =
+        [
+            .. Shown([.. _interrupted.OrderByDescending(HasCompleted)], MaxInterruptedShown, TextOfInterrupted),
+            .. _refused.Take(MaxInterruptedShown).Select(name => $"'{name}' did not run, because its scope was canceled"),
+            .. Shown(_taken, MaxStepsShown, Text),
+        ];
+        return Exist ? lines : [.. lines, _instance.Status.IsEnded() ? "no cleanup ran" : "no cleanup has run yet"];
+
+        bool HasCompleted(Step step) => late?.ContainsKey($"{step.Action.TaskId}") == true;
+
+        string TextOfInterrupted(Step step) => $"{NameOf(step.Action)} was interrupted{(HasCompleted(step) ? ", but completed" : "")}";
+    }
+
+    private static IEnumerable<string> Shown(List<Step> steps, int most, Func<Step, string> textOf) =>
+        steps.Take(most).Select(textOf).Concat(steps.Count > most ? [$"and {steps.Count - most} more"] : []);
+
+    private static bool IsResult(WorkflowEvent item) => item.Kind is Kind.ActivityCompleted or Kind.ActivityFailed
+        or Kind.ChildCompleted or Kind.ChildFailed or Kind.EntityCompleted or Kind.EntityFailed;
+
+    private static string IdOf(WorkflowEvent item) => item.RequestId ?? $"{item.TaskId}";
+
+    private static bool HasEffect(WorkflowEvent action) => action switch
+    {
+        { Kind: Kind.ActivityScheduled } => action.Name != WorkflowNames.Stuck,
+        { Kind: Kind.EventSent } => action.Name
+            is not (WorkflowNames.Canceling or WorkflowNames.Cleanup or WorkflowNames.Compensating or WorkflowNames.Compensated),
+        _ => action.Kind is Kind.ChildStarted or Kind.EntityCalled or Kind.EntitySignaled,
+    };
+
+    private static string NameOf(WorkflowEvent action) => action switch
+    {
+        { Kind: Kind.ActivityScheduled, Name: WorkflowNames.Commit } => "a commit",
+        { Kind: Kind.ActivityScheduled } => $"activity '{action.Name}'",
+        { Kind: Kind.ChildStarted } => $"child workflow '{action.Name}'",
+        { Kind: Kind.EventSent } => $"event '{action.Name}'",
+        _ => $"operation '{action.Name}' of entity '{action.Target}'",
+    };
+
+    private static string Text(Step step) => NameOf(step.Action) + step switch
+    {
+        { Action.Kind: Kind.EventSent or Kind.EntitySignaled } => " was sent",
+        { Result: null } => " was called, and has no result",
+        { Result.Failure: { } failure } => $" failed with {WaitText.Error(failure)}",
+        _ => " completed",
+    };
+
+    /// <summary>A call with the name and input of a failed one is its retry. After a conflict, a commit's input may differ.</summary>
+    private void Take(Step step, Dictionary<(string?, string?, string?), Step> failed)
+    {
+        var action = step.Action;
+        var input = action.Name == WorkflowNames.Commit ? null : action.Data;
+        var call = (action.Name, action.Kind == Kind.EntityCalled ? action.Target : null, input);
+        if (failed.Remove(call, out var earlier))
+        {
+            earlier.IsRetried = true;
+        }
+
+        if (step.Result?.Failure is not null)
+        {
+            failed[call] = step;
+        }
+
+        _taken.Add(step);
+    }
+
+    private sealed record Step(WorkflowEvent Action, WorkflowEvent? Result)
+    {
+        public bool IsRetried { get; set; }
+
+        public bool IsCompensation => Action.Tag(WorkflowTags.Undoes) != "";
+
+        public bool IsCanceled => Result?.Failure?.Type == WorkflowFailure.CanceledType;
+    }
+}

@@ -1,0 +1,59 @@
+using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Reading;
+using ActorCluster.Core.Workflows.Rows;
+
+namespace ActorCluster.Core.Workflows.Rules;
+
+/// <summary>
+/// Keeps a canceled instance's cleanup behind the activities that were running. They fail at once, which tells their workers to stop
+/// them. But the turn that reads those failures waits until the attempts have ended, for at most <see cref="Compensations.WaitMs"/>.
+/// <code>
+/// debit begins, cancel, debit ends, turn, refund          debit begins, cancel, (10 s) turn, refund, debit ends, a problem is listed
+/// </code>
+/// </summary>
+internal class CanceledAttempts(WorkflowStore workflows)
+{
+    private const int MaxLateResults = 100;
+
+    private long DeadlineUnixMs => workflows.NowUnixMs + Compensations.WaitMs;
+
+    /// <summary>Marks an activity that is about to fail, if one of its attempts may still run.</summary>
+    public virtual WorkItem Await(WorkItem activity) =>
+        activity is { UndoAtUnixMs: 0 } and ({ State: WorkState.Leased } or { LateAttempts.Count: > 0 })
+            ? activity with { UndoAtUnixMs = DeadlineUnixMs }
+            : activity;
+
+    /// <summary>Delays the next turn while a marked activity runs. <see cref="Compensations.ReleaseAfter"/> ends the delay.</summary>
+    public virtual void HoldTurn(Instance instance)
+    {
+        var items = workflows.Work.ItemsOf(instance.Id);
+        if (instance.Inbox.Count > 0 && items.Exists(item => item.UndoAtUnixMs > workflows.NowUnixMs))
+        {
+            workflows.Inboxes.CancelTurn(instance);
+            workflows.Work.Delay(Inboxes.TurnOf(instance) with { Cause = WorkCause.AwaitsStep }, DeadlineUnixMs);
+        }
+    }
+
+    /// <summary>An attempt has succeeded, although the code has got a failure for its activity.</summary>
+    public virtual void NoteSuccess(WorkItem activity)
+    {
+        if (workflows.Instances.Find(activity.Key.Id) is not { Cancel: not CancelStage.None } instance
+            || instance.ExecutionId != activity.Key.ExecutionId)
+        {
+            return;
+        }
+
+        var tasks = workflows.Store.Payload(instance.Id, PayloadSlot.LateResults)?.Tags?.ToDictionary() ?? [];
+        if (tasks.Count < MaxLateResults && tasks.TryAdd($"{activity.Key.TaskId}", ""))
+        {
+            workflows.Store.SetPayload(instance.Id, PayloadSlot.LateResults, new(WorkflowEventKind.ActivityCompleted) { Tags = tasks });
+        }
+
+        // The compensations of a scope run again instead.
+        var isOverdue = activity.Scope == "" && activity.UndoAtUnixMs <= workflows.NowUnixMs;
+        if (isOverdue && !workflows.CancelOutcome.HasProblem(instance) && new CleanupSteps(workflows.Store, instance).Exist)
+        {
+            workflows.CancelOutcome.ListProblem(instance, $"activity '{activity.Name}' has completed only after the cleanup had begun");
+        }
+    }
+}

@@ -1,0 +1,189 @@
+using System.Collections.Concurrent;
+using ActorCluster.Core.Workflows;
+using ActorCluster.Workflows;
+using ActorCluster.Workflows.Replay;
+using Microsoft.DurableTask;
+using Microsoft.DurableTask.Worker;
+using Xunit;
+using Code = System.Func<Microsoft.DurableTask.TaskOrchestrationContext, System.Threading.Tasks.Task>;
+
+namespace ActorCluster.Tests.Workflows.Package;
+
+/// <summary>Each pattern is canceled where it waits. Its outcome is the steps that have run, its status, and its problem.</summary>
+public sealed class CancelPatternTests : Deployments
+{
+    private static readonly Code Hang = context => context.CallActivityAsync("unserved");
+    private static readonly Code Timer = context => context.CreateTimer(TimeSpan.FromDays(9), default);
+    private static readonly Code Event = context => context.WaitForExternalEvent<bool>("never");
+    private static readonly Code Child = context => context.CallSubOrchestratorAsync("child", 5);
+    private static readonly Code Broken = context => context.CallActivityAsync("broken");
+    private static readonly Code Bug = _ => throw new FormatException("a bug");
+    private static readonly Code Refund = Step("refund");
+    private static readonly Code Pause =
+        context => context.CallActivityAsync("broken", TaskOptions.FromRetryPolicy(new RetryPolicy(5, TimeSpan.FromMinutes(30))));
+
+    private readonly ConcurrentDictionary<string, bool> _seenReceipts = [];
+
+    private Pattern[] Patterns =>
+    [
+        new("no cleanup", All(Hang, Step("ship")), "terminated"),
+        new("catch and return", Catch<Exception>(Hang, Refund), "refund, completed"),
+        new("catch and return in a retry's pause", Catch<Exception>(Pause, Refund), "refund, completed"),
+        new("catch a failed task", Catch<TaskFailedException>(Hang, Refund), "terminated", "refund, completed"),
+        new("catch a failed task at a timer", Catch<TaskFailedException>(Timer, Refund), "terminated"),
+        new("catch the cancel", Catch<WorkflowCanceledException>(Hang, Refund), "refund, completed", "terminated"),
+        new("catch the cancel at an event", Catch<WorkflowCanceledException>(Event, Refund), "refund, completed"),
+        new("swallow", All(Catch<Exception>(Hang, All()), Step("charge")), "charge, completed"),
+        new("rethrow", Rethrow(Hang, Refund, wraps: false), "refund, terminated"),
+        new("wrap", Rethrow(Hang, Refund, wraps: true), "refund, terminated"),
+        new("finally that reads results", Finally(Hang, RefundReceiptAsync), "refund r7, terminated"),
+        new("nested finally", Finally(Finally(Timer, Refund), Step("release")), "refund, release, terminated"),
+        new("any, read", Finally(Race(Event, readsWinner: true), Refund), "refund, terminated"),
+        new("any, unread", Race(Hang, readsWinner: false), "in time, completed"),
+        new("all", Finally(Both(Hang, Timer), Refund), "refund, terminated"),
+        new("stack", StackAsync, "flight, hotel, undo hotel, undo flight, terminated"),
+        new("child", Finally(Child, Refund), "child 5 of flow, refund, terminated"),
+        new(
+            "failed child",
+            Catch<TaskFailedException>(Child, Refund),
+            "child 5 of flow, terminated",
+            "child 5 of flow, refund, completed"),
+        new("swallow in a scope", Scope(All(Catch<Exception>(Hang, All()), Step("charge"))), "undo, terminated"),
+        new("any in a scope", Scope(Race(Event, readsWinner: false)), "undo, terminated"),
+        new("catch around a scope", Catch<TaskFailedException>(Scope(Timer), Step("mail")), "undo, terminated", "undo, mail, completed"),
+        new("scope as cleanup", Finally(Hang, Scope(Refund)), "refund, terminated"),
+        new("wait that nothing ends", Both(Event, _ => new TaskCompletionSource().Task), "terminated"),
+        new("failed cleanup", Finally(Event, Broken), "terminated, the bank is down"),
+        new("failed cleanup that is caught", Catch<Exception>(Finally(Hang, Broken), All()), "completed, the bank is down"),
+        new("failed cleanup in one branch", Both(Hang, Finally(Hang, Broken)), "terminated, the bank is down"),
+        new("bug in the cleanup", Finally(Hang, Bug), "terminated, a bug"),
+        new("bug in the cleanup after a retry's pause", Finally(Pause, Bug), "terminated, a bug"),
+    ];
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Each_open_wait_fails_once_and_the_code_runs_as_written(bool failsTasks)
+    {
+        await DeployAsync(Register, Configure);
+        await Task.WhenAll(Patterns.Select(each => StartAsync(each.Id)));
+        await Clock.SettleAsync();
+
+        await Task.WhenAll(Patterns.Select(each => CancelAsync(each.Id)));
+        await Clock.SettleAsync();
+
+        await Assert.AllAsync(Patterns, async each =>
+            Assert.Equal((failsTasks ? each.WithFailedTasks : null) ?? each.Outcome, await OutcomeOfAsync(each.Id)));
+        Assert.Equal(["r7"], _seenReceipts.Keys);
+        var histories = Cluster.ExportWorkflowHistoriesAsync("flow");
+        Assert.Equal(Patterns.Length, await WorkflowReplay.VerifyAsync(histories, Register, new() { ConfigureWorker = Configure }));
+
+        void Configure(IDurableTaskWorkerBuilder worker) => _ = failsTasks ? worker.UseTaskFailedOnCancel() : worker;
+    }
+
+    private static Code Step(string name) =>
+        context => context.CallActivityAsync("step", $"{context.Parent?.InstanceId ?? context.InstanceId}|{name}");
+
+    private static Code Both(Code one, Code other) => context => Task.WhenAll(one(context), other(context));
+
+    private static Code All(params Code[] steps) => async context =>
+    {
+        foreach (var step in steps)
+        {
+            await step(context);
+        }
+    };
+
+    private static Code Catch<T>(Code body, Code handler)
+        where T : Exception => async context =>
+    {
+        try
+        {
+            await body(context);
+        }
+        catch (T)
+        {
+            await handler(context);
+        }
+    };
+
+    private static Code Rethrow(Code body, Code handler, bool wraps) => async context =>
+    {
+        try
+        {
+            await body(context);
+        }
+        catch (Exception cause)
+        {
+            await handler(context);
+            if (wraps)
+            {
+                throw new InvalidOperationException("the order has failed", cause);
+            }
+
+            throw;
+        }
+    };
+
+    private static Code Finally(Code body, Code cleanup) => async context =>
+    {
+        try
+        {
+            await body(context);
+        }
+        finally
+        {
+            await cleanup(context);
+        }
+    };
+
+    private static Code Race(Code wait, bool readsWinner) => async context =>
+    {
+        var timeout = Timer(context);
+        var winner = await Task.WhenAny(timeout, wait(context));
+        await (readsWinner ? winner : Task.CompletedTask);
+        await Step(winner == timeout ? "too late" : "in time")(context);
+    };
+
+    private static Code Scope(Code steps) => context => context.WithCompensationAsync(undo =>
+    {
+        undo.Add("undo", () => Step("undo")(context));
+        return steps(context);
+    });
+
+    private static async Task StackAsync(TaskOrchestrationContext context)
+    {
+        Stack<Code> undo = [];
+        foreach (var booking in new[] { "flight", "hotel" })
+        {
+            await Step(booking)(context);
+            undo.Push(Step($"undo {booking}"));
+        }
+
+        await Rethrow(Hang, All([.. undo]), wraps: false)(context);
+    }
+
+    private async Task RefundReceiptAsync(TaskOrchestrationContext context)
+    {
+        var receipt = await context.CallActivityAsync<string>("receipt");
+        _seenReceipts[receipt] = true;
+        await Step($"refund {receipt}")(context);
+    }
+
+    private void Register(DurableTaskRegistry tasks) => tasks
+        .AddActivityFunc("broken", bool (_) => throw new IOException("the bank is down"))
+        .AddActivityFunc("receipt", _ => "r7")
+        .AddOrchestratorFunc<int>("child", (context, input) =>
+            Finally(Event, Step($"{context.Name} {input} of {context.Parent!.Name}"))(context))
+        .AddOrchestratorFunc("flow", context => Patterns.Single(each => each.Id == context.InstanceId).Code(context));
+
+    private async Task<string> OutcomeOfAsync(string id)
+    {
+        var info = await InfoAsync(id);
+        var steps = Done.Select(each => each.Split('|')).Where(each => each[0] == id).Select(each => each[1]);
+        return string.Join(", ", steps.Append(info.Status.Text()).Concat(info.Waits.Select(wait => wait.Text.Split(": ")[^1])));
+    }
+
+    /// <summary><c>WithFailedTasks</c> is the outcome under <see cref="WorkflowServices.UseTaskFailedOnCancel"/>, if it differs.</summary>
+    private sealed record Pattern(string Id, Code Code, string Outcome, string? WithFailedTasks = null);
+}
