@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using ActorCluster.Workflows.Canceling;
+using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows;
@@ -38,6 +39,29 @@ public static class WorkflowExtensions
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         return CallCommitAsync(context, $"{CommitActivity}:{name}", commit);
+    }
+
+    /// <summary>
+    /// As <see cref="CommitAsync(TaskOrchestrationContext, AtomicCommit)"/>, for a workflow's last step. If the code then returns, the
+    /// instance completes in the commit's own log entry. It needs a worker of <see cref="WorkflowServices.AddWorkflows"/>.
+    /// </summary>
+    /// <remarks>
+    /// The code after this call runs ahead of the commit, so it should only return. If the commit is refused, that run has no effect
+    /// beyond its log messages, and this call throws in the next turn. Both methods leave the same steps in a history.
+    /// </remarks>
+    /// <param name="context">The orchestrator's context.</param>
+    /// <param name="commit">The changes.</param>
+    /// <param name="name">A name that each replay compares; null for none.</param>
+    /// <exception cref="ActorClusterException">Nothing was changed.</exception>
+    public static async Task CommitLastAsync(this TaskOrchestrationContext context, AtomicCommit commit, string? name = null)
+    {
+        ArgumentNullException.ThrowIfNull(context);
+        ArgumentNullException.ThrowIfNull(commit);
+        var activity = string.IsNullOrEmpty(name) ? CommitActivity : $"{CommitActivity}:{name}";
+        if (!LastCommit.TrySend(context, activity, new(commit)))
+        {
+            await CallCommitAsync(context, activity, commit);
+        }
     }
 
     private static async Task<CommitResult> CallCommitAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)

@@ -23,6 +23,7 @@ internal sealed class ActionInterceptor : Interceptor
     {
         if (request is P.OrchestratorResponse response)
         {
+            LastCommit.ReplaceEvent(response);
             ScopeTags.AddTo(response);
             EarlierCanceledRun.ReportBlock(response);
         }

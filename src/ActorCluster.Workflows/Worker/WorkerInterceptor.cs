@@ -84,6 +84,7 @@ internal sealed class WorkerInterceptor(
                     return (TResponse)(object)await CompleteAsync(result, context.Options).ConfigureAwait(false);
                 }
 
+                LastCommit.FoldEnd(request as P.OrchestratorResponse);
                 if (channel.Calls is { } calls)
                 {
                     await CommitChecks.RunAsync(request as P.OrchestratorResponse, calls, context.Options.CancellationToken)

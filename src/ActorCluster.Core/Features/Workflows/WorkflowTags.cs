@@ -21,6 +21,9 @@ internal static class WorkflowTags
     /// <summary>The activity is a step of a scope whose compensation has begun, such as a further attempt of a retry policy.</summary>
     public const string TooLate = "actorcluster.too-late";
 
+    /// <summary>If this commit is its turn's last action and succeeds, the instance completes. The value is its output.</summary>
+    public const string Completes = "actorcluster.completes";
+
     /// <summary>The rules put this one on a message to an entity.</summary>
     private const string Hub = "actorcluster.hub";
 

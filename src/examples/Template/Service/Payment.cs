@@ -22,7 +22,7 @@ public class Payment : TaskOrchestrator<Bill, bool>
     {
         var isPaid = await context.CallActivityAsync<bool>(nameof(Charge), bill, UntilAnswered);
         IOrderEvent outcome = isPaid ? new OrderPaid() : new OrderDeclined();
-        await context.CommitAsync(new AtomicCommit().Publish(bill.OrderId, outcome));
+        await context.CommitLastAsync(new AtomicCommit().Publish(bill.OrderId, outcome));
         return isPaid;
     }
 }

@@ -49,12 +49,19 @@ internal class Turn(WorkflowStore workflows, Instance instance)
 
         // The lease stays until the actions are done, so that their results schedule no turn.
         instance.History.Append(store, [.. read, .. actions.ConvertAll(ForHistory)]);
-        Note(parts);
+        var output = OutputAfterCommit(parts);
+        instance.TraceSpan = parts.TraceSpan ?? instance.TraceSpan;
+        if (output is null)
+        {
+            NoteCustomStatus(parts);
+        }
+
         foreach (var action in actions)
         {
             Perform(action, state, parts);
         }
 
+        end ??= output is null ? null : EndAfterCommit(lease, parts, output);
         if (lease.State == WorkState.Leased)
         {
             workflows.Work.Remove(lease);
@@ -114,8 +121,28 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         sent.Name is WorkflowNames.Compensating or WorkflowNames.Compensated or WorkflowNames.Cleanup
         || WorkflowNames.IsRefusal(sent.Name);
 
+    /// <summary>Null unless the response ends with a commit that has the tag <see cref="WorkflowTags.Completes"/>.</summary>
+    protected virtual string? OutputAfterCommit(TurnResponse response) =>
+        response is { End: null, Actions: [.., { Kind: WorkflowEventKind.ActivityScheduled, Name: WorkflowNames.Commit } last] }
+            ? last.Tags?.GetValueOrDefault(WorkflowTags.Completes)
+            : null;
+
     private static WorkflowEvent ForHistory(WorkflowEvent action) =>
         action is { Commit: null, Failure: null } ? action : action with { Commit = null, Failure = null };
+
+    /// <summary>Records the turn that would read the commit's success. Returns null if the code must read anything else.</summary>
+    private WorkflowEvent? EndAfterCommit(WorkItem lease, TurnResponse response, string output)
+    {
+        var only = instance.Inbox.Count == 1 ? instance.Inbox.Peek(workflows.Store).First() : null;
+        if (only?.Kind != WorkflowEventKind.ActivityCompleted || only.TaskId != response.Actions[^1].TaskId)
+        {
+            return null;
+        }
+
+        instance.History.Append(workflows.Store, [StartOf(lease), only]);
+        NoteCustomStatus(response);
+        return new(WorkflowEventKind.Ended) { Status = WorkflowStatus.Completed, Data = output == "" ? null : output };
+    }
 
     private void Conclude(WorkflowEvent? end, TurnResponse response)
     {
@@ -181,9 +208,8 @@ internal class Turn(WorkflowStore workflows, Instance instance)
             : null;
     }
 
-    private void Note(TurnResponse response)
+    private void NoteCustomStatus(TurnResponse response)
     {
-        instance.TraceSpan = response.TraceSpan ?? instance.TraceSpan;
         if (response.CustomStatus is not { } status)
         {
             return;

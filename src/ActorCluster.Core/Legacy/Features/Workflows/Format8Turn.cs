@@ -8,4 +8,6 @@ namespace ActorCluster.Core.Legacy.Workflows;
 internal class Format8Turn(WorkflowStore workflows, Instance instance) : Turn(workflows, instance)
 {
     protected override bool IsCompensationMark(WorkflowEvent sent) => sent.Name is WorkflowNames.Compensating or WorkflowNames.Compensated;
+
+    protected override string? OutputAfterCommit(TurnResponse response) => null;
 }
