@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Client.Values;
@@ -115,6 +116,14 @@ internal static class EventWire
         MessageId = sent.MessageId,
         Headers = { sent.Headers },
     };
+
+    /// <summary>An embedded node passes a slice of a whole batch, which an event that the application keeps must not retain.</summary>
+    public static ReadOnlyMemory<byte> DataOf(P.Event wire)
+    {
+        var data = wire.Data.Memory;
+        var isWholeArray = MemoryMarshal.TryGetArray(data, out var place) && place.Count == place.Array!.Length;
+        return isWholeArray ? data : data.ToArray();
+    }
 
     /// <summary>Protobuf would replace half of a surrogate pair silently.</summary>
     public static string Checked(string? text)

@@ -96,7 +96,7 @@ public class Event
     internal Event(P.Event wire)
     {
         (Offset, At, Type, Key) = (wire.Offset, DateTimeOffset.FromUnixTimeMilliseconds(wire.AtUnixMs), wire.Type, wire.Key);
-        (RawData, _isBinary, MessageId) = (wire.Data.Memory, wire.IsBinary, wire.MessageId.Length > 0 ? wire.MessageId : null);
+        (RawData, _isBinary, MessageId) = (EventWire.DataOf(wire), wire.IsBinary, wire.MessageId.Length > 0 ? wire.MessageId : null);
         Headers = wire.Headers.Count > 0
             ? wire.Headers.ToDictionary(header => header.Name, header => header.Value)
             : ReadOnlyDictionary<string, string>.Empty;

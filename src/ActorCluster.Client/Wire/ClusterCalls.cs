@@ -38,7 +38,7 @@ internal sealed record ClusterCalls : IDisposable
     {
         _inProcess = new HttpMessageInvoker(transport);
         _network = new(() => Connect(GrpcClient.HandlerOf(null), forOtherMembers?.Invoke() ?? Credentials.None));
-        Nodes = [new NodeCalls("http://in-process", _inProcess, answersWithin: null) { InProcess = transport as ICallCarrier }];
+        Nodes = [new NodeCalls("http://in-process", _inProcess, answersWithin: null) { Embedded = transport as IEmbeddedNode }];
         RetryFor = retryFor;
     }
 
@@ -52,7 +52,7 @@ internal sealed record ClusterCalls : IDisposable
         var http = _network.Value.Http;
         Nodes = [.. endpoints.Select((endpoint, index) => new NodeCalls(endpoint, http, timeout)
         {
-            Streams = new(endpoint, http),
+            Batching = new CallStreams(endpoint, http).Begin,
             Slots = new(endpoint, Clock),
             OnBatchedResponse = (space, response, sentAt) => Leaders?.Observe(index, space, response.Header, sentAt),
         })];

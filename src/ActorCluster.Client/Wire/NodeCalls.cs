@@ -27,14 +27,14 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
     public TimeSpan? Timeout => _patience.Limit;
 
-    /// <summary>Batches concurrent small calls; null sends each call alone.</summary>
-    public CallStreams? Streams { get; init; }
+    /// <summary>Chooses the stream that a small call shares with concurrent ones; null sends each call alone.</summary>
+    public Func<CallStreams.Ticket>? Batching { get; init; }
 
     /// <summary>Null sends all writes at once.</summary>
     public WriteSlots? Slots { get; init; }
 
-    /// <summary>Takes the small calls to a node in this process; null for any other node.</summary>
-    public ICallCarrier? InProcess { get; init; }
+    /// <summary>Null unless the node runs in this process.</summary>
+    public IEmbeddedNode? Embedded { get; init; }
 
     /// <summary>Gets each batched call's space, response and starting timestamp, because no HTTP handler sees such a call.</summary>
     public Action<string?, CallResponse, long>? OnBatchedResponse { get; init; }
@@ -69,6 +69,11 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         using var ticket = TicketFor(bytes);
         try
         {
+            if (Embedded is { } node && await PassAsync(node, method, request, metadata, cancellation).ConfigureAwait(false) is { } passed)
+            {
+                return slot.Succeeded(passed is TResponse same ? same : parser.ParseFrom(passed.ToByteArray()));
+            }
+
             if (ticket.Carrier is { } carrier)
             {
                 var call = new CallRequest { Path = method, Body = UnsafeByteOperations.UnsafeWrap(GrpcClient.Frame(request)) };
@@ -144,9 +149,9 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
     private NodeCalls Copy(HttpMessageInvoker through, TimeSpan? timeout, SpaceHeader? space) => new(endpoint, through, timeout, _address)
     {
         Topics = Topics,
-        Streams = Streams,
+        Batching = Batching,
         Slots = Slots,
-        InProcess = InProcess,
+        Embedded = Embedded,
         OnBatchedResponse = OnBatchedResponse,
         Space = space,
     };
@@ -155,7 +160,23 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         isNewData && Slots is not null ? Slots.TakeAsync(Space?.Space, bytes, Timeout, cancellation) : default;
 
     private CallStreams.Ticket TicketFor(int bodyBytes) =>
-        bodyBytes > CallProtocol.MaxCallBytes ? default : Streams?.Begin() ?? new(InProcess, Began: null);
+        bodyBytes > CallProtocol.MaxCallBytes ? default : Batching?.Invoke() ?? default;
+
+    /// <inheritdoc cref="IEmbeddedNode.CallAsync"/>
+    private async Task<IMessage?> PassAsync(
+        IEmbeddedNode node, string method, IMessage request, GrpcMetadata? metadata, CancellationToken cancellation)
+    {
+        var all = new GrpcMetadata([.. metadata?.Request ?? [], .. Space?.Headers() ?? [], .. ActivityHeaders.OfCaller()]);
+        var response = await _patience.AwaitAsync(endpoint, limited => node.CallAsync(method, request, all, limited), cancellation)
+            .ConfigureAwait(false);
+        if (response is not null)
+        {
+            metadata?.Response = all.Response;
+            Space?.Confirm(_address, name => all.Response.GetValueOrDefault(name));
+        }
+
+        return response;
+    }
 
     /// <inheritdoc cref="ICallCarrier.SendAsync"/>
     private async Task<CallResponse?> SendOnAsync(

@@ -9,6 +9,7 @@ using ActorCluster.Http;
 using ActorCluster.Routing;
 using ActorCluster.Settings;
 using ActorCluster.Spaces;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.OutputCaching;
@@ -33,6 +34,7 @@ internal sealed class ClientPipeline
     private readonly LeaderHints _hints;
     private readonly SpaceRouter _router;
     private readonly RequestGuard _guard;
+    private readonly GrpcEndpoint _direct;
     private readonly RequestDelegate _http;
 
     public ClientPipeline(
@@ -44,10 +46,10 @@ internal sealed class ClientPipeline
         _crossSite = new CrossSiteGuard(settings.Auth.TrustedOrigins);
         _router = new SpaceRouter(plans, spaces, ofDefault.Gate, ofDefault.View.Auth, AnswerHereAsync);
         var services = CreateServices();
-        var direct = new GrpcEndpoint(settings, _default.Metrics.Grpc, ofDefault.Log);
+        _direct = new GrpcEndpoint(settings, _default.Metrics.Grpc, ofDefault.Log);
         var bound = new GrpcServices(services);
         _guard = new RequestGuard((call, method, target) =>
-            method.Service is null ? direct.AnswerAsync(call, method, target) : bound.AnswerAsync(call, method, target));
+            method.Service is null ? _direct.AnswerAsync(call, method, target) : bound.AnswerAsync(call, method, target));
         _http = new ApplicationBuilder(services).UseRouting().Use(HttpEndpoint.ExplainMissingRouteAsync).UseEndpoints(MapOwn).Build();
         ReleaseAsync(services, whenStopped).Observe("the release of the request pipeline", ofDefault.Log);
     }
@@ -80,6 +82,24 @@ internal sealed class ClientPipeline
 
         context.Features.Set(target);
         return _http(context);
+    }
+
+    /// <summary>Takes the same steps for a message object of the node's own host.</summary>
+    /// <returns>
+    /// Null if the call needs HTTP: it is no direct method of a space, it needs a relay, or it is large enough for <see cref="Uploads"/>.
+    /// </returns>
+    /// <exception cref="GrpcException">The call has failed.</exception>
+    public Task<IMessage?> CallAsync(string path, IMessage request, UnaryCall arrival)
+    {
+        _routes.Methods.TryGetValue(path, out var method);
+        if (method is not { Direct: not null, Scope: RouteScope.Space or RouteScope.TaskHub }
+            || request.CalculateSize() > MemoryBudget.SmallBytes)
+        {
+            return Task.FromResult<IMessage?>(null);
+        }
+
+        return _router.PassOwnAsync(
+            arrival, call => RequestGuard.PassOwnAsync(call, method, () => _direct.AnswerAsync(request, method, call)));
     }
 
     /// <summary>Maps the HTTP routes under a path of an application's, which answers everything else in its own way.</summary>

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
+using ActorCluster.Grpc;
 using ActorCluster.Routing;
 using Google.Protobuf;
 using Grpc.Core;
@@ -28,6 +29,8 @@ internal sealed class BenchCall : ServerCallContext
     }
 
     public HttpContext Http { get; }
+
+    public UnaryCall Unary => UnaryCall.Over(Http, RequestTarget.Of(Http));
 
     protected override string MethodCore => "";
 

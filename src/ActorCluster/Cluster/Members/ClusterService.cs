@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Security.Cryptography;
 using ActorCluster.Audit;
 using ActorCluster.Client.Wire;
@@ -10,7 +9,6 @@ using ActorCluster.Routing;
 using ActorCluster.Settings;
 using ActorCluster.Tls;
 using Google.Protobuf;
-using Microsoft.AspNetCore.Http;
 using static ActorCluster.Core.Raft.ConfigurationChange;
 using Member = ActorCluster.Kv.Wire.Member;
 
@@ -39,9 +37,9 @@ internal sealed class ClusterService(
             Audited.BesideLog("member.promote"), "cluster/member/promote");
     }
 
-    private async ValueTask<IMessage?> ListAsync(ReadOnlySequence<byte> bytes, HttpContext call)
+    private async ValueTask<IMessage?> ListAsync(UnaryRequest message, UnaryCall call)
     {
-        if (MemberListRequest.Parser.ParseFrom(bytes).Linearizable)
+        if (message.Read(MemberListRequest.Parser).Linearizable)
         {
             await log.CatchUpAsync(Consistency.Linearizable, call.RequestAborted);
         }
@@ -55,9 +53,9 @@ internal sealed class ClusterService(
         };
     }
 
-    private async ValueTask<IMessage?> AddAsync(ReadOnlySequence<byte> bytes, HttpContext call)
+    private async ValueTask<IMessage?> AddAsync(UnaryRequest message, UnaryCall call)
     {
-        var request = MemberAddRequest.Parser.ParseFrom(bytes);
+        var request = message.Read(MemberAddRequest.Parser);
         var id = request.NamelessID != 0 ? request.NamelessID : BitConverter.ToUInt64(RandomNumberGenerator.GetBytes(8)) | 1;
         var name = new NodeId(request.Name.Length > 0 ? request.Name : $"{ClusterLookup.Unnamed}{id:x16}");
         AuditedCall.NameTarget($"{name} at {Address(request.PeerURLs)}");
@@ -67,26 +65,26 @@ internal sealed class ClusterService(
         return new MemberAddResponse { Header = headers.Current(), Member = Wire(added, members), Members = { Wire(members) } };
     }
 
-    private async ValueTask<IMessage?> RemoveAsync(ReadOnlySequence<byte> bytes, HttpContext call)
+    private async ValueTask<IMessage?> RemoveAsync(UnaryRequest message, UnaryCall call)
     {
-        var name = await NameOfAsync(MemberRemoveRequest.Parser.ParseFrom(bytes).ID, call.RequestAborted);
+        var name = await NameOfAsync(message.Read(MemberRemoveRequest.Parser).ID, call.RequestAborted);
         await AuditedCall.StoreTargetAsync();
         var members = await ChangeAsync(new Remove(name), call.RequestAborted);
         return new MemberRemoveResponse { Header = headers.Current(), Members = { Wire(members) } };
     }
 
-    private async ValueTask<IMessage?> UpdateAsync(ReadOnlySequence<byte> bytes, HttpContext call)
+    private async ValueTask<IMessage?> UpdateAsync(UnaryRequest message, UnaryCall call)
     {
-        var request = MemberUpdateRequest.Parser.ParseFrom(bytes);
+        var request = message.Read(MemberUpdateRequest.Parser);
         var remoting = request.PeerURLs.Count > 0 || request is { Client: "", Http: "" } ? Address(request.PeerURLs) : "";
         var name = await NameOfAsync(request.ID, call.RequestAborted);
         var members = await ChangeAsync(new ChangeAddress(name, remoting, request.Client, request.Http), call.RequestAborted);
         return new MemberUpdateResponse { Header = headers.Current(), Members = { Wire(members) } };
     }
 
-    private async ValueTask<IMessage?> PromoteAsync(ReadOnlySequence<byte> bytes, HttpContext call)
+    private async ValueTask<IMessage?> PromoteAsync(UnaryRequest message, UnaryCall call)
     {
-        var name = await NameOfAsync(MemberPromoteRequest.Parser.ParseFrom(bytes).ID, call.RequestAborted);
+        var name = await NameOfAsync(message.Read(MemberPromoteRequest.Parser).ID, call.RequestAborted);
         var members = await ChangeAsync(new Promote(name), call.RequestAborted);
         return new MemberPromoteResponse { Header = headers.Current(), Members = { Wire(members) } };
     }

@@ -53,12 +53,12 @@ internal static class RequestSpans
     }
 
     /// <summary>Begins the span of a gRPC call whose metadata name a trace.</summary>
-    /// <param name="context">The call.</param>
+    /// <param name="headers">The call's metadata.</param>
     /// <param name="path">Its method, such as <c>/etcdserverpb.KV/Put</c>.</param>
     /// <returns>Null where nobody listens, or there is no trace.</returns>
-    public static Activity? BeginGrpc(HttpContext context, string path)
+    public static Activity? BeginGrpc(IHeaderDictionary headers, string path)
     {
-        if (!Traces.Source.HasListeners() || TraceOf(context.Request.Headers) is not { } given)
+        if (!Traces.Source.HasListeners() || TraceOf(headers) is not { } given)
         {
             return null;
         }

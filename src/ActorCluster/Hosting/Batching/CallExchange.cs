@@ -14,7 +14,7 @@ namespace ActorCluster.Hosting.Batching;
 internal sealed class CallExchange
 {
     private readonly Lock _gate = new();
-    private readonly Dictionary<uint, CarriedCall> _running = [];
+    private readonly Dictionary<uint, PieceWriter> _running = [];
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly LastHeaders _headers = new();
     private readonly HttpContext _stream;
@@ -117,18 +117,31 @@ internal sealed class CallExchange
                 return;
             }
 
-            var call = new CarriedCall(request, Send);
-            if (++_calls > CallProtocol.MaxStreamCalls || !_running.TryAdd(request.Id, call))
+            var response = new PieceWriter(request.Id, Send);
+            if (++_calls > CallProtocol.MaxStreamCalls || !_running.TryAdd(request.Id, response))
             {
                 throw new IOException($"a stream takes {CallProtocol.MaxStreamCalls} calls, each with an ID of its own");
             }
 
             // A handler that computes for long must not delay the calls behind it.
-            ThreadPool.UnsafeQueueUserWorkItem(Run, call, preferLocal: false);
+            ThreadPool.UnsafeQueueUserWorkItem(Run, (request, response), preferLocal: false);
         }
     }
 
-    private void Run(CarriedCall call) => call.AnswerAsync(_origin, _pipeline, _target).Observe("a carried call", _target.Served.Log);
+    private void Run((CallRequest Request, PieceWriter Response) call) =>
+        AnswerAsync(call.Request, call.Response).Observe("a batched call", _target.Served.Log);
+
+    private async Task AnswerAsync(CallRequest request, PieceWriter response)
+    {
+        if (_origin.Present(request, response, _target.Served.MaxBodyBytes) is { } call)
+        {
+            await call.AnswerAsync(_pipeline, _target);
+            return;
+        }
+
+        response.StatusCode = StatusCodes.Status400BadRequest;
+        await response.EndAsync();
+    }
 
     private void NoteIfDrained()
     {

@@ -1,6 +1,5 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Batching;
 using ActorCluster.Hosting.InProcess;
@@ -23,10 +22,10 @@ internal sealed class CallOrigin
         "content-type", "content-length", "te", "grpc-encoding", ActivityHeaders.Parent, ActivityHeaders.State,
     };
 
-    private readonly KeyValuePair<string, StringValues>[] _headers = [];
-    private readonly string _scheme = Uri.UriSchemeHttp;
-    private readonly HttpConnectionFeature _connection = new();
-    private readonly TlsConnectionFeature _tls = new();
+    private readonly KeyValuePair<string, StringValues>[] _headers;
+    private readonly string _scheme;
+    private readonly HttpConnectionFeature _connection;
+    private readonly TlsConnectionFeature _tls;
 
     public CallOrigin(HttpContext stream)
     {
@@ -36,15 +35,8 @@ internal sealed class CallOrigin
         _tls = new() { ClientCertificate = stream.Connection.ClientCertificate };
     }
 
-    private CallOrigin()
-    {
-    }
-
-    /// <summary>The application that hosts the node.</summary>
-    public static CallOrigin Host { get; } = new();
-
-    /// <summary>A context with the call's request; null if Kestrel would never present such a path.</summary>
-    public HttpContext? ContextOf(CallRequest call, int maxBodyBytes)
+    /// <summary>Returns null if Kestrel would never present such a path.</summary>
+    public InProcessCall? Present(CallRequest call, ResponseWriter response, int maxBodyBytes)
     {
         var queryAt = call.Path.IndexOf('?');
         if (Decode(queryAt < 0 ? call.Path : call.Path[..queryAt]) is not { } path)
@@ -62,19 +54,10 @@ internal sealed class CallOrigin
             MaxRequestBodySize = maxBodyBytes,
         };
         AddHeaders(call, request.Headers);
-        var features = new FeatureCollection(initialCapacity: 16);
-        features.Set<IHttpRequestFeature>(request);
-        features.Set<IRequestBodyPipeFeature>(request);
-        features.Set<IHttpMaxRequestBodySizeFeature>(request);
-        features.Set<IHttpConnectionFeature>(_connection);
-        features.Set<ITlsConnectionFeature>(_tls);
-        var context = new DefaultHttpContext(features);
-        if (this == Host)
-        {
-            OwnCaller.Mark(context);
-        }
-
-        return context;
+        var presented = new InProcessCall(request, response);
+        presented.Context.Features.Set<IHttpConnectionFeature>(_connection);
+        presented.Context.Features.Set<ITlsConnectionFeature>(_tls);
+        return presented;
     }
 
     private static string? Decode(string escaped)

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Net;
 using ActorCluster.Routing;
 using Akka.Event;
 using Microsoft.AspNetCore.Http;
@@ -7,19 +6,19 @@ using Microsoft.AspNetCore.Http.Features;
 
 namespace ActorCluster.Hosting.InProcess;
 
-/// <summary>One request and its response: an <see cref="HttpContext"/> to the node, and a response message to the client.</summary>
+/// <summary>
+/// Presents a request that Kestrel has not parsed as an <see cref="HttpContext"/>: one from a batch, a relay or the node's own host.
+/// </summary>
 internal sealed class InProcessCall
-    : HttpResponseFeature, IHttpResponseBodyFeature, IHttpResponseTrailersFeature, IHttpRequestLifetimeFeature
+    : IHttpResponseFeature, IHttpResponseBodyFeature, IHttpResponseTrailersFeature, IHttpRequestLifetimeFeature
 {
-    private readonly TaskCompletionSource<HttpResponseMessage?> _response = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Stack<(Func<object, Task> Run, object State)> _onCompleted = [];
-    private readonly ResponsePipe _body;
-    private HttpResponseMessage? _message;
+    private readonly ResponseWriter _response;
 
-    public InProcessCall(InProcessRequest request)
+    public InProcessCall(InProcessRequest request, ResponseWriter response)
     {
-        _body = new ResponsePipe(beforeFlush: () => Start());
-        RequestAborted = _body.Aborted;
+        _response = response;
+        RequestAborted = _response.Aborted;
         var features = new FeatureCollection(initialCapacity: 16);
         features.Set<IHttpRequestFeature>(request);
         features.Set<IRequestBodyPipeFeature>(request);
@@ -33,24 +32,35 @@ internal sealed class InProcessCall
 
     public HttpContext Context { get; }
 
-    /// <summary>Completes once the headers are final; with null if the call is aborted before that.</summary>
-    public Task<HttpResponseMessage?> Response => _response.Task;
+    public int StatusCode { get => _response.StatusCode; set => _response.StatusCode = value; }
 
-    public override bool HasStarted => _message is not null;
+    public string? ReasonPhrase { get; set; }
+
+    public IHeaderDictionary Headers { get => _response.Headers; set => _response.Headers = value; }
+
+    public bool HasStarted => _response.HasStarted;
 
     public CancellationToken RequestAborted { get; set; }
 
-    public IHeaderDictionary Trailers { get; set; } = new HeaderDictionary();
+    public IHeaderDictionary Trailers { get => _response.Trailers; set => _response.Trailers = value; }
 
-    public PipeWriter Writer => _body;
+    public PipeWriter Writer => _response;
 
-    public Stream Stream => _body.AsStream(leaveOpen: true);
+    public Stream Stream => field ??= _response.AsStream(leaveOpen: true);
+
+    Stream IHttpResponseFeature.Body { get => Stream; set => throw new NotSupportedException("replace the body's feature instead"); }
 
     /// <summary>Has the node's pipeline answer. <paramref name="closed"/> aborts the call, like a closed connection.</summary>
     public async Task AnswerAsync(Func<ClientPipeline> pipeline, RequestTarget target, CancellationToken closed)
     {
         using var atClose = closed.Register(Abort);
         using var atStop = target.Served.Stopped.Register(Abort);
+        await AnswerAsync(pipeline, target);
+    }
+
+    /// <summary>The same for a call whose real connection aborts it.</summary>
+    public async Task AnswerAsync(Func<ClientPipeline> pipeline, RequestTarget target)
+    {
         try
         {
             await pipeline().AnswerAsync(Context, target);
@@ -58,7 +68,7 @@ internal sealed class InProcessCall
         }
         catch (Exception cause)
         {
-            if (!_body.Aborted.IsCancellationRequested)
+            if (!_response.Aborted.IsCancellationRequested)
             {
                 target.Served.Log.Error(cause, "{0} failed", Context.Request.Path);
             }
@@ -74,56 +84,22 @@ internal sealed class InProcessCall
         }
     }
 
-    /// <summary>Either side may call this, on any thread.</summary>
-    public void Abort()
-    {
-        _body.Abort();
-        _response.TrySetResult(null);
-    }
+    public void Abort() => _response.Abort();
 
-    public Task StartAsync(CancellationToken cancellationToken = default) => Task.FromResult(Start());
+    public Task StartAsync(CancellationToken cancellationToken = default) => _response.FlushAsync(cancellationToken).AsTask();
 
-    public Task CompleteAsync()
-    {
-        var message = Start();
-        foreach (var (name, values) in Trailers)
-        {
-            message.TrailingHeaders.TryAddWithoutValidation(name, values.ToString());
-        }
+    public Task CompleteAsync() => _response.EndAsync();
 
-        _body.Complete();
-        return Task.CompletedTask;
-    }
-
-    public override void OnStarting(Func<object, Task> callback, object state) =>
+    public void OnStarting(Func<object, Task> callback, object state) =>
         throw new NotSupportedException("set the headers before the first write: an in-process call runs no callbacks at that point");
 
-    public override void OnCompleted(Func<object, Task> callback, object state) => _onCompleted.Push((callback, state));
+    public void OnCompleted(Func<object, Task> callback, object state) => _onCompleted.Push((callback, state));
 
     public void DisableBuffering()
     {
-        // Every flush reaches the client at once.
+        // The response's writer decides when bytes leave.
     }
 
     public Task SendFileAsync(string path, long offset, long? count, CancellationToken cancellationToken = default) =>
         SendFileFallback.SendFileAsync(Stream, path, offset, count, cancellationToken);
-
-    private HttpResponseMessage Start()
-    {
-        if (_message is null)
-        {
-            _message = new HttpResponseMessage((HttpStatusCode)StatusCode) { Content = new StreamContent(_body.OpenRead()) };
-            foreach (var (name, values) in Headers)
-            {
-                if (!_message.Headers.TryAddWithoutValidation(name, values.ToString()))
-                {
-                    _message.Content.Headers.TryAddWithoutValidation(name, values.ToString());
-                }
-            }
-
-            _response.TrySetResult(_message);
-        }
-
-        return _message;
-    }
 }

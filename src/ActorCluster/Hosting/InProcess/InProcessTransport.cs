@@ -1,9 +1,10 @@
 using ActorCluster.Access;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
-using ActorCluster.Client.Wire.Batching;
-using ActorCluster.Hosting.Batching;
+using ActorCluster.Grpc;
 using ActorCluster.Routing;
+using Google.Protobuf;
+using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Hosting.InProcess;
 
@@ -14,37 +15,41 @@ namespace ActorCluster.Hosting.InProcess;
 /// <param name="pipeline">Returns the pipeline, which the first request builds.</param>
 /// <param name="replica">The default replica.</param>
 internal sealed class InProcessTransport(Func<ClientPipeline> pipeline, ServedReplica replica, NodeFault fault, Task whenStopped)
-    : HttpMessageHandler, ICallCarrier
+    : HttpMessageHandler, IEmbeddedNode
 {
     private readonly RequestTarget _target = new(replica, CancellationToken.None);
     private readonly CancellationTokenSource _closed = new();
 
-    async Task<CallResponse?> ICallCarrier.SendAsync(CallRequest request, Patience patience, CancellationToken cancellation)
+    public async Task<IMessage?> CallAsync(string method, IMessage request, GrpcMetadata metadata, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        if (patience.Limit is not null || whenStopped.IsCompleted || _closed.IsCancellationRequested)
+        if (whenStopped.IsCompleted || _closed.IsCancellationRequested)
         {
             return null;
         }
 
-        var pending = new PendingCall();
-        var call = new CarriedCall(request, part =>
-        {
-            pending.Receive(part);
-            return Task.CompletedTask;
-        });
-        ThreadPool.UnsafeQueueUserWorkItem(Run, call, preferLocal: false);
-        var abort = call.Abort;
+        var aborted = new CancellationTokenSource();
+        Action abort = () => aborted.CancelAsync().Observe("the abort of an in-process call");
         using var canceling = cancellation.Register(abort);
         using var atClose = _closed.Token.Register(abort);
         using var atStop = replica.Stopped.Register(abort);
-        if (await pending.Task.ConfigureAwait(false) is { Kind: ResponseKind.Complete } response)
+        var call = new UnaryCall(_target, new HeaderDictionary(), new HeaderDictionary(), aborted.Token);
+        foreach (var (name, value) in metadata.Request)
         {
-            return pending.Join(response);
+            call.Headers.Append(name, value);
         }
 
-        cancellation.ThrowIfCancellationRequested();
-        throw CallFailedException.Lost($"the node '{replica.View.Name}' in this process has aborted the call");
+        try
+        {
+            var response = await RunDetached(() => pipeline().CallAsync(method, request, call)).ConfigureAwait(false);
+            metadata.Response = call.ResponseHeaders.ToDictionary(header => header.Key, header => header.Value.ToString());
+            return response;
+        }
+        catch (Exception cause) when (cause is OperationCanceledException or GrpcException { Code: GrpcStatusCode.Cancelled })
+        {
+            cancellation.ThrowIfCancellationRequested();
+            throw new GrpcException(GrpcStatusCode.Unavailable, $"the node '{replica.View.Name}' in this process has aborted the call");
+        }
     }
 
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
@@ -60,14 +65,15 @@ internal sealed class InProcessTransport(Func<ClientPipeline> pipeline, ServedRe
             throw new CallFailedException(ErrorCodes.Unavailable, $"the node '{replica.View.Name}' in this process has stopped{cause}");
         }
 
-        var call = new InProcessCall(new InProcessRequest(request, body, _target.Served.MaxBodyBytes));
+        var output = new ResponsePipe();
+        var call = new InProcessCall(new InProcessRequest(request, body, _target.Served.MaxBodyBytes), output);
         OwnCaller.Mark(call.Context);
 
         // As over the network, the node must not run in the caller's synchronization context, ambient transaction or culture.
         ThreadPool.UnsafeQueueUserWorkItem(
             begun => begun.AnswerAsync(pipeline, _target, _closed.Token).Observe("an in-process request"), call, preferLocal: false);
         using var canceling = cancellationToken.Register(call.Abort);
-        if (await call.Response.ConfigureAwait(false) is { } response)
+        if (await output.Response.ConfigureAwait(false) is { } response)
         {
             return response;
         }
@@ -82,5 +88,23 @@ internal sealed class InProcessTransport(Func<ClientPipeline> pipeline, ServedRe
         base.Dispose(disposing);
     }
 
-    private void Run(CarriedCall call) => call.AnswerAsync(CallOrigin.Host, pipeline, _target).Observe("an in-process call");
+    /// <summary>The node gets none of the caller's ambient state, and the caller does not continue on the node's stack.</summary>
+    private static Task<IMessage?> RunDetached(Func<Task<IMessage?>> answer)
+    {
+        var ended = new TaskCompletionSource<IMessage?>(TaskCreationOptions.RunContinuationsAsynchronously);
+        ThreadPool.UnsafeQueueUserWorkItem(_ => RunAsync().Observe("an in-process call"), state: null);
+        return ended.Task;
+
+        async Task RunAsync()
+        {
+            try
+            {
+                ended.SetResult(await answer());
+            }
+            catch (Exception cause)
+            {
+                ended.SetException(cause);
+            }
+        }
+    }
 }

@@ -1,24 +1,27 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net;
 
 namespace ActorCluster.Hosting.InProcess;
 
 /// <summary>
-/// The body of an in-process response. A slow reader holds the writer back. After an abort, flushes no longer wait and reads fail, so
+/// A response that streams. A slow reader holds the writer back. After an abort, flushes no longer wait and reads fail, so
 /// that a part of a response never looks like the whole.
 /// </summary>
-/// <param name="beforeFlush">Sends the headers.</param>
-internal sealed class ResponsePipe(Action beforeFlush) : PipeWriter
+internal sealed class ResponsePipe : ResponseWriter
 {
     private static readonly PipeOptions Options = new(useSynchronizationContext: false);
 
     private readonly Pipe _pipe = new(Options);
     private readonly CancellationTokenSource _aborted = new();
+    private readonly TaskCompletionSource<HttpResponseMessage?> _response = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private HttpResponseMessage? _message;
     private volatile bool _isComplete;
 
-    public CancellationToken Aborted => _aborted.Token;
+    public override CancellationToken Aborted => _aborted.Token;
 
-    public override bool CanGetUnflushedBytes => true;
+    /// <summary>Completes once the headers are final; with null if the call is aborted before that.</summary>
+    public Task<HttpResponseMessage?> Response => _response.Task;
 
     public override long UnflushedBytes => _pipe.Writer.UnflushedBytes;
 
@@ -26,14 +29,27 @@ internal sealed class ResponsePipe(Action beforeFlush) : PipeWriter
     public Stream OpenRead() => new ReadingEnd(this);
 
     /// <summary>Wakes both sides. It completes neither end, because their threads may still be using the pipe's pooled buffers.</summary>
-    public void Abort()
+    public override void Abort()
     {
         if (!_isComplete)
         {
             _aborted.CancelAsync().Observe("the abort of a request");
             _pipe.Reader.CancelPendingRead();
             _pipe.Writer.CancelPendingFlush();
+            _response.TrySetResult(null);
         }
+    }
+
+    public override Task EndAsync()
+    {
+        var message = Start();
+        foreach (var (name, values) in Trailers)
+        {
+            message.TrailingHeaders.TryAddWithoutValidation(name, values.ToString());
+        }
+
+        Complete();
+        return Task.CompletedTask;
     }
 
     public override void Advance(int bytes) => _pipe.Writer.Advance(bytes);
@@ -47,7 +63,7 @@ internal sealed class ResponsePipe(Action beforeFlush) : PipeWriter
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        beforeFlush();
+        Start();
         return _aborted.IsCancellationRequested
             ? new(new FlushResult(isCanceled: false, isCompleted: true))
             : _pipe.Writer.FlushAsync(cancellationToken);
@@ -57,6 +73,26 @@ internal sealed class ResponsePipe(Action beforeFlush) : PipeWriter
     {
         _isComplete = true;
         _pipe.Writer.Complete(exception);
+    }
+
+    private HttpResponseMessage Start()
+    {
+        if (_message is null)
+        {
+            _message = new HttpResponseMessage((HttpStatusCode)StatusCode) { Content = new StreamContent(OpenRead()) };
+            foreach (var (name, values) in Headers)
+            {
+                if (!_message.Headers.TryAddWithoutValidation(name, values.ToString()))
+                {
+                    _message.Content.Headers.TryAddWithoutValidation(name, values.ToString());
+                }
+            }
+
+            HasStarted = true;
+            _response.TrySetResult(_message);
+        }
+
+        return _message;
     }
 
     private async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken)

@@ -105,12 +105,13 @@ internal static class HttpRelay
     {
         var body = new Pipe(new(useSynchronizationContext: false));
         var request = new InProcessRequest(body.Reader) { MaxRequestBodySize = replica.MaxBodyBytes };
-        var inner = RelayedHead.Read(await call.RequireAsync(), request);
+        var output = new ResponsePipe();
+        var inner = RelayedHead.Read(await call.RequireAsync(), request, output);
         ReceiveBodyAsync(call, body.Writer, request).Observe("the receiving of a relayed body");
         var answering = inner.AnswerAsync(() => pipeline, new(replica, CancellationToken.None), call.Aborted);
         try
         {
-            using var response = await inner.Response ?? throw new IOException($"{replica.View.Name} has aborted the request");
+            using var response = await output.Response ?? throw new IOException($"{replica.View.Name} has aborted the request");
             var head = new RecordWriter();
             head.Number((int)response.StatusCode);
             await call.SendAsync(RelayedHead.WriteHeaders(head, inner.Headers));

@@ -31,14 +31,14 @@ internal static class RelayedHead
         return WriteHeaders(writer, request.Headers);
     }
 
-    public static InProcessCall Read(ReadOnlyMemory<byte> bytes, InProcessRequest request)
+    public static InProcessCall Read(ReadOnlyMemory<byte> bytes, InProcessRequest request, ResponseWriter response)
     {
         var reader = new CompactReader(bytes);
         request.Method = reader.Text();
         request.Scheme = reader.Text();
         request.Path = reader.Text();
         request.QueryString = reader.Text();
-        var call = new InProcessCall(request);
+        var call = new InProcessCall(request, response);
         var context = call.Context;
         if (reader.Flag())
         {

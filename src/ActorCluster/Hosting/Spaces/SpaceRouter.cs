@@ -9,6 +9,7 @@ using ActorCluster.Routing;
 using ActorCluster.Spaces;
 using ActorCluster.Spaces.Replicas;
 using ActorCluster.Spaces.Transport;
+using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
@@ -32,6 +33,51 @@ internal sealed class SpaceRouter(
         return gate.IsOpen && !mayNameSpace ? answerHere(context, route, target) : RouteAsync(context, route, target);
     }
 
+    /// <summary>Routes a message object of the node's own host, which names its space by the header alone.</summary>
+    /// <returns>Null if this node has no replica of the space.</returns>
+    /// <exception cref="GrpcException">The call has failed.</exception>
+    public async Task<IMessage?> PassOwnAsync(UnaryCall call, Func<UnaryCall, Task<IMessage>> answer)
+    {
+        string? name = call.Headers[SpaceHeader.Name];
+        if (name is null || name == Space.Default)
+        {
+            return await answer(call);
+        }
+
+        try
+        {
+            call.ResponseHeaders[SpaceHeader.Name] = name;
+            if (access.LocalOf(await FindAsync(name, call.Headers, call.ResponseHeaders, call.RequestAborted)) is not { } replica)
+            {
+                return null;
+            }
+
+            using var use = await WaitForUseAsync(access.UseAsync(replica).AsTask(), call.RequestAborted);
+            using var aborted = CancellationTokenSource.CreateLinkedTokenSource(call.RequestAborted, use.Served.Stopped);
+            return await answer(call with { Target = call.Target.At(use.Served), RequestAborted = aborted.Token });
+        }
+        catch (Exception cause) when (cause is FormatException or ReadUnavailableException)
+        {
+            throw GrpcErrors.Of(FailureOf(cause));
+        }
+    }
+
+    /// <summary>A canceled caller does not wait for its space to wake.</summary>
+    private static async Task<ReplicaUse> WaitForUseAsync(Task<ReplicaUse> waking, CancellationToken aborted)
+    {
+        try
+        {
+            return await waking.WaitAsync(aborted);
+        }
+        catch (OperationCanceledException)
+        {
+            ReleaseAsync().Observe("the waking of a space for a canceled call");
+            throw;
+        }
+
+        async Task ReleaseAsync() => (await waking).Dispose();
+    }
+
     private async Task RouteAsync(HttpContext context, Route route, RequestTarget target)
     {
         Task answering;
@@ -39,7 +85,8 @@ internal sealed class SpaceRouter(
         {
             var name = await ChooseAsync(context, route.Scope, target.CertificateOf(context));
             var isEntered = name != Space.Default && (gate.IsOpenTo(context) || await MayEnterAsync(context, target, name));
-            var space = !isEntered ? null : await FindAsync(context, name);
+            var space = !isEntered ? null
+                : await FindAsync(name, context.Request.Headers, context.Response.Headers, context.RequestAborted);
             answering = space is null ? answerHere(context, route, target)
                 : access.LocalOf(space) is { } replica ? AnswerAsync(context, route, target, await access.UseAsync(replica))
                 : RelayAsync(context, route, target, access.Open(space, RelayProtocol.Http));
@@ -53,16 +100,16 @@ internal sealed class SpaceRouter(
     }
 
     /// <summary>The request then goes to the result's group, so it cannot reach a later incarnation than the one checked here.</summary>
-    private async ValueTask<Space> FindAsync(HttpContext context, string name)
+    private async ValueTask<Space> FindAsync(string name, IHeaderDictionary request, IHeaderDictionary response, CancellationToken aborted)
     {
-        string? header = context.Request.Headers[Incarnation.Header];
+        string? header = request[Incarnation.Header];
         var required = header is null or Incarnation.Any ? null : Incarnation.Parse(header);
-        var space = await plans.FindServedAsync(name, context.RequestAborted);
+        var space = await plans.FindServedAsync(name, aborted);
         if (space is not null && required?.Allows(space.Incarnation) == false)
         {
             // The caller may know a newer plan than this node.
-            await plans.ReadAsync(Consistency.Linearizable, context.RequestAborted);
-            space = await plans.FindServedAsync(name, context.RequestAborted);
+            await plans.ReadAsync(Consistency.Linearizable, aborted);
+            space = await plans.FindServedAsync(name, aborted);
         }
 
         if (space is null)
@@ -77,7 +124,7 @@ internal sealed class SpaceRouter(
 
         if (header is not null)
         {
-            context.Response.Headers[Incarnation.Header] = space.Incarnation.ToString();
+            response[Incarnation.Header] = space.Incarnation.ToString();
         }
 
         return space;
@@ -168,7 +215,7 @@ internal sealed class SpaceRouter(
     }
 
     /// <summary>A missing space is an invalid request. Clients would take "not found" for a missing key or topic.</summary>
-    private static Task RefuseAsync(HttpContext context, Route route, Exception cause)
+    private static Machine.Wire.Failure FailureOf(Exception cause)
     {
         var code = cause switch
         {
@@ -176,7 +223,12 @@ internal sealed class SpaceRouter(
             RelayException { IsUntouched: false } => Code.OutcomeUnknown,
             _ => Code.Unavailable,
         };
-        var failure = Failures.Of(code, cause.Message).Failure;
+        return Failures.Of(code, cause.Message).Failure;
+    }
+
+    private static Task RefuseAsync(HttpContext context, Route route, Exception cause)
+    {
+        var failure = FailureOf(cause);
         context.Response.Clear();
         if (route is GrpcRoute)
         {

@@ -1,6 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Auth;
+using ActorCluster.Grpc;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Access;
@@ -179,6 +180,9 @@ internal sealed class AccessGate
             throw;
         }
     }
+
+    /// <inheritdoc cref="CheckAsync(HttpContext, AccessCheck)"/>
+    public ValueTask CheckAsync(UnaryCall call, AccessCheck check) => call.Http is { } http ? CheckAsync(http, check) : default;
 
     /// <summary>Exchanges a password for a token.</summary>
     /// <exception cref="AccessRefusedException">The user or the password is wrong.</exception>

@@ -35,6 +35,26 @@ internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<Aud
         }
     }
 
+    /// <summary>The same for a call that the node's own host has passed as an object.</summary>
+    public async Task<T> RunOwnAsync<T>(GrpcRoute method, Func<Task<T>> answer)
+    {
+        var declared = method.Audit.Action is { } action ? new AuditedChange(action, "") : null;
+        var call = AuditedCall.Current = new AuditedCall(trail, () => AuditCaller.Host, declared);
+        try
+        {
+            await BeginAsync(method);
+            var response = await answer();
+            call.End(AuditOutcome.Succeeded, "");
+            return response;
+        }
+        catch (GrpcException refusal)
+        {
+            var (outcome, reason) = ResultOfGrpc(refusal.Code, refusal.Message);
+            call.End(outcome, reason);
+            throw;
+        }
+    }
+
     /// <summary>Precedes the handler of an admitted request.</summary>
     public Task BeginAsync(Route route) =>
         route.Audit.IsBesideLog ? AuditedCall.Current!.BeginBesideLogAsync(writeAhead) : Task.CompletedTask;
@@ -92,12 +112,14 @@ internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<Aud
         var headers = context.Response.Headers;
         var end = headers.GrpcStatus.Count > 0 ? headers : context.Features.Get<IHttpResponseTrailersFeature>()?.Trailers ?? headers;
         var code = int.TryParse(end.GrpcStatus, out var number) ? (GrpcStatusCode)number : GrpcStatusCode.Cancelled;
-        return code switch
-        {
-            GrpcStatusCode.Ok => (AuditOutcome.Succeeded, ""),
-            GrpcStatusCode.Cancelled or GrpcStatusCode.DeadlineExceeded => (AuditOutcome.Unknown, "aborted"),
-            GrpcStatusCode.Unavailable when end.GrpcMessage == GrpcException.TimedOutText => (AuditOutcome.Unknown, "timed out"),
-            _ => (AuditOutcome.Failed, $"{code}"),
-        };
+        return ResultOfGrpc(code, end.GrpcMessage);
     }
+
+    private static (AuditOutcome, string) ResultOfGrpc(GrpcStatusCode code, string? message) => code switch
+    {
+        GrpcStatusCode.Ok => (AuditOutcome.Succeeded, ""),
+        GrpcStatusCode.Cancelled or GrpcStatusCode.DeadlineExceeded => (AuditOutcome.Unknown, "aborted"),
+        GrpcStatusCode.Unavailable when message == GrpcException.TimedOutText => (AuditOutcome.Unknown, "timed out"),
+        _ => (AuditOutcome.Failed, $"{code}"),
+    };
 }

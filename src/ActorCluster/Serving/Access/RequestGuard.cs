@@ -54,7 +54,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
 
     public Task PassGrpcAsync(HttpContext context, GrpcRoute method, RequestTarget target)
     {
-        if (LeaderLoss.RefusalOf(target.Served.View, context.Request) is { } refusal)
+        if (LeaderLoss.RefusalOf(target.Served.View, context.Request.Headers) is { } refusal)
         {
             Refuse(context, refusal, target.Served, TimeSpan.Zero);
             return Task.CompletedTask;
@@ -66,6 +66,20 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
         }
 
         return target.Served.Gate.IsOpenTo(context) ? answerGrpc(context, method, target) : CheckAsync(context, method, target);
+    }
+
+    /// <summary>The same for a call of the node's own host, which needs no login.</summary>
+    /// <exception cref="GrpcException">The call has failed.</exception>
+    public static Task<IMessage> PassOwnAsync(UnaryCall call, GrpcRoute method, Func<Task<IMessage>> answer)
+    {
+        var replica = call.Target.Served;
+        if (LeaderLoss.RefusalOf(replica.View, call.Headers) is { } refusal)
+        {
+            replica.Metrics.Grpc[GrpcErrors.OutcomeOf(refusal.Code)].Record(TimeSpan.Zero);
+            throw refusal;
+        }
+
+        return method.Audit == Audited.No ? answer() : replica.Gate.Audit.RunOwnAsync(method, answer);
     }
 
     private static void Record(HttpContext context, RequestTarget target, AccessRefusedException refusal)

@@ -28,7 +28,7 @@ internal sealed class AnswerLimit(long jsonBytes)
     };
 
     /// <exception cref="GrpcException">The response is too large. Neither of its statuses makes a client repeat the call.</exception>
-    public void Check(IMessage response, HttpContext context)
+    public void Check(IMessage response, HttpContext? context)
     {
         if (Problem(SizeOf(response), LimitOf(context)) is not { } problem)
         {
@@ -41,7 +41,7 @@ internal sealed class AnswerLimit(long jsonBytes)
     }
 
     /// <exception cref="GrpcException">The answer to a read is too large.</exception>
-    public void CheckRead(long bytes, HttpContext context)
+    public void CheckRead(long bytes, HttpContext? context)
     {
         if (Problem(bytes, LimitOf(context)) is { } problem)
         {
@@ -53,8 +53,8 @@ internal sealed class AnswerLimit(long jsonBytes)
     public static string? Problem(long bytes, long maxBytes) =>
         bytes > maxBytes ? $"the answer would have {bytes} bytes of keys and values, and the limit is {SizeText.Of(maxBytes)}" : null;
 
-    private long LimitOf(HttpContext context) =>
-        context.Features.Get<IHttpResponseTrailersFeature>() is InnerGrpcCall ? jsonBytes : ProtobufBytes;
+    private long LimitOf(HttpContext? context) =>
+        context?.Features.Get<IHttpResponseTrailersFeature>() is InnerGrpcCall ? jsonBytes : ProtobufBytes;
 
     private static GrpcException RefusalOfRead(string problem) =>
         new(GrpcStatusCode.InvalidArgument, $"{problem}: read the keys in pages, with a limit");

@@ -17,7 +17,7 @@ internal sealed class CallOutcomes : Interceptor
     {
         var (began, status) = (Stopwatch.GetTimestamp(), GrpcStatusCode.Ok);
         var http = context.GetHttpContext();
-        using var span = RequestSpans.BeginGrpc(http, context.Method);
+        using var span = RequestSpans.BeginGrpc(http.Request.Headers, context.Method);
         try
         {
             return await continuation(request, context);

@@ -1,4 +1,3 @@
-using System.Buffers;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text;
@@ -15,11 +14,11 @@ using Failure = ActorCluster.Machine.Wire.Failure;
 
 namespace ActorCluster.Grpc;
 
-/// <summary>A unary method: the request's protobuf bytes in, the response out. The bytes are only good until the first await.</summary>
+/// <summary>A unary method.</summary>
 /// <returns>
-/// Null if it has written the response itself. A <see cref="Failure"/> refuses the call without the cost of an exception.
+/// Null if it has written the response to HTTP itself. A <see cref="Failure"/> refuses the call without the cost of an exception.
 /// </returns>
-internal delegate ValueTask<IMessage?> GrpcMethod(ReadOnlySequence<byte> request, HttpContext context);
+internal delegate ValueTask<IMessage?> GrpcMethod(UnaryRequest request, UnaryCall call);
 
 /// <summary>Serves the direct gRPC methods on HTTP/2 (grpc/grpc, PROTOCOL-HTTP2.md), and answers unknown ones UNIMPLEMENTED.</summary>
 internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durations, ILoggingAdapter log)
@@ -56,21 +55,17 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
         var began = Stopwatch.GetTimestamp();
         var status = GrpcStatusCode.Ok;
         Activity? span = null;
-        if (route.Access.MayWait)
-        {
-            context.Features.Set(target);
-        }
-
+        var call = UnaryCall.Over(context, target);
         try
         {
             var method = MethodOf(context, route, target);
-            span = RequestSpans.BeginGrpc(context, route.Path);
+            span = RequestSpans.BeginGrpc(call.Headers, route.Path);
             var maxBytes = RaiseLimit(context, route) ?? target.Served.MaxBodyBytes;
             var reader = context.Request.BodyReader;
             var (request, end) = await GrpcFrame.ReadAsync(reader, context, maxBytes, UploadsOf(route, target));
-            var call = method(request, context);
+            var answering = method(new(request), call);
             reader.AdvanceTo(end);
-            status = Respond(context, await call);
+            status = Respond(context, await answering);
 
             // A small response leaves with its trailers, in one write, when this returns.
             var isSmall = context.Response.BodyWriter is { CanGetUnflushedBytes: true, UnflushedBytes: < BatchedWriter.MaxUnflushedBytes };
@@ -81,17 +76,44 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
         }
         catch (Exception cause)
         {
-            status = Fail(context, route, cause);
+            var refusal = Explain(cause, route, call);
+            status = refusal?.Code ?? GrpcStatusCode.Cancelled;
+            if (refusal is not null)
+            {
+                Refuse(context, refusal);
+            }
         }
 
-        var outcome = GrpcErrors.OutcomeOf(status);
-        if (!route.Access.MayWait)
+        Measure(route, call, status, began, span);
+    }
+
+    /// <summary>Answers the node's own host, which passes objects.</summary>
+    /// <exception cref="GrpcException">The call has failed.</exception>
+    public async Task<IMessage> AnswerAsync(IMessage request, GrpcRoute route, UnaryCall call)
+    {
+        var began = Stopwatch.GetTimestamp();
+        var span = RequestSpans.BeginGrpc(call.Headers, route.Path);
+        GrpcException refusal;
+        try
         {
-            durations[outcome].Record(Stopwatch.GetElapsedTime(began));
+            call.RequestAborted.ThrowIfCancellationRequested();
+            var response = (await call.Target.Served.HandlerOf(route)!(new(request), call))!;
+            if (response is not Failure failure)
+            {
+                _answers.Check(response, context: null);
+                Measure(route, call, GrpcStatusCode.Ok, began, span);
+                return response;
+            }
+
+            refusal = GrpcErrors.Of(failure);
+        }
+        catch (Exception cause)
+        {
+            refusal = Explain(cause, route, call) ?? new(GrpcStatusCode.Cancelled, cause.Message);
         }
 
-        RequestSpans.EndGrpc(span, outcome, (int)status);
-        span?.Dispose();
+        Measure(route, call, refusal.Code, began, span);
+        throw refusal;
     }
 
     /// <summary>Escapes the percent sign and all but printable ASCII (PROTOCOL-HTTP2.md). Clients compare what they decode.</summary>
@@ -157,24 +179,31 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
         return GrpcStatusCode.Ok;
     }
 
-    private GrpcStatusCode Fail(HttpContext context, GrpcRoute route, Exception cause)
+    private void Measure(GrpcRoute route, UnaryCall call, GrpcStatusCode status, long began, Activity? span)
+    {
+        var outcome = GrpcErrors.OutcomeOf(status);
+        if (!route.Access.MayWait && !call.IsWait)
+        {
+            durations[outcome].Record(Stopwatch.GetElapsedTime(began));
+        }
+
+        RequestSpans.EndGrpc(span, outcome, (int)status);
+        span?.Dispose();
+    }
+
+    /// <returns>Null if the client has gone, and reads no status.</returns>
+    private GrpcException? Explain(Exception cause, GrpcRoute route, UnaryCall call)
     {
         var refusal = cause is InvalidProtocolBufferException
-            ? new(GrpcStatusCode.InvalidArgument, $"{context.Request.Path}: the request is not valid protobuf: {cause.Message}")
+            ? new(GrpcStatusCode.InvalidArgument, $"{route.Path}: the request is not valid protobuf: {cause.Message}")
             : GrpcErrors.OfExpected(cause, route);
-        if (refusal is null && (context.RequestAborted.IsCancellationRequested || cause.GetBaseException() is ConnectionAbortedException))
+        if (refusal is not null || call.RequestAborted.IsCancellationRequested || cause.GetBaseException() is ConnectionAbortedException)
         {
-            return GrpcStatusCode.Cancelled; // The client has gone, and reads no status.
+            return refusal;
         }
 
-        if (refusal is null)
-        {
-            log.Error(cause, "{0} failed", context.Request.Path);
-            var what = $"{cause.GetType().Name}: {cause.Message}";
-            refusal = new(GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {what}");
-        }
-
-        Refuse(context, refusal);
-        return refusal.Code;
+        log.Error(cause, "{0} failed", route.Path);
+        var what = $"{cause.GetType().Name}: {cause.Message}";
+        return new(GrpcStatusCode.Internal, $"the node has failed to answer, and its log says where: {what}");
     }
 }

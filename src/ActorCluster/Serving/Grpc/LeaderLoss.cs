@@ -9,11 +9,11 @@ internal static class LeaderLoss
     /// <summary>Longer than an election takes.</summary>
     private const int SecondsWithoutLeader = 3;
 
-    public static bool EndsCall(HttpRequest request) => request.Headers["hasleader"] == "true";
+    public static bool EndsCall(IHeaderDictionary headers) => headers["hasleader"] == "true";
 
     /// <summary>Why a new call that needs a leader is refused at once, so that its client tries another node; null if it is not.</summary>
-    public static GrpcException? RefusalOf(NodeView view, HttpRequest request) =>
-        view.WithoutLeader is { TotalSeconds: >= SecondsWithoutLeader } time && EndsCall(request)
+    public static GrpcException? RefusalOf(NodeView view, IHeaderDictionary headers) =>
+        view.WithoutLeader is { TotalSeconds: >= SecondsWithoutLeader } time && EndsCall(headers)
             ? new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText)
             {
                 Detail = $"{view.Name} has known no leader for {time.TotalSeconds:0} s; "

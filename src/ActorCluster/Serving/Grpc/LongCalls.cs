@@ -12,23 +12,26 @@ namespace ActorCluster.Grpc;
 internal static class LongCalls
 {
     /// <summary>Whether the call has the metadata of etcd's <c>WithRequireLeader</c>.</summary>
-    public static bool NeedsLeader(ServerCallContext context) => LeaderLoss.EndsCall(context.GetHttpContext().Request);
+    public static bool NeedsLeader(ServerCallContext context) => LeaderLoss.EndsCall(context.GetHttpContext().Request.Headers);
 
     /// <summary>Ends the call when its server or its replica stops, or a leader that it needs is lost.</summary>
     /// <param name="context">The call.</param>
     /// <param name="parts">They run side by side. When one fails the others are canceled, and all have ended before this returns.</param>
-    public static Task RunAsync(ServerCallContext context, params Func<CancellationToken, Task>[] parts) =>
-        RunAsync(context.GetHttpContext(), context.CancellationToken, parts);
+    public static Task RunAsync(ServerCallContext context, params Func<CancellationToken, Task>[] parts)
+    {
+        var http = context.GetHttpContext();
+        AskedWait.Note(http);
+        return RunAsync(UnaryCall.Over(http, RequestTarget.Of(http)) with { RequestAborted = context.CancellationToken }, parts);
+    }
 
     /// <summary>The same for a direct method, which must declare <see cref="AccessRule.MayWait"/>.</summary>
-    public static async Task RunAsync(HttpContext http, CancellationToken canceled, params Func<CancellationToken, Task>[] parts)
+    public static async Task RunAsync(UnaryCall call, params Func<CancellationToken, Task>[] parts)
     {
-        var target = RequestTarget.Of(http);
-        AskedWait.Note(http);
-        using var ended = target.LinkToStop(canceled);
+        var target = call.Target;
+        using var ended = target.LinkToStop(call.RequestAborted);
         var guard = Task.WhenAll(
-            RunPartAsync(cancellationToken => target.Served.Gate.GuardStreamAsync(http, cancellationToken)),
-            LeaderLoss.EndsCall(http.Request) ? RunPartAsync(token => RequireLeaderAsync(target.Served.View, token)) : Task.CompletedTask);
+            call.Http is { } http ? RunPartAsync(token => target.Served.Gate.GuardStreamAsync(http, token)) : Task.CompletedTask,
+            LeaderLoss.EndsCall(call.Headers) ? RunPartAsync(token => RequireLeaderAsync(target.Served.View, token)) : Task.CompletedTask);
         var work = Task.WhenAll(parts.Select(RunPartAsync));
         await Task.WhenAny(work);
         await ended.CancelAsync();

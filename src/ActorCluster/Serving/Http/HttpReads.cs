@@ -24,11 +24,15 @@ internal static class HttpReads
 
     /// <summary>What the request's headers ask for; <paramref name="otherwise"/> where they do not say.</summary>
     /// <exception cref="BadRequestException">The headers are wrong.</exception>
-    public static ReadDemand LevelOf(HttpContext context, Consistency otherwise = Consistency.Linearizable)
+    public static ReadDemand LevelOf(HttpContext context, Consistency otherwise = Consistency.Linearizable) =>
+        LevelOf(context.Request.Headers, otherwise);
+
+    /// <inheritdoc cref="LevelOf(HttpContext, Consistency)"/>
+    public static ReadDemand LevelOf(IHeaderDictionary headers, Consistency otherwise = Consistency.Linearizable)
     {
         try
         {
-            return ReadHeaders.Read(context.Request.Headers, otherwise);
+            return ReadHeaders.Read(headers, otherwise);
         }
         catch (FormatException e)
         {

@@ -17,7 +17,7 @@ internal sealed class RequestTarget(ServedReplica replica, CancellationToken ser
     /// <summary>Whether the server or the replica stops, so that a long request should end and its client should come back.</summary>
     public bool IsStopping => serverStopping.IsCancellationRequested || Served.Stopping.IsCancellationRequested;
 
-    /// <summary>The target of a request that is being answered. A direct gRPC method has one only if it may wait.</summary>
+    /// <summary>The target of a request that is being answered. A direct gRPC method finds it in its call instead.</summary>
     public static RequestTarget Of(HttpContext context) => context.Features.GetRequiredFeature<RequestTarget>();
 
     public RequestTarget At(ServedReplica other) => new(other, serverStopping) { IsInApplication = IsInApplication };

@@ -98,7 +98,7 @@ internal sealed record GrpcRoutes<T>(List<Route> All, string Service, Func<Repli
     public void Method(string name, AccessRule access, Audited audit, params string[] gatewayPaths) =>
         All.Add(RouteOf(name, access, audit, gatewayPaths) with { Service = new(Create, endpoints => endpoints.MapGrpcService<T>()) });
 
-    /// <summary>Declares a unary method that gets its request's bytes, which is faster.</summary>
+    /// <summary>Declares a unary method that bypasses Grpc.AspNetCore. The node's own host passes its messages as objects.</summary>
     public void Direct(string name, Func<T, GrpcMethod> answer, AccessRule access, Audited audit, params string[] gatewayPaths) =>
         All.Add(RouteOf(name, access, audit, gatewayPaths) with
         {

@@ -11,10 +11,10 @@ internal sealed class StreamedEndpoint(string endpoint, Credentials? credentials
     private readonly HttpMessageInvoker _http = new((credentials ?? Credentials.None).Apply(GrpcClient.HandlerOf(null)));
     private CallStream? _stream;
 
-    public NodeCalls Calls => new(endpoint, _http, answersWithin: null) { InProcess = this };
+    public NodeCalls Calls => new(endpoint, _http, answersWithin: null) { Batching = () => new(this, Began: null) };
 
     /// <summary>Calls that choose their streams as an application's do.</summary>
-    public NodeCalls Automatic => field ??= new(endpoint, _http, answersWithin: null) { Streams = new(endpoint, _http) };
+    public NodeCalls Automatic => field ??= new(endpoint, _http, answersWithin: null) { Batching = new CallStreams(endpoint, _http).Begin };
 
     public static Task<HeaderResponse> PutAsync(NodeCalls node, string key, string value = "v")
     {

@@ -77,11 +77,12 @@ public sealed class SpacePipelineTests(SpaceCluster cluster) : IClassFixture<Spa
         Replica? Running() => node.Replica.Node.Replicas.SingleOrDefault(replica => replica.Scope.Space == "brief");
         await Eventually.HoldsAsync("the replica runs", () => Task.FromResult(Running() is not null));
         using var watch = new HttpRequestMessage(HttpMethod.Post, "http://node/v3/watch");
-        var call = new InProcessCall(new InProcessRequest(watch, """{"create_request": {"key": "aw=="}}"""u8.ToArray(), 1000));
+        var output = new ResponsePipe();
+        var call = new InProcessCall(new InProcessRequest(watch, """{"create_request": {"key": "aw=="}}"""u8.ToArray(), 1000), output);
 
         // Not through the router, which would abort the request a second after the stop.
         var answering = node.Pipeline.AnswerAsync(call.Context, new RequestTarget(Running()!.Served, CancellationToken.None));
-        using var response = await call.Response;
+        using var response = await output.Response;
         await cluster.Client.Spaces.DeleteAsync("brief");
         await answering;
         await call.CompleteAsync();

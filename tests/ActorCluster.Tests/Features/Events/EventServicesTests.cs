@@ -3,6 +3,7 @@ using ActorCluster.Events;
 using ActorCluster.Events.Routes;
 using Microsoft.AspNetCore.Http;
 using Xunit;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Tests.Events;
 
@@ -45,16 +46,17 @@ public sealed class EventServicesTests : PatientTestKit
     {
         var grpc = new TopicsService(_topics, _bench.View, _bench.View.Auth, _bench.Gate, _bench.Memory, _bench.Settings.Events);
         var groups = new GroupsApi(_bench, _topics, _bench.Group, _bench.Gate, _bench.Settings.Events, TimeProvider.System);
-        var receiving = grpc.Receive(
-            new() { Topic = "orders", Group = "billing", Member = "m", Credit = 1, Create = true, WaitMs = 30_000 }, _bench.Call());
+        var poll = new P.ReceiveRequest { Topic = "orders", Group = "billing", Member = "m", Credit = 1, Create = true, WaitMs = 30_000 };
+        var receiving = grpc.ReceiveAsync(new(poll), _bench.Call().Unary).AsTask();
 
         await CallAsync(_events.PublishAsync, body: Order);
 
-        var received = await receiving;
+        var received = Assert.IsType<P.ReceiveResponse>(await receiving);
         Assert.Equal("o-1", Assert.Single(received.Events).Key);
         Assert.Equal(0, await PositionAsync());
-        await grpc.Acknowledge(
-            new() { Topic = "orders", Group = "billing", Member = "m", Generation = received.Generation, Offsets = { 1 } }, _bench.Call());
+        var acknowledge = new P.AcknowledgeRequest { Topic = "orders", Group = "billing", Member = "m", Generation = received.Generation };
+        acknowledge.Offsets.Add(1);
+        await grpc.AcknowledgeAsync(new(acknowledge), _bench.Call().Unary);
         Assert.Equal(1, await PositionAsync());
 
         async Task<int> PositionAsync() => (await CallAsync(groups.ShowAsync)).GetProperty("position").GetInt32();

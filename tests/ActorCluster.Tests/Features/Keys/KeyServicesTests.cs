@@ -1,4 +1,3 @@
-using System.Buffers;
 using ActorCluster.Grpc;
 using ActorCluster.Grpc.Wire;
 using ActorCluster.Keys;
@@ -87,13 +86,11 @@ public sealed class KeyServicesTests : PatientTestKit
         Assert.Equal(Value, (await elections.Leader(new() { Name = Key }, _bench.Call())).Kv.Value);
     }
 
-    private static ReadOnlySequence<byte> BytesOf(IMessage request) => new(request.ToByteArray());
-
     private async Task<PutResponse> PutAsync(long lease) =>
-        (PutResponse)(await _kv.PutAsync(BytesOf(new PutRequest { Key = Key, Value = Value, Lease = lease }), _bench.Call().Http))!;
+        (PutResponse)(await _kv.PutAsync(new(new PutRequest { Key = Key, Value = Value, Lease = lease }), _bench.Call().Unary))!;
 
     private async Task<RangeResponse> GetAsync() =>
-        (RangeResponse)(await _kv.RangeAsync(BytesOf(new RangeRequest { Key = Key }), _bench.Call().Http))!;
+        (RangeResponse)(await _kv.RangeAsync(new(new RangeRequest { Key = Key }), _bench.Call().Unary))!;
 
     private sealed class OneRequest(WatchRequest request) : IAsyncStreamReader<WatchRequest>
     {

@@ -47,17 +47,17 @@ public sealed class WorkflowServicesTests : PatientTestKit
         const string commit = """{"publish": [{"topic": "orders", "events": [{"type": "placed", "data": 1}]}]}""";
         var stream = _bench.Call();
         var working = _hub.GetWorkItems(new(), responseStream: null!, stream);
-        await _instances.Start(new(new P.CreateInstanceRequest { InstanceId = "o-1", Name = "Order" }.ToByteArray()), _bench.Call().Http);
+        await _instances.Start(new(new P.CreateInstanceRequest { InstanceId = "o-1", Name = "Order" }), _bench.Call().Unary);
 
         var first = await NextTurnAsync(stream, new() { ScheduleTask = new() { Name = WorkflowNames.Commit, Input = commit } });
-        await _responses.CompleteTurn(new(first.ToByteArray()), _bench.Call().Http);
+        await _responses.CompleteTurn(new(first), _bench.Call().Unary);
         var end = new P.CompleteOrchestrationAction { OrchestrationStatus = P.OrchestrationStatus.Completed, Result = "42" };
         var last = await NextTurnAsync(stream, new() { Id = 1, CompleteOrchestration = end });
         var batch = new Completions { Items = { new Completion { Turn = last.ToByteString() } } };
-        await _workers.CompleteWork(new(batch.ToByteArray()), _bench.Call().Http);
+        await _workers.CompleteWork(new(batch), _bench.Call().Unary);
 
         var request = new P.GetInstanceRequest { InstanceId = "o-1", GetInputsAndOutputs = true };
-        var found = Assert.IsType<P.GetInstanceResponse>(await _instances.Get(new(request.ToByteArray()), _bench.Call().Http));
+        var found = Assert.IsType<P.GetInstanceResponse>(await _instances.Get(new(request), _bench.Call().Unary));
         Assert.Equal("42", found.OrchestrationState.Output);
         var shown = await _bench.Call().JsonAsync(_api.ShowAsync, new { id = "o-1" });
         Assert.Equal("completed", shown.GetProperty("status").GetString());

@@ -5,7 +5,7 @@ namespace ActorCluster.Tests.Hosting.InProcess;
 
 public sealed class ResponsePipeTests
 {
-    private readonly ResponsePipe _pipe = new(beforeFlush: () => { });
+    private readonly ResponsePipe _pipe = new();
 
     [Fact]
     public async Task A_reader_holds_the_writer_back_until_it_leaves()

@@ -88,7 +88,7 @@ internal sealed class EventReadsApi(IReplica replica, TopicService topics, NodeV
         using var memory = new SubscriberMemory(subscribers, context.Abort);
         var pages = topics.PagesAsync(context.Topic(), from, skipsRemoved, ended.Token, memory);
         var writing = EventStream.WriteAsync(context, pages, memory, lastId, selection);
-        if (LeaderLoss.EndsCall(context.Request))
+        if (LeaderLoss.EndsCall(context.Request.Headers))
         {
             await Task.WhenAny(writing, LeaderLoss.WaitAsync(view, ended.Token));
             await ended.CancelAsync();

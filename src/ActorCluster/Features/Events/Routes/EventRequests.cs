@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Grpc;
 using ActorCluster.Http;
 using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
@@ -19,6 +20,12 @@ internal static class EventRequests
 
     public static TimeSpan WaitOf(this HttpContext context, long waitMs) =>
         AskedWait.Note(context, TimeSpan.FromMilliseconds(Math.Clamp(waitMs, 0, LongestWaitMs)));
+
+    public static TimeSpan WaitOf(this UnaryCall call, long waitMs)
+    {
+        call.IsWait = waitMs > 0;
+        return TimeSpan.FromMilliseconds(Math.Clamp(waitMs, 0, LongestWaitMs));
+    }
 
     /// <summary>A topic that a body names must be one that a route can read and delete later.</summary>
     public static string Addressable(string topic) => topic is "." or ".."

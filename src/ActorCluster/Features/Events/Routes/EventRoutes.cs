@@ -91,9 +91,10 @@ internal static class EventRoutes
         topics.Method(
             "Subscribe", Local(Call<P.SubscribeRequest>((caller, call) => caller.Require(KeyAccess.Read, Named($"+topics/{call.Topic}")))),
             Audited.No);
-        topics.Method("Receive", Call<P.ReceiveRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)), Audited.No);
-        topics.Method("Acknowledge", Call<P.AcknowledgeRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)),
-            Audited.No);
+        topics.Direct("Receive", service => service.ReceiveAsync,
+            Call<P.ReceiveRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)), Audited.No);
+        topics.Direct("Acknowledge", service => service.AcknowledgeAsync,
+            Call<P.AcknowledgeRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)), Audited.No);
     }
 
     public static void Declare(HttpRoutes<EventsApi> web, HttpRoutes<EventReadsApi> reads)

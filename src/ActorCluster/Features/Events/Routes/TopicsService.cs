@@ -1,15 +1,12 @@
-using System.Buffers;
 using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Grpc;
 using ActorCluster.Http;
-using ActorCluster.Routing;
 using ActorCluster.Settings;
 using Google.Protobuf;
 using Grpc.Core;
-using Microsoft.AspNetCore.Http;
 using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Events.Routes;
@@ -28,20 +25,14 @@ internal class TopicsService(
         binder.AddMethod(
             MethodOf<P.SubscribeRequest, P.EventPage>(nameof(Subscribe), MethodType.ServerStreaming),
             service is null ? null : new ServerStreamingServerMethod<P.SubscribeRequest, P.EventPage>(service.Subscribe));
-        binder.AddMethod(
-            MethodOf<P.ReceiveRequest, P.ReceiveResponse>(nameof(Receive), MethodType.Unary),
-            service is null ? null : new UnaryServerMethod<P.ReceiveRequest, P.ReceiveResponse>(service.Receive));
-        binder.AddMethod(
-            MethodOf<P.AcknowledgeRequest, P.AcknowledgeResponse>(nameof(Acknowledge), MethodType.Unary),
-            service is null ? null : new UnaryServerMethod<P.AcknowledgeRequest, P.AcknowledgeResponse>(service.Acknowledge));
     }
 
-    public async ValueTask<IMessage?> PublishAsync(ReadOnlySequence<byte> block, HttpContext context)
+    public async ValueTask<IMessage?> PublishAsync(UnaryRequest message, UnaryCall call)
     {
         Task<Machine.Wire.Answer> publishing;
         try
         {
-            publishing = topics.PublishAsync(block, context.RequestAborted);
+            publishing = topics.PublishAsync(message.ToBytes(), call.RequestAborted);
         }
         catch (FormatException cause)
         {
@@ -53,10 +44,10 @@ internal class TopicsService(
         return answer.Failure is { } failure ? failure : answer.Results[0].Published;
     }
 
-    public async ValueTask<IMessage?> ReadStreamsAsync(ReadOnlySequence<byte> block, HttpContext context)
+    public async ValueTask<IMessage?> ReadStreamsAsync(UnaryRequest message, UnaryCall call)
     {
-        var request = P.ReadStreamsRequest.Parser.ParseFrom(block);
-        var level = HttpReads.LevelOf(context);
+        var request = message.Read(P.ReadStreamsRequest.Parser);
+        var level = HttpReads.LevelOf(call.Headers);
         var query = new StreamsQuery(request.Topic, request.Keys, limits.MaxFetchEvents, limits.MaxFetchBytes)
         {
             Snapshot = request.Snapshot.Length > 0 ? (request.Snapshot, request.Tag) : null,
@@ -64,8 +55,8 @@ internal class TopicsService(
 
         // One short stream is read without freezing the store.
         IReadOnlyList<StreamPage> pages = request.Keys is [var only]
-            ? [await topics.Calls.AskAsync<StreamPage>(query.QueryOf(only), level, context.RequestAborted)]
-            : (await topics.Calls.AskAsync<FirstPages>(query, level, context.RequestAborted)).Pages;
+            ? [await topics.Calls.AskAsync<StreamPage>(query.QueryOf(only), level, call.RequestAborted)]
+            : (await topics.Calls.AskAsync<FirstPages>(query, level, call.RequestAborted)).Pages;
         return new P.ReadStreamsResponse { Streams = { pages.Select(ClientMessages.Of) }, LastOffset = pages[0].LastOffset };
     }
 
@@ -86,8 +77,9 @@ internal class TopicsService(
         }
     }
 
-    public virtual async Task<P.ReceiveResponse> Receive(P.ReceiveRequest request, ServerCallContext context)
+    public async ValueTask<IMessage?> ReceiveAsync(UnaryRequest message, UnaryCall call)
     {
+        var request = message.Read(P.ReceiveRequest.Parser);
         var receive = new ReceiveEvents(request.Topic, request.Group, request.Member, request.Credit)
         {
             OnePerKey = request.OnePerKey,
@@ -96,13 +88,13 @@ internal class TopicsService(
         };
 
         // Such calls are many and mostly short, so the caller's permissions are watched only once any have changed.
-        var http = context.GetHttpContext();
-        var authChanged = http.Features.Get<Caller>()?.WhenOutdated ?? auth.Current.WhenReplaced;
-        var target = RequestTarget.Of(http);
-        using var ended = target.LinkToStop(context.CancellationToken);
-        var wait = http.WaitOf(request.WaitMs);
+        var http = call.Http;
+        var authChanged = http?.Features.Get<Caller>()?.WhenOutdated ?? auth.Current.WhenReplaced;
+        var target = call.Target;
+        using var ended = target.LinkToStop(call.RequestAborted);
+        var wait = call.WaitOf(request.WaitMs);
         var receiving = topics.Calls.ReceiveAsync(receive, wait, ended.Token);
-        if (await Task.WhenAny(receiving, authChanged) != receiving)
+        if (http is not null && await Task.WhenAny(receiving, authChanged) != receiving)
         {
             await Task.WhenAny(gate.GuardStreamAsync(http, ended.Token), receiving);
             await ended.CancelAsync();
@@ -114,18 +106,19 @@ internal class TopicsService(
             response.NoLeader = response.Events.Count == 0 && view.Member.Leader is null;
             return response;
         }
-        catch (OperationCanceledException) when (!context.CancellationToken.IsCancellationRequested)
+        catch (OperationCanceledException) when (!call.RequestAborted.IsCancellationRequested)
         {
-            var reason = target.IsStopping ? "this node stops" : gate.WhyGuardEnded(http);
+            var reason = target.IsStopping || http is null ? "this node stops" : gate.WhyGuardEnded(http);
             throw GrpcErrors.Of(new() { Code = Machine.Wire.Failure.Types.Code.OutcomeUnknown, Message = $"{reason}: ask again" });
         }
     }
 
-    public virtual async Task<P.AcknowledgeResponse> Acknowledge(P.AcknowledgeRequest request, ServerCallContext context)
+    public async ValueTask<IMessage?> AcknowledgeAsync(UnaryRequest message, UnaryCall call)
     {
+        var request = message.Read(P.AcknowledgeRequest.Parser);
         var settle = new SettleEvents(
             request.Topic, request.Group, request.Member, request.Generation, Settlement.Acknowledge, request.Offsets);
-        return new() { NotHeld = { (await topics.Calls.ChangeAsync(settle, context.CancellationToken)).NotHeld } };
+        return new P.AcknowledgeResponse { NotHeld = { (await topics.Calls.ChangeAsync(settle, call.RequestAborted)).NotHeld } };
     }
 
     private static Method<TRequest, TResponse> MethodOf<TRequest, TResponse>(string name, MethodType type)

@@ -19,18 +19,17 @@ namespace ActorCluster.Keys.Protocol;
 internal sealed class KvService(
     IClientCommands replica, ResponseHeaders headers, NodeView view, KeyRoom room, RequestSettings requests, AnswerLimit answerLimit)
 {
-    public async ValueTask<IMessage?> RangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    public async ValueTask<IMessage?> RangeAsync(UnaryRequest message, UnaryCall call)
     {
-        var request = RangeRequest.Parser.ParseFrom(bytes);
+        var request = message.Read(RangeRequest.Parser);
         var read = KvTranslation.ToCore(request);
         Require(KvRequests.Check(read));
-        var answer = await ReadAsync(new StreamedRangeQuery(read), request.Serializable, context);
+        var answer = await ReadAsync(new StreamedRangeQuery(read), request.Serializable, call);
         using var range = answer.Result as StreamedRange;
         var header = headers.Of(answer);
         if (range is not null)
         {
-            await LargeRange.SendAsync(range, header, answerLimit, context);
-            return null;
+            return await LargeRange.RespondAsync(range, header, answerLimit, call);
         }
 
         var response = KvTranslation.ToWire(((RangeQueryResult)answer.Result!).Range);
@@ -38,8 +37,9 @@ internal sealed class KvService(
         return response;
     }
 
-    public async ValueTask<IMessage?> PutAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    public async ValueTask<IMessage?> PutAsync(UnaryRequest message, UnaryCall call)
     {
+        var bytes = message.ToBytes();
         var command = CommandOf(Machine.Wire.Operation.PutFieldNumber, bytes);
         if (!replica.TryParse(command, out var parsed, out var refusal))
         {
@@ -48,7 +48,7 @@ internal sealed class KvService(
         }
 
         Require(KvRequests.Check((Put)parsed.Operations[0].Value));
-        var answer = await replica.ExecuteAsync(parsed, context.RequestAborted);
+        var answer = await replica.ExecuteAsync(parsed, call.RequestAborted);
         if (answer.Failure is { } failure)
         {
             return failure;
@@ -59,30 +59,32 @@ internal sealed class KvService(
         return response;
     }
 
-    public async ValueTask<IMessage?> DeleteRangeAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    public async ValueTask<IMessage?> DeleteRangeAsync(UnaryRequest message, UnaryCall call)
     {
+        var bytes = message.ToBytes();
         Require(KvRequests.Validate(DeleteRangeRequest.Parser.ParseFrom(bytes)));
         var command = CommandOf(Machine.Wire.Operation.DeleteRangeFieldNumber, bytes);
-        var answer = (await replica.ExecuteAsync(command, context.RequestAborted)).EnsureSuccess();
+        var answer = (await replica.ExecuteAsync(command, call.RequestAborted)).EnsureSuccess();
         var response = answer.Results[0].DeleteRange;
         response.Header = headers.Of(answer);
         return response;
     }
 
-    public async ValueTask<IMessage?> TxnAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    public async ValueTask<IMessage?> TxnAsync(UnaryRequest message, UnaryCall call)
     {
+        var bytes = message.ToBytes();
         var request = TxnRequest.Parser.ParseFrom(bytes);
         var most = requests.MaxOperations;
         Require(KvRequests.Validate(request, most));
         if (KvTranslation.ToCore(request) is { IsReadOnly: true } reading)
         {
             // A transaction that only reads is a read, and needs no place in the log.
-            var read = await ReadAsync(new TxnQuery(reading with { MaxOperations = most }), IsSerializable(request), context);
+            var read = await ReadAsync(new TxnQuery(reading with { MaxOperations = most }), IsSerializable(request), call);
             return WithHeaders(KvTranslation.ToWire(((TxnQueryResult)read.Result!).Txn), headers.Of(read));
         }
 
         var command = CommandOf(Machine.Wire.Operation.TxnFieldNumber, bytes);
-        var answer = await replica.ExecuteAsync(command, context.RequestAborted);
+        var answer = await replica.ExecuteAsync(command, call.RequestAborted);
         if (answer.Failure is { } failure)
         {
             return failure;
@@ -92,14 +94,14 @@ internal sealed class KvService(
     }
 
     /// <summary>Waits for the removal if etcd's <c>physical</c> asks for it, or if the client's next put needs the room.</summary>
-    public async ValueTask<IMessage?> CompactAsync(ReadOnlySequence<byte> bytes, HttpContext context)
+    public async ValueTask<IMessage?> CompactAsync(UnaryRequest message, UnaryCall call)
     {
-        var request = CompactionRequest.Parser.ParseFrom(bytes);
-        var answer = (await replica.ExecuteAsync(CommandBytes.Compact(request.Revision), context.RequestAborted)).EnsureSuccess();
+        var request = message.Read(CompactionRequest.Parser);
+        var answer = (await replica.ExecuteAsync(CommandBytes.Compact(request.Revision), call.RequestAborted)).EnsureSuccess();
         if (request.Physical || view.KeySpace.Exceeds(room))
         {
-            await replica.CatchUpAsync(Consistency.Local, context.RequestAborted);
-            await view.KeySpace.WhenCompacted.WaitAsync(context.RequestAborted);
+            await replica.CatchUpAsync(Consistency.Local, call.RequestAborted);
+            await view.KeySpace.WhenCompacted.WaitAsync(call.RequestAborted);
         }
 
         return new CompactionResponse { Header = headers.Of(answer) };
@@ -151,16 +153,16 @@ internal sealed class KvService(
     }
 
     /// <summary>Etcd's serializable is local; the metadata of <see cref="ReadHeaders"/> may ask for something else.</summary>
-    private async Task<ReadAnswer> ReadAsync(Query query, bool isSerializable, HttpContext context)
+    private async Task<ReadAnswer> ReadAsync(Query query, bool isSerializable, UnaryCall call)
     {
-        var level = HttpReads.LevelOf(context, isSerializable ? Consistency.Local : Consistency.Linearizable);
-        var answer = await replica.ReadAsync(query, level, context.RequestAborted);
+        var level = HttpReads.LevelOf(call.Headers, isSerializable ? Consistency.Local : Consistency.Linearizable);
+        var answer = await replica.ReadAsync(query, level, call.RequestAborted);
         if (answer.Rejection is { } rejection)
         {
             throw GrpcErrors.Of(Failures.Of(rejection));
         }
 
-        ReadHeaders.Prove(context.Response.Headers, answer);
+        ReadHeaders.Prove(call.ResponseHeaders, answer);
         return answer;
     }
 

@@ -4,7 +4,6 @@ using ActorCluster.Grpc;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using Google.Protobuf;
-using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Keys.Protocol;
 
@@ -13,14 +12,27 @@ internal static class LargeRange
 {
     private const int TagBytes = 1;
 
-    public static async ValueTask SendAsync(StreamedRange range, ResponseHeader header, AnswerLimit limit, HttpContext context)
+    /// <returns>The whole response for a caller that takes objects; otherwise null.</returns>
+    public static async ValueTask<IMessage?> RespondAsync(StreamedRange range, ResponseHeader header, AnswerLimit limit, UnaryCall call)
     {
         var sizes = range.Page.Versions.Select(version => SizeOf(version, range.Read.KeysOnly));
-        var bytes = await MessagePieces.SumAsync(sizes, context.RequestAborted);
-        limit.CheckRead(bytes, context);
+        var bytes = await MessagePieces.SumAsync(sizes, call.RequestAborted);
+        limit.CheckRead(bytes, call.Http);
         var head = new RangeResponse { Header = header, More = range.Page.More, Count = range.Page.Count };
+        if (call.Http is null)
+        {
+            foreach (var pair in range.Pairs)
+            {
+                call.RequestAborted.ThrowIfCancellationRequested();
+                head.Kvs.Add(KvTranslation.ToWire(pair));
+            }
+
+            return head;
+        }
+
         var pieces = MessagePieces.OfRange(range.Pairs.Select(KvTranslation.ToWire));
-        await new BatchedWriter(context).WriteAsync(head, pieces, (int)bytes, context.RequestAborted);
+        await new BatchedWriter(call.Http).WriteAsync(head, pieces, (int)bytes, call.RequestAborted);
+        return null;
     }
 
     /// <summary>The size of a pair in the response, without reading its value.</summary>

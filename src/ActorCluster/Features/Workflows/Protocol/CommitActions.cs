@@ -5,11 +5,11 @@ using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Events;
+using ActorCluster.Grpc;
 using ActorCluster.Kv;
 using ActorCluster.Kv.Wire;
 using ActorCluster.Machine;
 using ActorCluster.Settings;
-using Microsoft.AspNetCore.Http;
 using WireOperation = ActorCluster.Machine.Wire.Operation;
 
 namespace ActorCluster.Workflows.Protocol;
@@ -25,7 +25,7 @@ internal sealed class CommitActions(
     /// <summary>Gives the action its commit, or the failure that the workflow will get.</summary>
     /// <param name="action">The scheduled activity.</param>
     /// <param name="call">The worker's call, whose permissions count.</param>
-    public async ValueTask<WorkflowEvent> PrepareAsync(WorkflowEvent action, HttpContext call)
+    public async ValueTask<WorkflowEvent> PrepareAsync(WorkflowEvent action, UnaryCall call)
     {
         try
         {

@@ -7,7 +7,6 @@ using ActorCluster.Core.Workflows.Rules;
 using ActorCluster.Grpc;
 using ActorCluster.Settings;
 using Google.Protobuf;
-using Microsoft.AspNetCore.Http;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Protocol;
@@ -35,7 +34,7 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         WorkToken.Parse(text) ?? throw new GrpcException(GrpcStatusCode.InvalidArgument, "the completion token is missing or malformed");
 
     /// <summary>Reads one completion of a batch. The inner task no longer uses the call, and ends when the log has the response.</summary>
-    public async Task<Task> BeginAsync(Completion completion, HttpContext call)
+    public async Task<Task> BeginAsync(Completion completion, UnaryCall call)
     {
         if (completion.Activity.IsEmpty)
         {
@@ -48,10 +47,10 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         return responses.RecordAsync(result with { NextTurn = early });
     }
 
-    private static GrpcMethod Method<T>(MessageParser<T> parser, Func<T, HttpContext, Task> record)
-        where T : IMessage<T> => async (bytes, call) =>
+    private static GrpcMethod Method<T>(MessageParser<T> parser, Func<T, UnaryCall, Task> record)
+        where T : IMessage<T> => async (message, call) =>
         {
-            await record(parser.ParseFrom(bytes), call).WaitAsync(call.RequestAborted);
+            await record(message.Read(parser), call).WaitAsync(call.RequestAborted);
             return Done;
         };
 
@@ -84,10 +83,10 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
     private static P.TaskFailureDetails? BrokenCallIn(P.OrchestratorResponse wire) =>
         wire.Actions is [{ CompleteOrchestration.FailureDetails: { ErrorType: "Grpc.Core.RpcException" } broken }] ? broken : null;
 
-    private Task CompleteTurnAsync(P.OrchestratorResponse wire, HttpContext call) => BeginTurnAsync(wire, call).Unwrap();
+    private Task CompleteTurnAsync(P.OrchestratorResponse wire, UnaryCall call) => BeginTurnAsync(wire, call).Unwrap();
 
 #pragma warning disable CS0612 // The protocol has deprecated chunks, but released workers send them.
-    private async Task<Task> BeginTurnAsync(P.OrchestratorResponse wire, HttpContext call)
+    private async Task<Task> BeginTurnAsync(P.OrchestratorResponse wire, UnaryCall call)
     {
         if (BrokenCallIn(wire) is { } broken)
         {
@@ -108,7 +107,7 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
     }
 
     /// <summary>Returns null for a response that is left to an ordinary turn, such as one with an invalid action.</summary>
-    private async Task<EarlyTurn?> ReadEarlyTurnAsync(string token, Completion completion, HttpContext call)
+    private async Task<EarlyTurn?> ReadEarlyTurnAsync(string token, Completion completion, UnaryCall call)
     {
         var wire = P.OrchestratorResponse.Parser.ParseFrom(completion.Turn);
         var basis = BasisOf(completion);
@@ -120,7 +119,7 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
     }
 #pragma warning restore CS0612
 
-    private async Task<CompleteWork> ReadTurnAsync(string token, P.OrchestratorResponse wire, HttpContext call)
+    private async Task<CompleteWork> ReadTurnAsync(string token, P.OrchestratorResponse wire, UnaryCall call)
     {
         var response = Read(token, WorkKind.Turn, () => WorkerActions.EventsOf(wire));
         List<WorkflowEvent> events = [];
@@ -139,10 +138,10 @@ internal sealed class ResponseEndpoint(WorkResponses responses, CommitActions co
         return responses.RecordAsync(new(TokenOf(token), WorkKind.Turn, [end]));
     }
 
-    private Task CompleteActivityAsync(P.ActivityResponse wire, HttpContext call) =>
+    private Task CompleteActivityAsync(P.ActivityResponse wire, UnaryCall call) =>
         responses.RecordAsync(Read(wire.CompletionToken, WorkKind.Activity, () => WorkerActions.EventsOf(wire)));
 
-    private Task CompleteEntityAsync(P.EntityBatchResult wire, HttpContext call) => wire.FailureDetails is { } failure
+    private Task CompleteEntityAsync(P.EntityBatchResult wire, UnaryCall call) => wire.FailureDetails is { } failure
         ? AbandonAsync(wire.CompletionToken, WorkKind.Entity, failure)
         : responses.RecordAsync(Read(wire.CompletionToken, WorkKind.Entity, () => WorkerActions.EventsOf(wire)));
 

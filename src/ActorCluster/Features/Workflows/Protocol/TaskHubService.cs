@@ -20,7 +20,7 @@ internal sealed class TaskHubService(WorkflowService service, NodeView view) : P
 
     public override async Task<P.RestartInstanceResponse> RestartInstance(P.RestartInstanceRequest request, ServerCallContext context)
     {
-        var hub = WorkerStream.HubOf(context.GetHttpContext());
+        var hub = WorkerStream.HubOf(context.GetHttpContext().Request.Headers);
         var id = await service.RestartAsync(request.InstanceId, request.RestartWithNewInstanceId, hub, context.CancellationToken);
         return new() { InstanceId = id };
     }
@@ -75,7 +75,7 @@ internal sealed class TaskHubService(WorkflowService service, NodeView view) : P
         {
             RequestId = (Guid.TryParse(request.RequestId, out var given) ? given : Guid.NewGuid()).ToString(),
             DueUnixMs = DueOf(request.ScheduledTime),
-            Hub = WorkerStream.HubOf(context.GetHttpContext()),
+            Hub = WorkerStream.HubOf(context.GetHttpContext().Request.Headers),
         };
         return await ExecuteAsync(signal, context, new P.SignalEntityResponse());
     }

@@ -18,9 +18,9 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
 
     /// <summary>The task hub that a call names, in lower case; empty for none.</summary>
     /// <exception cref="GrpcException">The name is invalid.</exception>
-    public static string HubOf(HttpContext call)
+    public static string HubOf(IHeaderDictionary headers)
     {
-        var hub = call.Request.Headers["taskhub"].ToString().ToLowerInvariant();
+        var hub = headers["taskhub"].ToString().ToLowerInvariant();
         return hub != "" && WorkflowNames.CheckName("task hub's name", hub) is { } invalid
             ? throw new GrpcException(GrpcStatusCode.InvalidArgument, invalid.Message)
             : hub;
@@ -134,7 +134,7 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
             MaxTurns = Slots(request.MaxConcurrentOrchestrationWorkItems),
             MaxActivities = Slots(request.MaxConcurrentActivityWorkItems),
             MaxEntities = Slots(request.MaxConcurrentEntityWorkItems),
-            Hub = HubOf(call.GetHttpContext()),
+            Hub = HubOf(call.GetHttpContext().Request.Headers),
             NewestVersion = call.RequestHeaders.GetValue(WorkerProtocol.NewestVersionHeader) is ['v', .. var version]
                 ? Uri.UnescapeDataString(version)
                 : null,

@@ -1,10 +1,8 @@
-using System.Buffers;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Workers;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Grpc;
 using Google.Protobuf;
-using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Workflows.Protocol;
 
@@ -12,9 +10,9 @@ namespace ActorCluster.Workflows.Protocol;
 internal sealed class WorkersService(WorkflowService service, ResponseEndpoint responses)
 {
     /// <summary>Each completion is a command of its own, so a stale one does not affect the others.</summary>
-    public async ValueTask<IMessage?> CompleteWork(ReadOnlySequence<byte> bytes, HttpContext call)
+    public async ValueTask<IMessage?> CompleteWork(UnaryRequest message, UnaryCall call)
     {
-        var completions = Completions.Parser.ParseFrom(bytes).Items;
+        var completions = message.Read(Completions.Parser).Items;
         if (completions.Count > WorkerProtocol.MaxCompletions)
         {
             throw new GrpcException(GrpcStatusCode.InvalidArgument, $"a call has at most {WorkerProtocol.MaxCompletions} completions");
@@ -33,9 +31,9 @@ internal sealed class WorkersService(WorkflowService service, ResponseEndpoint r
     }
 
     /// <summary>A report on activities whose stream and lease are open and that send no heartbeats costs no log entry.</summary>
-    public async ValueTask<IMessage?> ReportWork(ReadOnlySequence<byte> bytes, HttpContext call)
+    public async ValueTask<IMessage?> ReportWork(UnaryRequest message, UnaryCall call)
     {
-        var report = WorkReport.Parser.ParseFrom(bytes);
+        var report = message.Read(WorkReport.Parser);
         var cancellation = call.RequestAborted;
         List<WorkToken> running = [.. report.Running.Select(ResponseEndpoint.TokenOf)];
         if (OperationsOf(report, running) is [_, ..] operations)
