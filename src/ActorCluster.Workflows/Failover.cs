@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ActorCluster.Client;
+using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
 
@@ -17,9 +18,8 @@ internal sealed class Failover(ClusterCalls cluster)
     public static bool IsFinal(GrpcException status) => status.HttpStatus is null && status.Code switch
     {
         GrpcStatusCode.Unavailable or GrpcStatusCode.DeadlineExceeded => false,
-
-        // Overload shares this code with a full disk and an oversized request. Nodes of release 0.7 tell them apart only by text.
-        GrpcStatusCode.ResourceExhausted => !(status.Detail + status.Message).Contains("repeat it later", StringComparison.Ordinal),
+        GrpcStatusCode.ResourceExhausted when status.IsCodeFromText => !ErrorTexts.IsOverload(status),
+        GrpcStatusCode.ResourceExhausted => status.ErrorCode != ErrorCodes.TooManyRequests,
         _ => true,
     };
 

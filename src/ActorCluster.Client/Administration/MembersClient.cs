@@ -1,3 +1,4 @@
+using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Keys;
 
@@ -10,9 +11,8 @@ internal sealed class MembersClient(ClusterCalls calls) : IMembersClient
 
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>Earlier releases report their warnings as errors.</summary>
     public static IEnumerable<string> WarningsOf(MemberStatusResponse status) =>
-        status.Warnings.Count > 0 ? status.Warnings : status.Errors.Where(error => error != GrpcException.NoLeaderText);
+        status.Warnings.Count > 0 ? status.Warnings : ErrorTexts.WarningsIn(status);
 
     /// <summary>The members are those of the default space, whatever space the client uses.</summary>
     private readonly ClusterCalls _calls = calls.InSpace("default");

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using ActorCluster.Client.Values;
+using ActorCluster.Client.Legacy.Wire;
 
 namespace ActorCluster.Client.Wire;
 
@@ -30,12 +30,11 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether the response is a bare status, as a proxy sends it.</summary>
     public bool IsBare { get; private init; }
 
-    /// <summary>Whether the node may lack the gRPC method. Up to release 0.7, a node asks for the role root for such a method.</summary>
-    public bool IsUnknownMethod =>
-        IsUnimplemented || (Code == ErrorCodes.PermissionDenied && Message.EndsWith("role root", StringComparison.Ordinal));
+    /// <summary>Whether the node may lack the gRPC method.</summary>
+    public bool IsUnknownMethod => IsUnimplemented || ErrorTexts.MayLackMethod(this);
 
     /// <summary>Whether the call needs an incarnation of its space that no longer exists.</summary>
-    public bool IsSpaceReplaced => Code == ErrorCodes.Invalid && Message.EndsWith(Incarnation.Replaced, StringComparison.Ordinal);
+    public bool IsSpaceReplaced { get; private init; }
 
     /// <summary>The status with which a gRPC call has failed, if it has one.</summary>
     public GrpcException? GrpcStatus { get; private set; }
@@ -74,37 +73,31 @@ internal sealed class CallFailedException(string code, string message) : Excepti
             Of(code, failure.Message, isBare: true),
         { Code: GrpcStatusCode.Unimplemented } or { HttpStatus: HttpStatusCode.NotFound } =>
             new(ErrorCodes.Internal, ReasonOf(failure)) { IsResponse = true, IsUnimplemented = true },
-        { IsAboutLogin: true } => Of(ErrorCodes.Unauthenticated, ReasonOf(failure)),
-        { Code: GrpcStatusCode.PermissionDenied } => Of(ErrorCodes.PermissionDenied, ReasonOf(failure)),
-        { Code: GrpcStatusCode.Unavailable, Message: GrpcException.NoLeaderText } => Of(ErrorCodes.Unavailable, ReasonOf(failure)),
-        { Code: GrpcStatusCode.Unavailable, Message: GrpcException.TimedOutText } => Of(ErrorCodes.OutcomeUnknown, ReasonOf(failure)),
-        { Message: "etcdserver: unhealthy cluster" } => Of(ErrorCodes.Unavailable, ReasonOf(failure)),
-        { Code: GrpcStatusCode.Unavailable } => Lost(ReasonOf(failure)),
         { Code: GrpcStatusCode.DeadlineExceeded } =>
             new(ErrorCodes.Unavailable, ReasonOf(failure)) { IsWorthRepeating = true, MayBeDone = true, IsTimedOut = true },
-        { Message: GrpcException.NoSpaceText } => Of(ErrorCodes.NoSpace, ReasonOf(failure)),
-        { Message: GrpcException.CompactedText } => Of(ErrorCodes.Compacted, ReasonOf(failure)),
-        { Message: "etcdserver: too large lease TTL" } => Of(ErrorCodes.Invalid, ReasonOf(failure)),
-        { Message: GrpcException.SessionExpiredText } => Of(ErrorCodes.NotFound, "the lease has ended while waiting for the lock"),
-        { Message: GrpcException.TooLargeText } => Of(ErrorCodes.TooLarge, ReasonOf(failure)),
-        { Code: GrpcStatusCode.ResourceExhausted } => Of(ErrorCodes.TooManyRequests, ReasonOf(failure)),
-        { Code: GrpcStatusCode.InvalidArgument } => Of(ErrorCodes.Invalid, ReasonOf(failure)),
-        { Code: GrpcStatusCode.NotFound } => Of(ErrorCodes.NotFound, ReasonOf(failure)),
-        { Code: GrpcStatusCode.FailedPrecondition or GrpcStatusCode.AlreadyExists } => Of(ErrorCodes.Conflict, ReasonOf(failure)),
-        { Code: GrpcStatusCode.OutOfRange } => Of(ErrorCodes.FutureRevision, ReasonOf(failure)),
-        _ => Of(ErrorCodes.Internal, ReasonOf(failure)),
+        _ => OfFailureCode(failure.ErrorCode, ReasonOf(failure)),
+    };
+
+    private static CallFailedException OfFailureCode(string code, string reason) => code switch
+    {
+        FailureCodes.Interrupted => Lost(reason),
+        FailureCodes.LeaseEnded => Of(ErrorCodes.NotFound, "the lease has ended while waiting for the lock"),
+        FailureCodes.SpaceReplaced => new(ErrorCodes.Invalid, reason) { IsResponse = true, IsSpaceReplaced = true },
+        _ => Of(code, reason),
     };
 
     /// <summary>An HTTP request was answered with a failure.</summary>
     /// <param name="endpoint">Where.</param>
     /// <param name="status">The answer's status.</param>
     /// <param name="body">Its body: {"error", "code"} where a node has written it.</param>
-    public static CallFailedException Of(string endpoint, HttpStatusCode status, ReadOnlySpan<byte> body)
+    /// <param name="finerCode">Its <see cref="FailureCodes.Header"/>, if it has one.</param>
+    public static CallFailedException Of(string endpoint, HttpStatusCode status, ReadOnlySpan<byte> body, string? finerCode = null)
     {
         try
         {
             var json = JsonElement.Parse(body);
-            return Of(json.GetProperty("code").GetString()!, json.GetProperty("error").GetString()!);
+            var reason = json.GetProperty("error").GetString() ?? "";
+            return OfFailureCode(finerCode ?? ErrorTexts.Refine(json.GetProperty("code").GetString()!, reason), reason);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException)
         {

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Wire.Batching;
 using Google.Protobuf;
 
@@ -156,8 +157,12 @@ internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessag
         if (status != "0")
         {
             var code = int.TryParse(status, out var number) ? (GrpcStatusCode)number : throw Malformed();
-            throw new GrpcException(code, Uri.UnescapeDataString(header("grpc-message") ?? ""))
+            var message = Uri.UnescapeDataString(header("grpc-message") ?? "");
+            var named = header(FailureCodes.Header);
+            throw new GrpcException(code, message)
             {
+                ErrorCode = named ?? ErrorTexts.CodeOf(code, message),
+                IsCodeFromText = named is null,
                 Detail = header(GrpcException.DetailHeader) is { } detail ? Uri.UnescapeDataString(detail) : null,
             };
         }
@@ -165,7 +170,7 @@ internal sealed class GrpcClient(string endpoint, Patience? patience, HttpMessag
 
     private GrpcException Malformed() => new(GrpcStatusCode.Unknown, $"{Endpoint} answered with malformed gRPC; is it a client endpoint?");
 
-    private static string? Header(HttpResponseMessage response, string name) =>
+    internal static string? Header(HttpResponseMessage response, string name) =>
         response.TrailingHeaders.TryGetValues(name, out var trailing) ? trailing.First()
         : response.Headers.TryGetValues(name, out var leading) ? leading.First()
         : null;

@@ -35,8 +35,11 @@ internal class GrpcException(GrpcStatusCode code, string message) : Exception(me
     public const string NoUserText = "etcdserver: user name is empty";
     public const string WrongPasswordText = "etcdserver: authentication failed, invalid user ID or password";
 
-    /// <summary>Whether the caller's credentials are missing or wrong. etcd calls two such cases invalid arguments.</summary>
-    public bool IsAboutLogin => Code == GrpcStatusCode.Unauthenticated || Message is NoUserText or WrongPasswordText;
+    /// <summary>The cause: see <see cref="FailureCodes"/>. Set it if the status usually has another.</summary>
+    public string ErrorCode { get; init; } = FailureCodes.Of(code);
+
+    /// <summary>Whether the response named no code, as those of earlier releases.</summary>
+    public bool IsCodeFromText { get; init; }
 
     /// <summary>The status of the call.</summary>
     public GrpcStatusCode Code { get; } = code;
@@ -46,6 +49,15 @@ internal class GrpcException(GrpcStatusCode code, string message) : Exception(me
 
     /// <summary>The status of a response that is not gRPC, as from a proxy; otherwise null.</summary>
     public System.Net.HttpStatusCode? HttpStatus { get; init; }
+
+    public static GrpcException NoLeader(string? detail) =>
+        new(GrpcStatusCode.Unavailable, NoLeaderText) { Detail = detail, ErrorCode = ErrorCodes.Unavailable };
+
+    public static GrpcException TimedOut(string detail) =>
+        new(GrpcStatusCode.Unavailable, TimedOutText) { Detail = detail, ErrorCode = ErrorCodes.OutcomeUnknown };
+
+    public static GrpcException TooLarge(string detail) =>
+        new(GrpcStatusCode.InvalidArgument, TooLargeText) { Detail = detail, ErrorCode = ErrorCodes.TooLarge };
 }
 
 /// <summary>The endpoint could not be connected to: nothing was sent.</summary>

@@ -102,12 +102,13 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         if (ticket.Carrier is { } carrier
             && await SendOnAsync(carrier, CallOf(request), request.AllHeaders, cancellation).ConfigureAwait(false) is { } batched)
         {
-            return slot.Succeeded(JsonOf(request, (HttpStatusCode)batched.HttpStatus, batched.Body.Span));
+            var status = (HttpStatusCode)batched.HttpStatus;
+            return slot.Succeeded(JsonOf(request, status, batched.Body.Span, batched.Header(FailureCodes.Header)));
         }
 
         using var response = await OpenAsync(request, cancellation).ConfigureAwait(false);
         var body = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
-        return slot.Succeeded(JsonOf(request, response.StatusCode, body));
+        return slot.Succeeded(JsonOf(request, response.StatusCode, body, GrpcClient.Header(response, FailureCodes.Header)));
     });
 
     /// <summary>Sends an HTTP request whose answer is a stream.</summary>
@@ -200,7 +201,7 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
         return response;
     }
 
-    private JsonElement JsonOf(ApiRequest request, HttpStatusCode status, ReadOnlySpan<byte> body)
+    private JsonElement JsonOf(ApiRequest request, HttpStatusCode status, ReadOnlySpan<byte> body, string? finerCode)
     {
         if ((int)status is >= 200 and < 300)
         {
@@ -209,7 +210,7 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
         var other = request.MayHaveFoundOther(status) ? JsonElement.Parse(body, AnyDepth) : default;
         var hasProof = other.ValueKind == JsonValueKind.Object && other.TryGetProperty("proof", out _);
-        return hasProof ? other : throw CallFailedException.Of(endpoint, status, body);
+        return hasProof ? other : throw CallFailedException.Of(endpoint, status, body, finerCode);
     }
 
     private async Task<HttpResponseMessage> OpenAsync(ApiRequest request, CancellationToken cancellation)
@@ -247,8 +248,8 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
         using (response)
         {
-            throw CallFailedException.Of(
-                endpoint, response.StatusCode, await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false));
+            var problem = await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
+            throw CallFailedException.Of(endpoint, response.StatusCode, problem, GrpcClient.Header(response, FailureCodes.Header));
         }
     }
 

@@ -52,6 +52,7 @@ public sealed partial class HistoryTests
             "ChecksumMark: SqliteDatabase TablesCheck",
             "EarlierCanceledRun: ActionInterceptor CancelOrchestrator CanceledTurns HistoryReplay",
             "EarlierRules: EventStore RuleContext",
+            "ErrorTexts: CallFailedException Failover GrpcClient MembersClient",
             "FiledSegments: ActorLoader",
             "FirstManifests: BackupManifest",
             "FirstReleaseTables: SqliteDatabase",

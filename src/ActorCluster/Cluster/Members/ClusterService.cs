@@ -119,7 +119,10 @@ internal sealed class ClusterService(
                 (GrpcStatusCode.Unavailable, "etcdserver: unhealthy cluster"),
             _ => throw new ArgumentOutOfRangeException(nameof(answer), answer, "an answer that has no status"),
         };
-        return new GrpcException(code, message) { Detail = answer.Text };
+        var cause = answer.Outcome == ChangeOutcome.Unknown ? Client.ErrorCodes.OutcomeUnknown
+            : code == GrpcStatusCode.Unavailable ? Client.ErrorCodes.Unavailable
+            : FailureCodes.Of(code);
+        return new GrpcException(code, message) { Detail = answer.Text, ErrorCode = cause };
     }
 
     private async Task<NodeId> NameOfAsync(ulong id, CancellationToken cancellation)

@@ -28,16 +28,13 @@ internal sealed class LeaderMove(Func<NodeStatus> readStatus, ReplicaGroup group
 
         AuditedCall.NameTarget(to.Name);
         var answer = await transfer.AskAsync(leader, to).WaitAsync(context.CancellationToken)
-            ?? throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.TimedOutText) { Detail = $"{leader} does not answer" };
+            ?? throw GrpcException.TimedOut($"{leader} does not answer");
         return answer.Outcome switch
         {
             TransferOutcome.Done => new MoveLeaderResponse { Header = headers.Of(status.Revision, answer.Term.Value) },
             TransferOutcome.NotLeader => throw NotLeader(answer.Leader),
             TransferOutcome.NoSuchVoter => throw BadTarget($"{to} is no voter"),
-            TransferOutcome.NotTaken => throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.TimedOutText)
-            {
-                Detail = $"{to} did not take over; {Leads(answer.Leader)}",
-            },
+            TransferOutcome.NotTaken => throw GrpcException.TimedOut($"{to} did not take over; {Leads(answer.Leader)}"),
             _ => throw new ArgumentOutOfRangeException(nameof(request), answer.Outcome, "an outcome that has no status"),
         };
     }

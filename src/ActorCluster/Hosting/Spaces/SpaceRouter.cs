@@ -58,7 +58,7 @@ internal sealed class SpaceRouter(
         }
         catch (Exception cause) when (cause is FormatException or ReadUnavailableException)
         {
-            throw GrpcErrors.Of(FailureOf(cause));
+            throw StatusOf(cause);
         }
     }
 
@@ -119,7 +119,7 @@ internal sealed class SpaceRouter(
 
         if (required?.Allows(space.Incarnation) == false)
         {
-            throw new FormatException($"space '{name}' {Incarnation.Replaced}");
+            throw new SpaceReplacedException(name);
         }
 
         if (header is not null)
@@ -226,18 +226,28 @@ internal sealed class SpaceRouter(
         return Failures.Of(code, cause.Message).Failure;
     }
 
+    private static GrpcException StatusOf(Exception cause) => cause is SpaceReplacedException
+        ? new(GrpcStatusCode.InvalidArgument, cause.Message) { ErrorCode = FailureCodes.SpaceReplaced }
+        : GrpcErrors.Of(FailureOf(cause));
+
     private static Task RefuseAsync(HttpContext context, Route route, Exception cause)
     {
-        var failure = FailureOf(cause);
         context.Response.Clear();
         if (route is GrpcRoute)
         {
-            GrpcEndpoint.Refuse(context, GrpcErrors.Of(failure));
+            GrpcEndpoint.Refuse(context, StatusOf(cause));
             return Task.CompletedTask;
         }
 
+        if (cause is SpaceReplacedException)
+        {
+            context.Response.Headers[FailureCodes.Header] = FailureCodes.SpaceReplaced;
+        }
+
         return route is HttpRoute
-            ? HttpReplies.FailAsync(context, failure)
-            : JsonGateway.FailAsync(context.Response, GrpcErrors.Of(failure));
+            ? HttpReplies.FailAsync(context, FailureOf(cause))
+            : JsonGateway.FailAsync(context.Response, StatusOf(cause));
     }
+
+    private sealed class SpaceReplacedException(string name) : FormatException($"space '{name}' {Incarnation.Replaced}");
 }

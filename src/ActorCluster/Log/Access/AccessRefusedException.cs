@@ -14,11 +14,11 @@ internal sealed class AccessRefusedException : GrpcException
     /// <summary>Such a refusal ends a whole stream, because its client needs a new one for a new token.</summary>
     public bool IsOfProviderToken { get; private init; }
 
-    public static AccessRefusedException NoUser() => new(
-        GrpcStatusCode.InvalidArgument, NoUserText, "authentication is on: give a user and a password, a token or a client certificate");
+    public static AccessRefusedException NoUser() =>
+        OfLogin(NoUserText, "authentication is on: give a user and a password, a token or a client certificate");
 
     public static AccessRefusedException WrongPassword() =>
-        new(GrpcStatusCode.InvalidArgument, WrongPasswordText, "the user or the password is wrong");
+        OfLogin(WrongPasswordText, "the user or the password is wrong");
 
     public static AccessRefusedException InvalidToken() =>
         new(GrpcStatusCode.Unauthenticated, "etcdserver: invalid auth token", "the token is invalid or has expired: log in again");
@@ -31,4 +31,8 @@ internal sealed class AccessRefusedException : GrpcException
 
     /// <summary>The thing is missing whose permission would decide.</summary>
     public static AccessRefusedException NotFound(string reason) => new(GrpcStatusCode.NotFound, reason, reason);
+
+    /// <summary>etcd calls missing or wrong credentials an invalid argument.</summary>
+    private static AccessRefusedException OfLogin(string message, string detail) =>
+        new(GrpcStatusCode.InvalidArgument, message, detail) { ErrorCode = Client.ErrorCodes.Unauthenticated };
 }

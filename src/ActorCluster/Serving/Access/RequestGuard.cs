@@ -187,7 +187,7 @@ internal sealed class RequestGuard(Func<HttpContext, GrpcRoute, RequestTarget, T
         }
         catch (ReadUnavailableException e)
         {
-            return new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText) { Detail = e.Message };
+            return GrpcException.NoLeader(e.Message);
         }
         catch (Exception cause) when (GrpcErrors.OfExpected(cause) is { } refusal)
         {

@@ -84,6 +84,7 @@ internal sealed class CallOutcomes : Interceptor
         }
 
         Metadata trailers = refusal.Detail is { } detail ? [new(GrpcException.DetailHeader, GrpcEndpoint.Escaped(detail))] : [];
+        trailers.Add(FailureCodes.Header, refusal.ErrorCode);
         return new RpcException(new Status((StatusCode)refusal.Code, refusal.Message), trailers);
     }
 }

@@ -43,6 +43,7 @@ internal sealed class GrpcEndpoint(NodeSettings settings, RequestDurations durat
         response.ContentType = MediaType;
         response.Headers.GrpcStatus = ((int)refusal.Code).ToString(CultureInfo.InvariantCulture);
         response.Headers.GrpcMessage = Escaped(refusal.Message);
+        response.Headers[FailureCodes.Header] = refusal.ErrorCode;
         if (refusal.Detail is { Length: > 0 } detail)
         {
             response.Headers[GrpcException.DetailHeader] = Escaped(detail);

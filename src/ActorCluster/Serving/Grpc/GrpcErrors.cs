@@ -6,6 +6,7 @@ using ActorCluster.Routing;
 using ActorCluster.Telemetry;
 using Google.Protobuf;
 using Code = ActorCluster.Machine.Wire.Failure.Types.Code;
+using ErrorCodes = ActorCluster.Client.ErrorCodes;
 
 namespace ActorCluster.Grpc;
 
@@ -17,17 +18,20 @@ internal static class GrpcErrors
 {
     public static GrpcException Of(Failure failure) => failure.Code switch
     {
-        Code.Invalid when failure.Message == KvRules.TtlTooLarge => new(GrpcStatusCode.OutOfRange, failure.Message),
+        Code.Invalid when failure.Message == KvRules.TtlTooLarge =>
+            new(GrpcStatusCode.OutOfRange, failure.Message) { ErrorCode = ErrorCodes.Invalid },
         Code.Invalid when failure.Message == Failures.TxnTooLong =>
             new(GrpcStatusCode.InvalidArgument, KvRules.TxnTooLong) { Detail = failure.Message },
-        Code.NoSpace => new(GrpcStatusCode.ResourceExhausted, GrpcException.NoSpaceText) { Detail = failure.Message },
+        Code.NoSpace =>
+            new(GrpcStatusCode.ResourceExhausted, GrpcException.NoSpaceText) { Detail = failure.Message, ErrorCode = ErrorCodes.NoSpace },
         Code.Invalid => new(GrpcStatusCode.InvalidArgument, failure.Message),
         Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
         Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
-        Code.Compacted or Code.FutureRevision => new(GrpcStatusCode.OutOfRange, failure.Message),
-        Code.Unavailable => new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText) { Detail = failure.Message },
-        Code.OutcomeUnknown => TimedOut(failure.Message),
-        Code.TooLarge => new(GrpcStatusCode.InvalidArgument, GrpcException.TooLargeText) { Detail = failure.Message },
+        Code.Compacted => new(GrpcStatusCode.OutOfRange, failure.Message) { ErrorCode = ErrorCodes.Compacted },
+        Code.FutureRevision => new(GrpcStatusCode.OutOfRange, failure.Message),
+        Code.Unavailable => GrpcException.NoLeader(failure.Message),
+        Code.OutcomeUnknown => GrpcException.TimedOut(failure.Message),
+        Code.TooLarge => GrpcException.TooLarge(failure.Message),
         Code.TooManyRequests => new(GrpcStatusCode.ResourceExhausted, "etcdserver: too many requests") { Detail = failure.Message },
         Code.AnswerTooLarge => new(GrpcStatusCode.Internal, failure.Message),
         _ => new(GrpcStatusCode.Unknown, failure.Message),
@@ -39,7 +43,7 @@ internal static class GrpcErrors
         GrpcException known => known,
         CommandFailedException failed => Of(new Failure { Code = failed.Code, Message = failed.Message }),
         BadRequestException => new(GrpcStatusCode.InvalidArgument, cause.Message),
-        ReadUnavailableException => TimedOut(cause.Message),
+        ReadUnavailableException => GrpcException.TimedOut(cause.Message),
         InvalidProtocolBufferException => new(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {cause.Message}"),
         _ => null,
     };
@@ -48,8 +52,11 @@ internal static class GrpcErrors
     public static GrpcException? OfExpected(Exception cause, GrpcRoute method) => cause switch
     {
         _ when method.Scope != RouteScope.TaskHub => OfExpected(cause),
-        CommandFailedException or ReadUnavailableException => new(OfExpected(cause)!.Code, cause.Message),
-        GrpcException { Message: GrpcException.TooLargeText, Detail: { } limit } => new(GrpcStatusCode.ResourceExhausted, limit),
+        CommandFailedException when OfExpected(cause) is { Code: not GrpcStatusCode.Unavailable } refusal =>
+            new(refusal.Code, cause.Message) { ErrorCode = refusal.ErrorCode },
+        CommandFailedException or ReadUnavailableException => new(GrpcStatusCode.Unavailable, cause.Message),
+        GrpcException { ErrorCode: ErrorCodes.TooLarge, Detail: { } limit } =>
+            new(GrpcStatusCode.ResourceExhausted, limit) { ErrorCode = ErrorCodes.TooLarge },
         _ => OfExpected(cause),
     };
 
@@ -62,7 +69,4 @@ internal static class GrpcErrors
         GrpcStatusCode.Cancelled => RequestOutcome.Canceled,
         _ => RequestOutcome.Refused,
     };
-
-    private static GrpcException TimedOut(string detail) =>
-        new(GrpcStatusCode.Unavailable, GrpcException.TimedOutText) { Detail = detail };
 }

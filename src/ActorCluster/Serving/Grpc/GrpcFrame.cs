@@ -80,10 +80,8 @@ internal static class GrpcFrame
     }
 
     /// <summary>The refusal of a message that is larger than a node takes.</summary>
-    private static GrpcException TooLarge(int maxBytes) => new(GrpcStatusCode.InvalidArgument, GrpcException.TooLargeText)
-    {
-        Detail = $"the request has more than {maxBytes} bytes; actorcluster.requests.max-bytes sets the limit",
-    };
+    private static GrpcException TooLarge(int maxBytes) =>
+        GrpcException.TooLarge($"the request has more than {maxBytes} bytes; actorcluster.requests.max-bytes sets the limit");
 
     private static ReadOnlySequence<byte> Decompress(byte[] compressed, string? encoding, int maxBytes)
     {

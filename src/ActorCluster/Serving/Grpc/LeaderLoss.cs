@@ -14,11 +14,8 @@ internal static class LeaderLoss
     /// <summary>Why a new call that needs a leader is refused at once, so that its client tries another node; null if it is not.</summary>
     public static GrpcException? RefusalOf(NodeView view, IHeaderDictionary headers) =>
         view.WithoutLeader is { TotalSeconds: >= SecondsWithoutLeader } time && EndsCall(headers)
-            ? new(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText)
-            {
-                Detail = $"{view.Name} has known no leader for {time.TotalSeconds:0} s; "
-                    + (view.LeaderAdvice ?? "try again once a majority of the members runs"),
-            }
+            ? GrpcException.NoLeader($"{view.Name} has known no leader for {time.TotalSeconds:0} s; "
+                + (view.LeaderAdvice ?? "try again once a majority of the members runs"))
             : null;
 
     public static async Task WaitAsync(NodeView view, CancellationToken cancellationToken)

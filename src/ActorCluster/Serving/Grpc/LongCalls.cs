@@ -83,6 +83,6 @@ internal static class LongCalls
     private static async Task RequireLeaderAsync(NodeView view, CancellationToken cancellationToken)
     {
         await LeaderLoss.WaitAsync(view, cancellationToken);
-        throw new GrpcException(GrpcStatusCode.Unavailable, GrpcException.NoLeaderText);
+        throw GrpcException.NoLeader(detail: null);
     }
 }

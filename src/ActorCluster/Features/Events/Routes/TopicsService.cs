@@ -73,7 +73,11 @@ internal class TopicsService(
         }
         catch (EventsRemovedException removed)
         {
-            throw new GrpcException(GrpcStatusCode.OutOfRange, GrpcException.CompactedText) { Detail = removed.Message };
+            throw new GrpcException(GrpcStatusCode.OutOfRange, GrpcException.CompactedText)
+            {
+                Detail = removed.Message,
+                ErrorCode = Client.ErrorCodes.Compacted,
+            };
         }
     }
 

@@ -43,7 +43,9 @@ internal sealed class Contenders(IReplica replica, KeyFeed feed, KeyLeases lease
             }
         }
 
-        return (own, headers.Of(confirmed ?? throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText)));
+        var held = confirmed
+            ?? throw new GrpcException(GrpcStatusCode.Unknown, GrpcException.SessionExpiredText) { ErrorCode = FailureCodes.LeaseEnded };
+        return (own, headers.Of(held));
     }
 
     /// <summary>A proxy counts a server as down if a call times out before its response headers, and then refuses other clients.</summary>

@@ -22,6 +22,7 @@ public sealed class RepeatedRefusalTests
         [
             Failures.Overloaded(), Failures.OverRateLimit("shop"), Failures.TooMany(1, 1), Failures.TooManyUncommitted(1),
             Failures.Of(Failure.Types.Code.TooManyRequests, BufferBudget.Refusal),
+            Failures.Of(Failure.Types.Code.TooManyRequests, "any other words"),
         ];
 
         Assert.All(refusals, refusal => Assert.False(Failover.IsFinal(StatusOf(new CommandFailedException(refusal.Failure)))));
@@ -33,7 +34,7 @@ public sealed class RepeatedRefusalTests
     {
         GrpcException[] refusals =
         [
-            StatusOf(new CommandFailedException(new Failure { Code = Failure.Types.Code.NoSpace, Message = "the disk is full" })),
+            StatusOf(new CommandFailedException(new Failure { Code = Failure.Types.Code.NoSpace, Message = "full: repeat it later" })),
             StatusOf(GrpcErrors.Of(Failures.TooLarge(2, 1).Failure)),
         ];
 
