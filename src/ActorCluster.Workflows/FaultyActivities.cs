@@ -18,7 +18,7 @@ internal sealed class FaultyActivities(FaultInjector faults, DataConverter value
     /// <exception cref="NotSupportedException">The application uses a version of the SDK that keeps its activities elsewhere.</exception>
     public static void WrapAll(DurableTaskRegistry registry, IServiceProvider services)
     {
-        if (services.GetService<TimeProvider>() is not { } time || FaultInjector.Of(time) is not { } faults)
+        if (services.GetService<FaultInjector>() is not { } faults)
         {
             return;
         }

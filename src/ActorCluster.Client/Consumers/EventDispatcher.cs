@@ -5,7 +5,8 @@ using ActorCluster.Client.Values;
 namespace ActorCluster.Client.Consumers;
 
 /// <summary>Takes one event of a consumer through its handler, and settles it. Failures end in the log.</summary>
-internal sealed class EventDispatcher(ConsumerDefinition definition, IServiceProvider services, ConsumerLog log, TimeProvider time)
+internal sealed class EventDispatcher(
+    ConsumerDefinition definition, IServiceProvider services, ConsumerLog log, TimeProvider time, SkippingTime? skipping)
 {
     private static readonly ActivitySource Source = new("ActorCluster");
 
@@ -54,7 +55,7 @@ internal sealed class EventDispatcher(ConsumerDefinition definition, IServicePro
     private async Task HandleAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken cancellation, CancellationToken abort)
     {
         await earlierOfKey.WaitAsync(cancellation).ConfigureAwait(false);
-        using var call = (time as SkippingTime)?.BeginCall(Member);
+        using var call = skipping?.BeginCall(Member);
         using var span = BeginSpan(received);
         try
         {

@@ -38,8 +38,9 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
     /// <summary>Why the consumer receives no events; null if it does.</summary>
     public string? Problem => _problem;
 
-    private EventDispatcher Dispatcher { get; init; } =
-        new(definition, services, log, (topics as TopicsClient)?.Calls.Time ?? TimeProvider.System);
+    private EventDispatcher Dispatcher { get; init; } = topics is TopicsClient { Calls: var cluster }
+        ? new(definition, services, log, cluster.Time, cluster.Skipping)
+        : new(definition, services, log, TimeProvider.System, skipping: null);
 
     private ConsumerFilter Filter => field ??= new(definition, topics as TopicsClient, Member, log);
 

@@ -22,6 +22,8 @@ internal sealed class GroupCalls(ClusterCalls calls, string topic, string group,
 
     public ValueSerializer Values => calls.Values;
 
+    public FaultInjector? Faults => calls.Faults;
+
     public bool OnePerKey { get; init; }
 
     public bool MayCreate { get; init; } = true;

@@ -108,8 +108,6 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
 
         public IGroupCalls Calls => receiver.Calls;
 
-        public TimeProvider Time => receiver.Time;
-
         public long Generation => answer.Generation;
 
         /// <summary>Joins the acknowledgements of each generation into one call.</summary>

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using P = ActorCluster.Client.Wire.Topics;
 
@@ -14,6 +15,9 @@ internal interface IGroupCalls
     string Group { get; }
 
     ValueSerializer Values { get; }
+
+    /// <summary>Null outside a test's fault mode.</summary>
+    FaultInjector? Faults { get; }
 
     /// <summary>Whether a shared member's loop resumes in its caller's context. Inside a node it does, so seeded runs drive it.</summary>
     bool KeepsContext => false;

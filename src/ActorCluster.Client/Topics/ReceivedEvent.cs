@@ -85,7 +85,7 @@ public sealed class ReceivedEvent : Event
 
     /// <summary>Calls the event's handler. A test's fault mode may deliver the event again, unless the handler has settled it.</summary>
     internal Task RunHandlerAsync(Func<Task> handle, CancellationToken cancellationToken) =>
-        FaultInjector.Of(_batch.Time) is { } faults ? RunWithFaultsAsync(faults, handle, cancellationToken) : handle();
+        _batch.Calls.Faults is { } faults ? RunWithFaultsAsync(faults, handle, cancellationToken) : handle();
 
     private Task RunWithFaultsAsync(FaultInjector faults, Func<Task> handle, CancellationToken cancellationToken)
     {

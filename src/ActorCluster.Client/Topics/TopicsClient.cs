@@ -33,7 +33,7 @@ public sealed partial class TopicsClient : ITopicsClient
 
         // A request belongs to one trace, and to one run of a test's fault mode.
         var isAlone = events.Count == 0 || (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity))
-            || FaultInjector.Of(_calls.Time) is { IsInRun: true };
+            || _calls.Faults is { IsInRun: true };
         return isAlone
             ? (await PublishBatchAsync(new EventBatch(topic, events), cancellationToken).ConfigureAwait(false)).LastOffset
             : await _publishes.PublishAsync(topic, events, cancellationToken).ConfigureAwait(false);

@@ -1,12 +1,5 @@
 namespace ActorCluster.Client.Values;
 
-/// <summary>A test host's time, by which its faults reach all the code that its clock reaches.</summary>
-internal interface IFaultSource
-{
-    /// <summary>Null unless the test runs under a seed.</summary>
-    FaultInjector? Faults { get; }
-}
-
 /// <summary>One attempt at application code that runs at least once.</summary>
 /// <param name="Name">Names the code, such as "activity Charge". A seed picks faults by it, so it must hold no ID.</param>
 /// <param name="Attempt">From 1.</param>
@@ -21,9 +14,6 @@ internal abstract class FaultInjector
 {
     /// <summary>Whether the calling flow belongs to a run of <see cref="RunAsync"/>.</summary>
     public abstract bool IsInRun { get; }
-
-    /// <summary>Null outside the fault mode.</summary>
-    public static FaultInjector? Of(TimeProvider time) => (time as IFaultSource)?.Faults;
 
     /// <summary>Runs application code. May drop the outcome and run the code again, as after a crash that lost it.</summary>
     /// <param name="work">What the code is.</param>

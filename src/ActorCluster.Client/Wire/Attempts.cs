@@ -61,7 +61,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     /// <summary>Makes attempts until one succeeds.</summary>
     /// <exception cref="ActorClusterException">None did.</exception>
     public Task<T> RunAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation) =>
-        FaultInjector.Of(cluster.Time) is { IsInRun: true } faults && Call is not null && repetition != Repetition.Read
+        cluster.Faults is { IsInRun: true } faults && Call is not null && repetition != Repetition.Read
             ? RunWithFaultsAsync(faults, Call, attempt, cancellation)
             : RepeatAsync(attempt, cancellation);
 
@@ -122,7 +122,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
     private async Task<T> RepeatAsync<T>(Func<NodeCalls, Task<T>> attempt, CancellationToken cancellation)
     {
-        using var observed = Waits ? null : (cluster.Time as SkippingTime)?.BeginRequest();
+        using var observed = Waits ? null : cluster.Skipping?.BeginRequest();
         while (true)
         {
             _turn = cluster.Choice.Turn;

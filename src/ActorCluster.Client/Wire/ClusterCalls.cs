@@ -89,7 +89,13 @@ internal sealed record ClusterCalls : IDisposable
     public ValueSerializer Values { get; init; } = ValueSerializer.Default;
 
     /// <summary>The time by which the cluster ends holds and leases. Only a test host replaces it.</summary>
-    public TimeProvider Time { get; init; } = TimeProvider.System;
+    public TimeProvider Time => Skipping ?? TimeProvider.System;
+
+    /// <summary>A test host's clock; null in any other host.</summary>
+    public SkippingTime? Skipping { get; init; }
+
+    /// <summary>Null outside a test's fault mode.</summary>
+    public FaultInjector? Faults { get; init; }
 
     /// <summary>Measures how long an endpoint takes to respond. Unlike <see cref="Time"/>, it does not skip in a test host.</summary>
     public TimeProvider Clock { get; } = TimeProvider.System;

@@ -24,6 +24,8 @@ internal sealed class NodeGroupCalls(TopicService topics, string topic, string g
 
     public ValueSerializer Values => values;
 
+    public Client.Values.FaultInjector? Faults => topics.Calls.Faults;
+
     public bool KeepsContext => true;
 
     public async Task<P.ReceiveResponse> ReceiveAsync(int max, bool isFirst, CancellationToken cancellation)

@@ -22,7 +22,8 @@ public static class ClusterNodeExtensions
         return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
         {
             Values = node.Values,
-            Time = TimeSetup.Find(node.System) ?? TimeProvider.System,
+            Skipping = TimeSetup.Of(node.System)?.Time,
+            Faults = TimeSetup.Of(node.System)?.Faults,
         };
     }
 }

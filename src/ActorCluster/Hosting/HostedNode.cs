@@ -38,7 +38,7 @@ internal sealed class HostedNode : IAsyncDisposable
         var loggers = services.GetService<ILoggerFactory>();
         var lifetime = new ApplicationLifetime(services);
         Setup[] setups = loggers is null ? [lifetime] : [lifetime, new HostLoggerSetup(loggers)];
-        setups = overrides is null ? setups : [.. setups, new TimeSetup(overrides.Time)];
+        setups = overrides is null ? setups : [.. setups, overrides.Time];
         settings = loggers is null ? settings : settings.WithFallback(ConfigurationFactory.ParseString(LogsToHost));
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];

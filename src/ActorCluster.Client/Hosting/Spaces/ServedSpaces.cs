@@ -201,7 +201,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
     private Tenant Begin(UsableSpace space, long sleepAfterMs)
     {
         // The default space never sleeps, and a test's clock must find each job running.
-        var mayRest = space.Name != SpaceScope.Default && _polls.Time is not SkippingTime;
+        var mayRest = space.Name != SpaceScope.Default && _polls.Skipping is null;
         TimeSpan? idle = mayRest ? TimeSpan.FromMilliseconds(Math.Clamp(sleepAfterMs / 2, MinIdleMs, MaxIdleMs)) : null;
         var client = _cluster.BoundTo(new(space.Name, Incarnation.Parse(space.Incarnation)));
         var served = new ServedSpace(space.Name, client, IsNew: _hasListedAll);

@@ -35,7 +35,7 @@ public sealed class KeyLease : IKeyLease
     internal KeyLease(ClusterCalls calls, long id, TimeSpan timeToLive, long askedAt, bool keepAlive)
     {
         (_calls, Id, TimeToLive, _askedAt) = (calls, id, timeToLive, askedAt);
-        (calls.Time as SkippingTime)?.AddLease(id, keepAlive ? null : Age, Ended);
+        calls.Skipping?.AddLease(id, keepAlive ? null : Age, Ended);
         _keeping = keepAlive ? KeepAsync() : Task.CompletedTask;
     }
 

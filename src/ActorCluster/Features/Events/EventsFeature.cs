@@ -21,7 +21,8 @@ internal sealed class EventsFeature : ServedFeature
         var settings = replica.Settings;
         var signals = new Signals();
         var time = replica.PollingTime;
-        var topics = replica.Services.Add(new TopicService(replica, signals, settings.Events, time, replica.System.Log));
+        var faults = TimeSetup.Of(replica.System)?.Faults;
+        var topics = replica.Services.Add(new TopicService(replica, signals, settings.Events, time, replica.System.Log, faults));
         scope.OnStop(signals.Close);
         replica.Background.On<TopicAdvanced>(advanced => signals.Raise(advanced.Topic));
 

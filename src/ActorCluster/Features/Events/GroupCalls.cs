@@ -20,6 +20,9 @@ internal sealed class GroupCalls(IReplica replica, Signals signals, EventSetting
 
     public TimeProvider Time => time;
 
+    /// <summary>Null outside a test's fault mode.</summary>
+    public Client.Values.FaultInjector? Faults { get; init; }
+
     public ILoggingAdapter Log { get; } = log ?? NoLogger.Instance;
 
     public WebhookSecrets Secrets { get; } = new(settings.Secrets);

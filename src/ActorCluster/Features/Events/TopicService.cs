@@ -27,13 +27,15 @@ internal sealed class TopicService
     private readonly EventSettings settings;
     private readonly TimeProvider time;
 
-    public TopicService(IReplica replica, Signals signals, EventSettings settings, TimeProvider time, ILoggingAdapter? log = null)
+    public TopicService(
+        IReplica replica, Signals signals, EventSettings settings, TimeProvider time, ILoggingAdapter? log = null,
+        Client.Values.FaultInjector? faults = null)
     {
         this.replica = replica;
         this.signals = signals;
         this.settings = settings;
         this.time = time;
-        Calls = new GroupCalls(replica, signals, settings, time, log);
+        Calls = new GroupCalls(replica, signals, settings, time, log) { Faults = faults };
     }
 
     public GroupCalls Calls { get; }

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values;
 using Akka.Actor;
 using Akka.Actor.Setup;
 
@@ -6,13 +7,18 @@ namespace ActorCluster.Runtime;
 /// <summary>
 /// Replaces a node's time of day and the timers of its features. Consensus and request timeouts stay on the machine's monotonic clock.
 /// </summary>
-internal sealed class TimeSetup(TimeProvider time) : Setup
+internal sealed class TimeSetup(SkippingTime time, FaultInjector? faults) : Setup
 {
-    public TimeProvider Time => time;
+    public SkippingTime Time => time;
+
+    public FaultInjector? Faults => faults;
 
     /// <summary>Null if the system's time is not replaced.</summary>
-    public static TimeProvider? Find(ActorSystem system) =>
-        system.Settings.Setup.Get<TimeSetup>() is { HasValue: true } setup ? setup.Value.Time : null;
+    public static TimeSetup? Of(ActorSystem system) =>
+        system.Settings.Setup.Get<TimeSetup>() is { HasValue: true } setup ? setup.Value : null;
+
+    /// <inheritdoc cref="Of"/>
+    public static TimeProvider? Find(ActorSystem system) => Of(system)?.Time;
 
     public static TimeProvider TimeOf(ActorSystem system) => Find(system) ?? new SchedulerTime(system.Scheduler);
 }

@@ -29,12 +29,18 @@ public static class ActorClusterTestServices
             services.AddClusterApi(provider => provider.GetRequiredService<ClusterNode>().CreateClient());
         }
 
-        var time = new TestTime(start) { Faults = FaultMode.Attach() };
+        var time = new TestTime(start);
+        var faults = FaultMode.Attach();
+        if (faults is not null)
+        {
+            services.AddSingleton(faults);
+        }
+
         return services.RemoveAll<TimeProvider>()
             .AddSingleton<TimeProvider>(time)
             .AddSingleton<TestSettings>()
             .AddSingleton(provider => new NodeOverrides(
-                provider.GetRequiredService<TestSettings>().Confine, time, provider.GetService<ClientJson>()?.Options))
+                provider.GetRequiredService<TestSettings>().Confine, new(time, faults), provider.GetService<ClientJson>()?.Options))
             .AddSingleton(provider => new ClusterTestClock(time, provider));
     }
 }

@@ -5,7 +5,7 @@ using ActorCluster.Client.Values;
 namespace ActorCluster.Hosting.Testing;
 
 /// <summary>Real time plus all skips so far. It also observes the code that its timers wake, so that the next skip can wait.</summary>
-internal sealed class TestTime : SkippingTime, IFaultSource
+internal sealed class TestTime : SkippingTime
 {
     /// <summary>After so many timers in one advance, a loop runs at most as often again. A month has 2.6 million seconds.</summary>
     private const int ExactTimersPerFlow = 1000;
@@ -27,8 +27,6 @@ internal sealed class TestTime : SkippingTime, IFaultSource
     public TestTime(DateTimeOffset start) => (_start, _flow, ForPolling) = (start.ToUniversalTime(), new(CountThreads), new Polling(this));
 
     public override TimeProvider ForPolling { get; }
-
-    public FaultInjector? Faults { get; init; }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;
 
@@ -223,10 +221,8 @@ internal sealed class TestTime : SkippingTime, IFaultSource
         public void Dispose() => end();
     }
 
-    private sealed class Polling(TestTime time) : TimeProvider, IFaultSource
+    private sealed class Polling(TestTime time) : TimeProvider
     {
-        public FaultInjector? Faults => time.Faults;
-
         public override long TimestampFrequency => time.TimestampFrequency;
 
         public override long GetTimestamp() => time.GetTimestamp();

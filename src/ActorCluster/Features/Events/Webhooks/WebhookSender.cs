@@ -266,7 +266,7 @@ internal sealed class WebhookSender(GroupCalls calls, WebhookResources shared, I
     private Task<string?> PostWithFaultsAsync(WebhookGroup group, DeliveredEvent each, CancellationToken cancellationToken)
     {
         var delivery = each.Delivery;
-        return FaultInjector.Of(calls.Time) is { } faults
+        return calls.Faults is { } faults
             ? faults.RunAsync(
                 new($"webhook of group {group.Group}", delivery),
                 _ => PostAsync(group, each with { Delivery = delivery++ }, cancellationToken),

@@ -39,6 +39,9 @@ internal sealed class SagaAttempt(
     /// <inheritdoc cref="SagaLeader.Late"/>
     public LateActions? Late { get; init; }
 
+    /// <summary>Null outside a test's fault mode.</summary>
+    public FaultInjector? Faults { get; init; }
+
     /// <summary>False for the compensation of a step that has none.</summary>
     public bool MakesCall => (compensating ? step.Compensation : step.Action) is not null;
 
@@ -70,7 +73,7 @@ internal sealed class SagaAttempt(
         var span = SagaSpans.BeginAttempt(saga, isCall: !definition.Json.IsEmpty, compensating);
         try
         {
-            return await (FaultInjector.Of(time) is { } faults
+            return await (Faults is { } faults
                 ? RunWithFaultsAsync(faults, action, span, cancellationToken)
                 : RunAsync(action, span, cancellationToken));
         }

@@ -11,6 +11,9 @@ namespace ActorCluster.Sagas.Running;
 /// <param name="Term">The term in which it leads.</param>
 internal sealed record SagaLeader(SagaService Service, SagaSettings Settings, TimeProvider Time, long Term)
 {
+    /// <summary>Null outside a test's fault mode.</summary>
+    public Client.Values.FaultInjector? Faults { get; init; }
+
     public SagaRegistry Registry => Service.Registry;
 
     /// <summary>When it began to lead.</summary>

@@ -323,6 +323,7 @@ internal sealed class SagaRun(SagaLeader leader, IReadOnlyList<OpenStep> doubts)
         var attempt = new SagaAttempt(seen, _definition, leader.Settings, step.Compensating, isRepeated, leader.Time, leader.Service.Calls)
         {
             Late = leader.Late,
+            Faults = leader.Faults,
         };
         return new StepDecision(leader, _definition, Saga, step, attempt)
         {

@@ -22,7 +22,10 @@ internal sealed class SagasActor : ReceiveActor, IWithTimers
     public SagasActor(IReplica replica, SagaService service, SagaSettings settings, Signals signals, CircuitBreakers breakers)
     {
         _replica = replica;
-        _leader = new SagaLeader(service, settings, TimeSetup.TimeOf(Context.System), Term: 0);
+        _leader = new SagaLeader(service, settings, TimeSetup.TimeOf(Context.System), Term: 0)
+        {
+            Faults = TimeSetup.Of(Context.System)?.Faults,
+        };
         Receive<SagaTouched>(touched =>
         {
             if (touched.IsOver)
