@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values.Serialization;
 

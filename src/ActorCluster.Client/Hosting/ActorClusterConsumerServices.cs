@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Legacy.Consumers;
 using ActorCluster.Client.Values;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -177,11 +178,9 @@ public sealed partial class TopicsClient
         var path = $"{PathOf(request.Topic)}/events?envelope=true";
         return new Attempts(calls, repetition) { Call = path }.RunAsync(
             node => node.Topics.CallAsync(
-                () => node.CallAsync(TopicMethods.Publish, request, P.PublishResponse.Parser, level: null, token), () => PostAsync(node)),
+                () => node.CallAsync(TopicMethods.Publish, request, P.PublishResponse.Parser, level: null, token),
+                () => TopicRoutes.PublishAsync(node, path, request, token)),
             token);
-
-        async Task<P.PublishResponse> PostAsync(NodeCalls node) =>
-            EventWire.PublishedOf(await node.SendAsync(new(HttpMethod.Post, path, PublishBodies.Of(request)), token).ConfigureAwait(false));
     }
 
     private Task<JsonElement> SendAsync(

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;

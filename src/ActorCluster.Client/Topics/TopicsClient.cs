@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
@@ -69,9 +69,7 @@ public sealed partial class TopicsClient : ITopicsClient
 
         Task<TopicStream<Event>> OpenAsync(NodeCalls node, long first) => node.Topics.CallAsync(
             () => TopicStream<Event>.OpenAsync(node, new() { Topic = topic, FromOffset = first }, EventOf, cancellation),
-            () => TopicStream<Event>.OpenAsync(node, path, first, Parse, item => item.Data.Offset, cancellation));
-
-        Event Parse(string type, ReadOnlySpan<byte> json) => EventOf(EventWire.EventOf(JsonElement.Parse(json, NodeCalls.AnyDepth)));
+            () => TopicRoutes.SubscribeAsync(node, path, first, EventOf, cancellation));
 
         Event EventOf(Wire.Topics.Event wire) => new(wire) { Values = _calls.Values };
     }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
+using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire.Batching;
 using Google.Protobuf;
@@ -23,7 +24,7 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
 
     public string Endpoint => endpoint;
 
-    public TopicMethods Topics { get; private init; } = new();
+    public HttpFallback Topics { get; private init; } = new();
 
     public TimeSpan? Timeout => _patience.Limit;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics.Declarations;
 
 namespace ActorCluster.Client.Topics.Streams;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client.Topics.Streams;

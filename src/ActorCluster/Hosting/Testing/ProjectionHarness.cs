@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Testing;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;

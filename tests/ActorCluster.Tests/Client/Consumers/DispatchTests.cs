@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Legacy.Consumers;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Testing;
 using ActorCluster.Client.Topics;
 using ActorCluster.Hosting;

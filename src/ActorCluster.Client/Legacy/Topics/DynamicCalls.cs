@@ -2,10 +2,12 @@ using System.Dynamic;
 using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.CSharp.RuntimeBinder;
 
-namespace ActorCluster.Client.Topics.Streams;
+namespace ActorCluster.Client.Legacy.Topics;
 
 /// <summary>What an <c>Apply</c> for a base type does with an event.</summary>
 internal enum ApplyRole

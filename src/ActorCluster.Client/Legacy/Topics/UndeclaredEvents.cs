@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
 
-namespace ActorCluster.Client.Topics.Streams;
+namespace ActorCluster.Client.Legacy.Topics;
 
 /// <summary>Searches the application for the event classes of an aggregate whose events have no <see cref="TopicAttribute"/>.</summary>
 internal sealed class UndeclaredEvents<T>

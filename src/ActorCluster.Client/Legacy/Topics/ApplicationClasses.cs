@@ -1,9 +1,10 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Legacy.Topics;
 
 /// <summary>
 /// The application's own classes that could be events. A library's classes are left out: their names, such as <c>Created</c>, would be

@@ -1,7 +1,8 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
+using ActorCluster.Client.Topics;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Legacy.Topics;
 
 /// <summary>
 /// The header that names the class of an object's event. It tells two classes with one name apart, and tells an older instance of the

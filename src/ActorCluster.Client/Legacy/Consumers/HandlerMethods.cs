@@ -1,11 +1,13 @@
 using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
+using ActorCluster.Client.Consumers;
+using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 
-namespace ActorCluster.Client.Consumers;
+namespace ActorCluster.Client.Legacy.Consumers;
 
 /// <summary>
 /// The methods of a handler whose events are not declared. These rules are frozen. In this order, an event's type is looked up among:

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Reflection;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
 
-namespace ActorCluster.Client.Topics.Streams;
+namespace ActorCluster.Client.Legacy.Topics;
 
 /// <summary>Finds the application's classes of events under a base class, an interface or <c>object</c>.</summary>
 internal static class EventClasses
