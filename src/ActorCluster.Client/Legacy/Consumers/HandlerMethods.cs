@@ -3,7 +3,6 @@ using System.Reflection;
 using System.Text.Json;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Legacy.Topics;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 

@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 

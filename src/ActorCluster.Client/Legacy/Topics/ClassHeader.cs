@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using ActorCluster.Client.Topics;
 
 namespace ActorCluster.Client.Legacy.Topics;
 

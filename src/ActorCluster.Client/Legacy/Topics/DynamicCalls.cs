@@ -2,8 +2,6 @@ using System.Dynamic;
 using System.Linq.Expressions;
 using System.Reflection;
 using System.Runtime.CompilerServices;
-using ActorCluster.Client.Topics;
-using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.CSharp.RuntimeBinder;
 

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Reflection;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 
 namespace ActorCluster.Client.Legacy.Topics;

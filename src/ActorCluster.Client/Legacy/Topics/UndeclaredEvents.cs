@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 
 namespace ActorCluster.Client.Legacy.Topics;

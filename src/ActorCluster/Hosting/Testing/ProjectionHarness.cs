@@ -2,7 +2,6 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Testing;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.ReadModels;

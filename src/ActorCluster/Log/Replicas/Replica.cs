@@ -3,7 +3,6 @@ using ActorCluster.Access;
 using ActorCluster.Admission;
 using ActorCluster.Audit;
 using ActorCluster.Background;
-using ActorCluster.Client.Values;
 using ActorCluster.Core;
 using ActorCluster.Core.Raft;
 using ActorCluster.Machine.Wire;

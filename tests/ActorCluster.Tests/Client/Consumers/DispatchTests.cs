@@ -5,7 +5,6 @@ using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Legacy.Consumers;
 using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Testing;
-using ActorCluster.Client.Topics;
 using ActorCluster.Hosting;
 using Xunit;
 

@@ -2,7 +2,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
 using ActorCluster.Client.Legacy.Topics;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using Xunit;
