@@ -1,3 +1,4 @@
+using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
@@ -8,9 +9,6 @@ namespace ActorCluster.Client;
 /// <summary>Acknowledges a received event together with its effects.</summary>
 public static class ReceivedEventCommits
 {
-    /// <summary>The beginning of a node's message when the member does not hold the event any more.</summary>
-    private const string DeliveryEnded = "the delivery has ended";
-
     /// <summary>
     /// Applies a commit and acknowledges the event in one log entry. Only the member that holds the event can do that, so at most one
     /// commit is applied for it, however often it is delivered.
@@ -49,7 +47,7 @@ public static class ReceivedEventCommits
             return response.Read<CommitResult>();
         }
         catch (ActorClusterException ended)
-            when (ended.Code == ErrorCodes.Conflict && ended.Message.StartsWith(DeliveryEnded, StringComparison.Ordinal))
+            when (ended.Code == ErrorCodes.Conflict && attempts.FinalFailure is { IsDeliveryEnded: true })
         {
             received.EndByCommit(isApplied: false);
             if (attempts.MayBeDone)
@@ -59,16 +57,13 @@ public static class ReceivedEventCommits
 
             throw;
         }
-        catch (ActorClusterException unknown) when (IsUnknownField(unknown, "acknowledge"))
+        catch (ActorClusterException unknown) when (ErrorTexts.IsUnknownField(unknown, "acknowledge"))
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, "a handler's commit needs release 0.7: upgrade the nodes");
         }
-        catch (ActorClusterException unknown) when (IsUnknownField(unknown, "raiseEvents") || IsUnknownField(unknown, "cancelDelayed"))
+        catch (ActorClusterException unknown) when (ErrorTexts.IsUnknownField(unknown, "raiseEvents", "cancelDelayed"))
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, "RaiseEvent and CancelDelayed need release 0.8: upgrade the nodes");
         }
     }
-
-    private static bool IsUnknownField(ActorClusterException refusal, string field) =>
-        refusal.Code == ErrorCodes.Invalid && refusal.Message.Contains($"has \"{field}\", which", StringComparison.Ordinal);
 }

@@ -45,6 +45,9 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
     /// <summary>An earlier attempt may have taken effect.</summary>
     public bool MayBeDone { get; set; }
 
+    /// <summary>The failure after which there was no further attempt.</summary>
+    public CallFailedException? FinalFailure { get; private set; }
+
     private FailedEndpoints Failed => _failed ??= new([], [], []);
 
     /// <summary>A living node has sent this call away. Its time begins anew, and it comes back before it gives up.</summary>
@@ -90,6 +93,7 @@ internal sealed class Attempts(ClusterCalls cluster, Repetition repetition)
 
         if (isFatal || !MayGoOn(failure))
         {
+            FinalFailure = failure;
             throw Explain(failure);
         }
 

@@ -36,6 +36,9 @@ internal sealed class CallFailedException(string code, string message) : Excepti
     /// <summary>Whether the call needs an incarnation of its space that no longer exists.</summary>
     public bool IsSpaceReplaced { get; private init; }
 
+    /// <inheritdoc cref="FailureCodes.DeliveryEnded"/>
+    public bool IsDeliveryEnded { get; private init; }
+
     /// <summary>The status with which a gRPC call has failed, if it has one.</summary>
     public GrpcException? GrpcStatus { get; private set; }
 
@@ -83,6 +86,7 @@ internal sealed class CallFailedException(string code, string message) : Excepti
         FailureCodes.Interrupted => Lost(reason),
         FailureCodes.LeaseEnded => Of(ErrorCodes.NotFound, "the lease has ended while waiting for the lock"),
         FailureCodes.SpaceReplaced => new(ErrorCodes.Invalid, reason) { IsResponse = true, IsSpaceReplaced = true },
+        FailureCodes.DeliveryEnded => new(ErrorCodes.Conflict, reason) { IsResponse = true, IsDeliveryEnded = true },
         _ => Of(code, reason),
     };
 

@@ -3,7 +3,7 @@ namespace ActorCluster.Client.Wire;
 /// <summary>A failed gRPC call names its cause by one of <see cref="ErrorCodes"/>, or by one of these finer codes.</summary>
 internal static class FailureCodes
 {
-    /// <summary>The metadata with the code. An HTTP response has this header only for a finer code than that in its body.</summary>
+    /// <summary>The metadata with the code. An HTTP response has this header only for <see cref="SpaceReplaced"/>.</summary>
     public const string Header = "actorcluster-code";
 
     /// <summary>The call broke off, and may have taken effect.</summary>
@@ -14,6 +14,9 @@ internal static class FailureCodes
 
     /// <summary>The call needs an incarnation of its space that no longer exists.</summary>
     public const string SpaceReplaced = "space_replaced";
+
+    /// <summary>The member no longer holds the event that its commit acknowledges.</summary>
+    public const string DeliveryEnded = "delivery_ended";
 
     /// <summary>The usual cause of a status.</summary>
     public static string Of(GrpcStatusCode status) => status switch

@@ -56,7 +56,7 @@ public sealed partial class HistoryTests
             "DynamicCalls: ApplyMethod",
             "EarlierCanceledRun: ActionInterceptor CancelOrchestrator CanceledTurns HistoryReplay",
             "EarlierRules: EventStore RuleContext",
-            "ErrorTexts: CallFailedException Failover GrpcClient MembersClient",
+            "ErrorTexts: CallFailedException Failover GrpcClient MembersClient ReceivedEventCommits",
             "EventClasses: DeclaredTopic EventClass",
             "FiledSegments: ActorLoader",
             "FirstManifests: BackupManifest",

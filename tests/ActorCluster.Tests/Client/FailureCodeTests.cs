@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Grpc;
 using ActorCluster.Workflows;
 using Microsoft.AspNetCore.Http;
@@ -30,6 +31,18 @@ public sealed class FailureCodeTests
     [InlineData("the disk is full", true)]
     public void A_workflow_call_to_an_earlier_node_is_repeated_only_after_overload(string text, bool isFinal) =>
         Assert.Equal(isFinal, Failover.IsFinal(Received(new(GrpcStatusCode.ResourceExhausted, text), without: FailureCodes.Header)));
+
+    [Theory]
+    [InlineData("grpc-message")]
+    [InlineData(FailureCodes.Header)]
+    public void An_ended_delivery_differs_from_other_conflicts(string without)
+    {
+        Assert.True(ConflictOf(RequireDelivery.Ended) is { Code: ErrorCodes.Conflict, IsDeliveryEnded: true });
+        Assert.True(ConflictOf("the key has changed") is { Code: ErrorCodes.Conflict, IsDeliveryEnded: false });
+
+        CallFailedException ConflictOf(string text) =>
+            CallFailedException.Of(Received(GrpcErrors.Of(new() { Code = Code.Conflict, Message = text }), without));
+    }
 
     private static GrpcException Received(GrpcException refusal, string without)
     {

@@ -21,8 +21,16 @@ internal static class ErrorTexts
     };
 
     /// <summary>The finer code behind one of <see cref="ErrorCodes"/>, or else that code.</summary>
-    public static string Refine(string code, string message) =>
-        code == ErrorCodes.Invalid && message.EndsWith(Incarnation.Replaced, StringComparison.Ordinal) ? FailureCodes.SpaceReplaced : code;
+    public static string Refine(string code, string message) => code switch
+    {
+        ErrorCodes.Invalid when message.EndsWith(Incarnation.Replaced, StringComparison.Ordinal) => FailureCodes.SpaceReplaced,
+        ErrorCodes.Conflict when message.StartsWith("the delivery has ended", StringComparison.Ordinal) => FailureCodes.DeliveryEnded,
+        _ => code,
+    };
+
+    /// <summary>Whether the node is older than one of these fields of a JSON request.</summary>
+    public static bool IsUnknownField(ActorClusterException refusal, params string[] fields) => refusal.Code == ErrorCodes.Invalid
+        && fields.Any(field => refusal.Message.Contains($"has \"{field}\", which", StringComparison.Ordinal));
 
     /// <summary>In the Durable Task protocol, a full disk and an oversized request have the status of overload.</summary>
     public static bool IsOverload(GrpcException failure) =>

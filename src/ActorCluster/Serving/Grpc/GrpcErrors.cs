@@ -1,4 +1,5 @@
 using ActorCluster.Client.Wire;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Kv;
 using ActorCluster.Http;
 using ActorCluster.Machine.Wire;
@@ -26,6 +27,8 @@ internal static class GrpcErrors
             new(GrpcStatusCode.ResourceExhausted, GrpcException.NoSpaceText) { Detail = failure.Message, ErrorCode = ErrorCodes.NoSpace },
         Code.Invalid => new(GrpcStatusCode.InvalidArgument, failure.Message),
         Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
+        Code.Conflict when failure.Message.StartsWith(RequireDelivery.Ended, StringComparison.Ordinal) =>
+            new(GrpcStatusCode.FailedPrecondition, failure.Message) { ErrorCode = FailureCodes.DeliveryEnded },
         Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
         Code.Compacted => new(GrpcStatusCode.OutOfRange, failure.Message) { ErrorCode = ErrorCodes.Compacted },
         Code.FutureRevision => new(GrpcStatusCode.OutOfRange, failure.Message),
