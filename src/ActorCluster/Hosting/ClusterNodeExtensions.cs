@@ -22,7 +22,7 @@ public static class ClusterNodeExtensions
         return new ClusterCalls(transport, ClusterCalls.RetryTime(retryFor), () => new Credentials(node.Settings.Tls.Clients?.Handshakes()))
         {
             Values = node.Values,
-            Skipping = TimeSetup.Of(node.System)?.Time,
+            Skipping = TimeSetup.Of(node.System)?.Skipping,
             Faults = TimeSetup.Of(node.System)?.Faults,
         };
     }

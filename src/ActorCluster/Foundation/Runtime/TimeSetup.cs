@@ -7,11 +7,14 @@ namespace ActorCluster.Runtime;
 /// <summary>
 /// Replaces a node's time of day and the timers of its features. Consensus and request timeouts stay on the machine's monotonic clock.
 /// </summary>
-internal sealed class TimeSetup(SkippingTime time, FaultInjector? faults) : Setup
+internal sealed class TimeSetup(TimeProvider time) : Setup
 {
-    public SkippingTime Time => time;
+    public TimeProvider Time => time;
 
-    public FaultInjector? Faults => faults;
+    /// <summary>The same time, if a test host can skip it.</summary>
+    public SkippingTime? Skipping { get; init; }
+
+    public FaultInjector? Faults { get; init; }
 
     /// <summary>Null if the system's time is not replaced.</summary>
     public static TimeSetup? Of(ActorSystem system) =>

@@ -36,11 +36,12 @@ public static class ActorClusterTestServices
             services.AddSingleton(faults);
         }
 
+        var setup = new TimeSetup(time) { Skipping = time, Faults = faults };
         return services.RemoveAll<TimeProvider>()
             .AddSingleton<TimeProvider>(time)
             .AddSingleton<TestSettings>()
             .AddSingleton(provider => new NodeOverrides(
-                provider.GetRequiredService<TestSettings>().Confine, new(time, faults), provider.GetService<ClientJson>()?.Options))
+                provider.GetRequiredService<TestSettings>().Confine, setup, provider.GetService<ClientJson>()?.Options))
             .AddSingleton(provider => new ClusterTestClock(time, provider));
     }
 }

@@ -95,7 +95,7 @@ internal sealed class Replica : IClientCommands
     public TimeProvider Time => Node.Time;
 
     /// <summary>The time for waits that repeat for ever, such as long polls. A test's clock does not stop for them.</summary>
-    public TimeProvider PollingTime => TimeSetup.Of(System)?.Time.ForPolling ?? Time;
+    public TimeProvider PollingTime => TimeSetup.Of(System)?.Skipping?.ForPolling ?? Time;
 
     public bool IsDefault => Scope.Space is null;
 
