@@ -96,7 +96,7 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
     [InlineData("ActorCluster.AkkaPlugins", "", "System.Linq")]
     [InlineData("ActorCluster", """<PackageReference Include="LanguageExt.Core" Version="4.4.9" />""", "LanguageExt.Core")]
     [InlineData("ActorCluster", """<PackageReference Include="Akka.Persistence.Sql" Version="1.5.73" />""", "LanguageExt.Core")]
-    public async Task An_application_on_the_SQL_journal_sees_LanguageExt_only_if_it_asks(string package, string other, string ownerOfZip)
+    public async Task An_application_sees_the_SQL_journal_but_LanguageExt_only_if_it_asks(string package, string other, string ownerOfZip)
     {
         await packed.PackOnceAsync();
         var name = $"linq{Guid.NewGuid():N}";
@@ -114,6 +114,8 @@ public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone
 
             Expression<Func<int[], object>> zip = numbers => numbers.Zip(numbers);
             Console.WriteLine($"Zip is from {((MethodCallExpression)zip.Body).Method.Module.Name}");
+            Console.WriteLine(Akka.Persistence.Sql.Query.SqlReadJournal.Identifier);
+            Console.WriteLine($"{Akka.Persistence.Query.Offset.NoOffset()} {typeof(LinqToDB.DataOptions)}");
             """, packed.ReferenceTo(package), other);
         await PackedClone.CompileAsync(app, "build", "--nologo", "-v", "quiet");
 
