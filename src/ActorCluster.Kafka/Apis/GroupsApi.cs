@@ -27,7 +27,8 @@ internal sealed class GroupsApi(KafkaLog log, BrokerDirectory directory)
         {
             var view = await log.ReadAsync(new KafkaGroupQuery(name), session.Closed);
             var group = view.Group.Advance(Math.Max(view.NowUnixMs, log.NowUnixMs));
-            var mayReadItsTopics = ConsumerSubscription.TopicsOfAll(group)?.All(session.MayRead) == true;
+            var mayReadItsTopics = group.Members.Values
+                .All(each => ConsumerSubscription.IsPermitted(each, group.ProtocolType, session.MayRead));
             if (!session.MayReadAllTopics() && !session.MayManage(name) && !mayReadItsTopics)
             {
                 return new DescribedGroup(KafkaError.GroupAuthorizationFailed, name, "", "", "", []);

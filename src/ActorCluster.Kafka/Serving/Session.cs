@@ -168,9 +168,8 @@ internal sealed class Session(
             throw new KafkaException(KafkaError.GroupAuthorizationFailed, $"the user may not be a member of group '{group}'");
         }
 
-        bool MayJoin(KafkaMember member) => protocolType == "consumer"
-            ? ConsumerSubscription.TopicsOf(member)?.All(topic => MayConsume(topic, group)) == true
-            : MayCreate(group);
+        bool MayJoin(KafkaMember member) => ConsumerSubscription.IsPermitted(member, protocolType, topic => MayConsume(topic, group))
+            || (protocolType != "consumer" && MayCreate(group));
     }
 
     public void RequireManager(string topic, bool isNew)

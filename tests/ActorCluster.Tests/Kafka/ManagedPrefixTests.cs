@@ -93,6 +93,24 @@ public sealed class ManagedPrefixTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_consumer_with_its_own_protocol_type_needs_only_the_permissions_for_its_topics()
+    {
+        Assert.Equal(None, await JoinAsWorkerAsync("workers"));
+        await Own.Auth.RevokePermissionAsync("app", "+topics/", "+topics0");
+        await GrantAsync("+topics/t");
+        await GrantAsync("+groups/t/");
+        await LogInAsync();
+
+        Assert.Equal(GroupAuthorizationFailed, await JoinAsync("g", "custom", SubscriptionTo('u')));
+        Assert.Equal(GroupAuthorizationFailed, await JoinAsync("g", "custom", new byte[8]));
+        Assert.Equal(GroupAuthorizationFailed, await JoinAsync("workers", "connect", SubscriptionTo('t')));
+        Assert.Equal(None, await JoinAsync("g", "custom", SubscriptionTo('t')));
+        Assert.Equal(None, (await Socket.CallAsync<DescribeGroupsResponse>(15, 0, new DescribeGroupsRequest(["g"]))).Groups[0].Error);
+
+        static byte[] SubscriptionTo(char topic) => [0, 0, 0, 0, 0, 1, 0, 1, (byte)topic];
+    }
+
+    [Fact]
     public async Task A_group_of_workers_is_not_described_to_others_whatever_its_metadata()
     {
         var join = new JoinGroupRequest("app-workers", 60_000, 60_000, "", null, "custom", [new("default", new byte[8])]);
@@ -143,10 +161,12 @@ public sealed class ManagedPrefixTests : IAsyncLifetime
     private async Task<KafkaError> UseAsync(string topic) =>
         (await Socket.CallAsync<MetadataResponse>(3, 12, new MetadataRequest([new(default, topic)]))).Topics[0].Error;
 
-    private async Task<KafkaError> JoinAsWorkerAsync(string group)
+    private Task<KafkaError> JoinAsWorkerAsync(string group) =>
+        JoinAsync(group, "connect", [0, 0, 0, 14, .. "http://worker/"u8, .. new byte[8]]);
+
+    private async Task<KafkaError> JoinAsync(string group, string protocolType, byte[] metadata)
     {
-        byte[] worker = [0, 0, 0, 14, .. "http://worker/"u8, .. new byte[8]];
-        var request = new JoinGroupRequest(group, 60_000, 60_000, "", null, "connect", [new("default", worker)]);
+        var request = new JoinGroupRequest(group, 60_000, 60_000, "", null, protocolType, [new("default", metadata)]);
         return (await Socket.CallAsync<JoinGroupResponse>(11, 1, request)).Error;
     }
 }

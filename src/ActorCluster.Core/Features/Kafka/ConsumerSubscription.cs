@@ -13,6 +13,13 @@ internal static class ConsumerSubscription
         return member.Protocols.All(protocol => TryAdd(protocol.Metadata, topics)) ? topics : null;
     }
 
+    /// <summary>
+    /// Whether a member subscribes only to permitted topics. Under another protocol type than "consumer" it must name one, because any
+    /// metadata that begins with zeros reads as an empty subscription.
+    /// </summary>
+    public static bool IsPermitted(KafkaMember member, string protocolType, Func<string, bool> permits) =>
+        TopicsOf(member) is { } topics && (topics.Count > 0 || protocolType == "consumer") && topics.All(permits);
+
     /// <summary>The topics of all of a group's members; null if they are not consumers, such as Kafka Connect's workers.</summary>
     public static HashSet<string>? TopicsOfAll(KafkaGroup group)
     {
