@@ -1,5 +1,6 @@
 using ActorCluster.Breakers;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Compatibility;
 using ActorCluster.Events;
 using ActorCluster.Kv;
 using ActorCluster.ReadModels;
@@ -8,6 +9,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Hosting;
 
@@ -45,6 +47,7 @@ public static class ActorClusterServices
         Add(node => node.ReadModels.Controls);
         Add<ICircuitBreakers>(node => node.Breakers);
         Add(node => node.Shared);
+        services.PostConfigure<LoggerFilterOptions>(MovedLogCategories.CopyRules);
         services.AddHostedService<NodeService>();
         services.AddHealthChecks().AddCheck<NodeHealthCheck>(HealthCheck, tags: ["ready"]);
         return services;
