@@ -73,12 +73,23 @@ public sealed class DbProjections<TContext>
     /// <param name="from">The first offset to apply. Give a later one to accept the loss of events that retention has removed.</param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <exception cref="ActorClusterException">The topic cannot be read from that offset. Nothing was changed.</exception>
-    public async Task RebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default)
+    public Task RebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default) =>
+        MoveBackAsync(name, from, table => table.RebuildAsync(from, cancellationToken), cancellationToken);
+
+    /// <summary>
+    /// Calls <see cref="IDbProjection{TContext}.ResetAsync"/> and moves the position back, in one short transaction. Queries then see
+    /// incomplete tables until the projection has caught up in the background.
+    /// </summary>
+    /// <inheritdoc cref="RebuildAsync(string, long, CancellationToken)"/>
+    public Task StartRebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default) =>
+        MoveBackAsync(name, from, table => table.StartRebuildAsync(from, cancellationToken), cancellationToken);
+
+    private async Task MoveBackAsync(string name, long from, Func<ProjectionTable, Task> move, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(from, 1);
         using var scope = Enter(name, out var table);
         await ProjectionSource.RequireAsync(_topics, table.Topic, new() { Position = from - 1 }, cancellationToken).ConfigureAwait(false);
-        await table.RebuildAsync(from, cancellationToken).ConfigureAwait(false);
+        await move(table).ConfigureAwait(false);
         if (Find(name).Spaces is not null)
         {
             // The instances look for work in an idle space only after a write there.

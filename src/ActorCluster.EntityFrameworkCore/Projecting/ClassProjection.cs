@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
@@ -11,6 +12,8 @@ internal sealed record ProjectionCalls(Func<Event, CancellationToken, Task> Appl
 /// <param name="bind">Resolves the class in a scope, for the context of that scope.</param>
 internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServiceProvider, ProjectionCalls> bind) : ProjectionTable(site)
 {
+    private const int LongReplayEvents = 1000;
+
     public override Task<bool> ApplyAsync(Guid owner, long position, IReadOnlyList<Event> events, CancellationToken cancellation) =>
         Database.UseAsync((db, services) =>
         {
@@ -30,17 +33,35 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     public override Task RebuildAsync(long from, CancellationToken cancellation) =>
         Task.Run(() => ResetAsync(from - 1, (db, services) => ReplayAsync(db, bind(db, services), from, cancellation), cancellation));
 
+    public override Task StartRebuildAsync(long from, CancellationToken cancellation) => ResetAsync(from - 1, async (db, services) =>
+    {
+        await ClearAsync(db, bind(db, services), cancellation).ConfigureAwait(false);
+        return null;
+    }, cancellation);
+
+    private static async Task ClearAsync(DbContext db, ProjectionCalls calls, CancellationToken cancellation)
+    {
+        await calls.ResetAsync(cancellation).ConfigureAwait(false);
+        await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
+        db.ChangeTracker.Clear();
+    }
+
     private async Task<Event?> ReplayAsync(DbContext db, ProjectionCalls calls, long from, CancellationToken cancellation)
     {
-        await calls.ResetAsync(cancellation);
-        await db.SaveChangesAsync(cancellation);
-        db.ChangeTracker.Clear();
+        await ClearAsync(db, calls, cancellation);
 
+        var count = 0L;
         Event? last = null;
         await foreach (var each in Cluster.Topics.ReadAsync(Topic, TopicStart.Offset(from), cancellationToken: cancellation))
         {
             await ApplyOneAsync(db, calls, each, cancellation);
             last = each;
+            if (++count == LongReplayEvents)
+            {
+                Log.LogWarning(
+                    "The rebuild of {Name} has applied {Count} events in one transaction so far, for which other writers may be waiting. "
+                    + "StartRebuildAsync replays in the background instead", Name, count);
+            }
         }
 
         return last;

@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
@@ -23,5 +24,7 @@ internal sealed record ProjectionDefinition(
 /// <param name="Database">The application's database.</param>
 /// <param name="All">All projections of that database.</param>
 /// <param name="Waiters">The callers in this instance that wait for the projection.</param>
+/// <param name="Log">The host's log.</param>
 internal sealed record ProjectionSite(
-    string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All, PositionWaiters Waiters);
+    string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All, PositionWaiters Waiters,
+    ILogger Log);

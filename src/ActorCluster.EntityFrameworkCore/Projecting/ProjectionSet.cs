@@ -10,6 +10,8 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 internal sealed class ProjectionSet(
     List<ProjectionDefinition> all, Database database, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
 {
+    private readonly ILogger _log = loggers.CreateLogger(Worker.TelemetryName);
+
     public IReadOnlyList<ProjectionDefinition> All => all;
 
     /// <summary>The projection of one space, which has a row of its own. Use it in that space's scope.</summary>
@@ -17,7 +19,7 @@ internal sealed class ProjectionSet(
     {
         var isOwn = space is null || space == new SpaceRule(cluster, definition.Spaces).Own;
         var name = isOwn ? definition.Name : $"{definition.Name}@{space}";
-        return definition.Open(new(name, definition.Topic, cluster, database, all, definition.Waiters));
+        return definition.Open(new(name, definition.Topic, cluster, database, all, definition.Waiters, _log));
     }
 
     public Worker[] WorkersOf(ProjectionDefinition definition)

@@ -1,6 +1,7 @@
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
@@ -19,6 +20,8 @@ internal abstract class ProjectionTable(ProjectionSite site)
     public virtual int MaxBatchEvents => 128;
 
     protected Database Database => site.Database;
+
+    protected ILogger Log => site.Log;
 
     protected IActorCluster Cluster => site.Cluster;
 
@@ -44,6 +47,9 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     /// <summary>Builds the rows again from an offset. Queries see the old rows meanwhile.</summary>
     public abstract Task RebuildAsync(long from, CancellationToken cancellation);
+
+    /// <summary>Leaves the replay to the running instance. A table whose rebuild does that anyway needs no override.</summary>
+    public virtual Task StartRebuildAsync(long from, CancellationToken cancellation) => RebuildAsync(from, cancellation);
 
     /// <summary>Whether the rows and the position are an earlier tenant's, and the next <see cref="TakeOverAsync"/> drops them.</summary>
     public virtual Task<bool> NeedsClearingAsync(CancellationToken cancellation) => Task.FromResult(false);

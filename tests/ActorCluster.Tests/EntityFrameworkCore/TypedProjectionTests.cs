@@ -64,6 +64,41 @@ public sealed class TypedProjectionTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task A_started_rebuild_returns_before_its_replay()
+    {
+        var app = await StartJournalAsync(skipsOthers: false);
+        using var scope = SpaceScope.Enter(Space);
+        await Cluster.Topics.PublishAsync("a", new PaidOut(2));
+        await app.Projections.WaitAsync<Journal>();
+        var sign = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _journal.SignAsync = () => sign.Task;
+
+        await app.Projections.StartRebuildAsync("journal");
+        var meanwhile = await LinesAsync(app);
+        sign.SetResult("minus ");
+
+        await app.Projections.WaitAsync<Journal>();
+        Assert.Empty(meanwhile);
+        Assert.Equal(["a minus 2"], await LinesAsync(app));
+    }
+
+    [Fact]
+    public async Task A_long_rebuild_in_one_transaction_warns_once()
+    {
+        var app = await StartJournalAsync(skipsOthers: false);
+        using var scope = SpaceScope.Enter(Space);
+        foreach (var batch in Enumerable.Range(0, 1100).Select(cents => NewEvent.For("a", new Counted(cents))).Chunk(100))
+        {
+            await Cluster.Topics.PublishAsync("tills", [.. batch]);
+        }
+
+        await app.Projections.RebuildAsync<Journal>(from: 1000);
+        await app.Projections.RebuildAsync<Journal>();
+
+        Assert.Single(Log.Lines, line => line.Contains("StartRebuildAsync"));
+    }
+
+    [Fact]
     public async Task A_wait_does_not_take_a_deleted_tenants_position_for_progress()
     {
         var app = await StartJournalAsync(skipsOthers: false);
