@@ -49,7 +49,8 @@ public sealed class QueryTable
         if (IsTruncated && Rows.Count < WantedRows)
         {
             throw new InvalidOperationException(
-                $"the query has more than {Rows.Count} rows: read pages with LIMIT, or raise actorcluster.queries.max-rows");
+                $"the query has more than {Rows.Count} rows: read pages with LIMIT, pass maxRows: {Rows.Count} to accept a part, "
+                + "or raise actorcluster.queries.max-rows");
         }
 
         return SqlValues.Of(Values).Rows<T>(Columns, _rows.EnumerateArray().Select(row => row.EnumerateArray().Cast<object?>()));

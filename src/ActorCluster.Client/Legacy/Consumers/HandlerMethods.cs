@@ -85,14 +85,13 @@ internal sealed class HandlerMethods : IHandlerMethods
             return method;
         }
 
-        // An object of another class is what SkipOtherTypes is for. A type that was given as a string may be meant for the method.
-        var isExpected = SkipsOtherTypes && ClassHeader.AssemblyOf(received) is not null;
-        if (!isExpected && !_warnedTypes.ContainsKey(received.Type) && _warnedTypes.Count < MaxWarnings
-            && _warnedTypes.TryAdd(received.Type, true))
+        // Another service's class may be meant for the method too, so skipping it is reported as well.
+        if (!_warnedTypes.ContainsKey(received.Type) && _warnedTypes.Count < MaxWarnings && _warnedTypes.TryAdd(received.Type, true))
         {
             var name = method.DataType.Name;
             warn(SkipsOtherTypes
-                ? $"{_handler.Name} skips events of type '{received.Type}'. If they are its {name}s, give that class an [EventType]"
+                ? $"{_handler.Name} skips events of type '{received.Type}'. If they are its {name}s, give that class an [EventType]. "
+                    + "Naming all wanted types, as in a handler's [HandlesEventType], ends this warning"
                 : $"{_handler.Name} reads events of type '{received.Type}' as {name}. If that is right, give that class an [EventType]; "
                     + "otherwise set SkipOtherTypes");
         }

@@ -8,6 +8,8 @@ namespace ActorCluster.Health;
 /// <param name="spaces">Null for the replica of a named space.</param>
 internal sealed class NodeReadiness(IReplica log, ReplicaGroup group, SpaceReadiness? spaces)
 {
+    private const string Advice = ". A load balancer should probe /readyz?exclude=replicas";
+
     /// <summary>Why the node is not ready; null if it is.</summary>
     public async Task<string?> ProblemAsync(CancellationToken cancellation)
     {
@@ -19,9 +21,9 @@ internal sealed class NodeReadiness(IReplica log, ReplicaGroup group, SpaceReadi
         var members = group.Members;
         if (members.IsLearner(group.Self) && members.Find(group.Self) is { IsToVote: true })
         {
-            return "this member does not vote yet";
+            return "this member does not vote yet" + Advice;
         }
 
-        return spaces is null ? null : await spaces.ProblemAsync(cancellation);
+        return spaces is not null && await spaces.ProblemAsync(cancellation) is { } lag ? lag + Advice : null;
     }
 }

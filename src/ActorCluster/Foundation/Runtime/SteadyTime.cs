@@ -11,7 +11,8 @@ namespace ActorCluster.Runtime;
 /// A jump of up to this size counts at once, because a paused virtual machine has no other sign of the time that has passed.
 /// <see cref="ClusterClock"/> still overrules a member whose peers disagree.
 /// </param>
-internal sealed class SteadyTime(TimeProvider machine, TimeSpan trustedJump = default) : TimeProvider
+/// <param name="warn">Told once of each such jump, which may also be a wrong clock.</param>
+internal sealed class SteadyTime(TimeProvider machine, TimeSpan trustedJump = default, Action<string>? warn = null) : TimeProvider
 {
     private const long ToleranceMs = AgreedTime.ToleranceMs;
     private const long LongestDoubtMs = 3_600_000;
@@ -46,10 +47,20 @@ internal sealed class SteadyTime(TimeProvider machine, TimeSpan trustedJump = de
             return trust;
         }
 
+        Trust next;
         lock (_gate)
         {
-            return _trust = _trust.After(OffsetOf(machine, out wall, out nowMs), nowMs, (long)trustedJump.TotalMilliseconds);
+            next = _trust.After(OffsetOf(machine, out wall, out nowMs), nowMs, (long)trustedJump.TotalMilliseconds);
+            _trust = next with { TrustedJumpMs = null };
         }
+
+        if (next.TrustedJumpMs is { } jumpMs)
+        {
+            warn?.Invoke($"The clock of this machine has jumped {jumpMs / 1000} s ahead. Unless the other voters disagree, timers and "
+                + "retention follow it. If this machine is never paused, check its clock and set actorcluster.trusted-clock-jump = 10s");
+        }
+
+        return next;
     }
 
     private readonly record struct Reading(long OffsetMs, long UntilMs)
@@ -60,14 +71,15 @@ internal sealed class SteadyTime(TimeProvider machine, TimeSpan trustedJump = de
     /// <param name="OffsetMs">The trusted time of day minus the monotonic clock.</param>
     /// <param name="Jump">A later time that is ignored so far.</param>
     /// <param name="Former">The time before a jump back, to which the clock may return for a while.</param>
-    private sealed record Trust(long OffsetMs, Reading? Jump = null, Reading? Former = null)
+    /// <param name="TrustedJumpMs">A jump that has just counted at once.</param>
+    private sealed record Trust(long OffsetMs, Reading? Jump = null, Reading? Former = null, long? TrustedJumpMs = null)
     {
         public Trust After(long offsetMs, long nowMs, long trustedMs) => (offsetMs - OffsetMs) switch
         {
             < -ToleranceMs => new(offsetMs, Former: new(OffsetMs, nowMs + LongestDoubtMs)),
             <= ToleranceMs => new(offsetMs, Former: Former),
             _ when Former is { } former && former.IsNear(offsetMs) && nowMs < former.UntilMs => new(offsetMs),
-            var aheadMs when aheadMs <= trustedMs => new(offsetMs, Former: Former),
+            var aheadMs when aheadMs <= trustedMs => new(offsetMs, Former: Former, TrustedJumpMs: aheadMs),
             _ when Jump is { } jump && jump.IsNear(offsetMs) => nowMs < jump.UntilMs ? this : new(offsetMs),
             var aheadMs => this with { Jump = new(offsetMs, nowMs + Math.Min(aheadMs, LongestDoubtMs)) },
         };

@@ -61,7 +61,9 @@ internal static class AkkaConfiguration
             var system = ActorSystem.Create(settings.ClusterName, settings.Tls.Peers is { } tls ? setup.And(tls) : setup);
             if (system.Scheduler is SleepingScheduler scheduler)
             {
-                scheduler.Clock = new(TimeSetup.Find(system) ?? new SteadyTime(BootTime.OfMachine, settings.TrustedClockJump));
+                var machine = TimeSetup.Find(system)
+                    ?? new SteadyTime(BootTime.OfMachine, settings.TrustedClockJump, line => system.Log.Warning("{0}", line));
+                scheduler.Clock = new(machine);
             }
 
             if (settings.Journal.IsFileOfSqlPlugin)

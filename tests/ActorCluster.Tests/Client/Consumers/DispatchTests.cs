@@ -131,10 +131,10 @@ public sealed class DispatchTests : ConsumerTestBase
     }
 
     [Theory]
-    [InlineData(true, "Shop.OrderShipped, Ordering", null)]
+    [InlineData(true, "Shop.OrderShipped, Ordering", "skips events of type 'OrderShipped'")]
     [InlineData(true, "", "skips events of type 'OrderShipped'")]
     [InlineData(false, "Shop.OrderShipped, Ordering", "reads events of type 'OrderShipped' as AmountView")]
-    public void An_event_of_another_name_is_skipped_on_request_and_otherwise_read_with_one_warning(bool skips, string by, string? warning)
+    public void An_event_of_another_name_is_skipped_on_request_or_else_read_and_warns_once(bool skips, string by, string warning)
     {
         var methods = new HandlerMethods(typeof(Recorder<AmountView>)) { SkipsOtherTypes = skips };
         var headers = new Dictionary<string, string> { [ClassHeader.Name] = by };
@@ -144,8 +144,7 @@ public sealed class DispatchTests : ConsumerTestBase
         Assert.All([other, other], each => Assert.Equal(skips, methods.Choose(each, warnings.Add) is null));
         Assert.NotNull(methods.Choose(ClusterModelFactory.Event(new(nameof(AmountView), "k", Amount)), warnings.Add));
         Assert.NotNull(methods.Choose(ClusterModelFactory.Event(new("", "k", Amount)), warnings.Add));
-        Assert.Equal(warning is null ? 0 : 1, warnings.Count);
-        Assert.All(warnings, line => Assert.Contains(warning!, line));
+        Assert.Contains(warning, Assert.Single(warnings));
     }
 
     [Fact]

@@ -46,6 +46,13 @@ public sealed class HandWrittenMemberTests
         Assert.Throws<NotSupportedException>(() => s_values.Read<Wallet>(json));
 
     [Fact]
+    public void A_refused_read_or_write_names_the_remedy()
+    {
+        Assert.Contains("[JsonIgnore]", Assert.Throws<NotSupportedException>(() => s_values.Read<Counter>("""{"total":5}""")).Message);
+        Assert.Contains("[JsonInclude]", Assert.Throws<JsonException>(() => s_values.Write(new Journal().Note())).Message);
+    }
+
+    [Fact]
     public void A_getter_with_the_type_of_a_private_field_fails_the_read() =>
         Assert.Throws<NotSupportedException>(() => s_values.Read<Account>("""{"days":3,"since":"2020-01-01T00:00:00Z"}"""));
 

@@ -3,6 +3,8 @@ using ActorCluster.Client;
 using ActorCluster.Hosting;
 using ActorCluster.ReadModels;
 using ActorCluster.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace ActorCluster.Tests.ReadModels;
@@ -32,6 +34,18 @@ public sealed class ProjectedClassesTests
 
         Assert.Contains("set SkipOtherTypes", Assert.Throws<JsonException>(() => income.Apply(new TillEmptied(5))).Message);
         AssertRows(income, new TillFilled(1), new TillTipped(2, "ann"), new TillFilled(300), new TillFilled(4));
+    }
+
+    [Fact]
+    public async Task Another_class_counts_as_skipped_and_a_warning_names_the_remedy()
+    {
+        var log = new RecordedLog();
+        await using var host = await ActorClusterTestHost.StartAsync(services =>
+            services.AddSingleton<ILoggerProvider>(log).AddActorCluster(node => node.AddProjection<Income>()));
+        await host.Cluster.Topics.PublishAsync("prices", "tea", new TillEmptied(5));
+
+        Assert.Equal(1, (await host.Cluster.QueryAsync("select * from seen")).Skipped["income"]);
+        await log.WaitForAsync("nest TillFilled in Income and rebuild");
     }
 
     [Fact]
@@ -85,7 +99,8 @@ public sealed class ProjectedClassesTests
         await using var host = await StartAsync();
         await host.Cluster.Topics.PublishAsync("visits", [.. Enumerable.Range(0, 6).Select(key => new NewEvent("", $"{key}", "{}"))]);
 
-        Assert.Throws<InvalidOperationException>((await host.Cluster.QueryAsync(sql)).As<string>);
+        Assert.Contains("maxRows: 5", Assert.Throws<InvalidOperationException>((await host.Cluster.QueryAsync(sql)).As<string>).Message);
+        Assert.Equal(5, (await host.Cluster.ReadModels.QueryAsync(sql, maxRows: 5)).As<string>().Count);
         Assert.Equal(2, (await host.Cluster.ReadModels.QueryAsync(sql, maxRows: 2)).As<string>().Count);
         Assert.Equal(5, (await host.Cluster.QueryAsync($"{sql} limit 5")).As<string>().Count);
     }

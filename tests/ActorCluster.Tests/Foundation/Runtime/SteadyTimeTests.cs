@@ -48,6 +48,21 @@ public sealed class SteadyTimeTests
         Assert.Equal(_machine.TrueUnixMs + followedMs, time.GetUtcNow().ToUnixTimeMilliseconds());
     }
 
+    [Fact]
+    public void Only_a_trusted_jump_is_logged_and_only_once()
+    {
+        List<string> warnings = [];
+        var time = new SteadyTime(_machine, TimeSpan.FromHours(8), warnings.Add);
+
+        foreach (var offMs in new[] { 5_000, 0, -Hour, 0, Hour, Hour, Year, Year })
+        {
+            _machine.OffMs = offMs;
+            time.GetUtcNow();
+        }
+
+        Assert.Matches("jumped 3600 s ahead.*trusted-clock-jump = 10s", Assert.Single(warnings));
+    }
+
     [Theory]
     [InlineData(0)]
     [InlineData(Hour)]

@@ -100,7 +100,7 @@ internal sealed class ProjectionReader
         {
             throw new JsonException(
                 $"it is a {source.Type}, not a {_data.Name}: set SkipOtherTypes, "
-                + $"or nest {_data.Name} in {_projection.Name} to read all types");
+                + $"or nest {_data.Name} in {_projection.Name} and rebuild, to read all types");
         }
 
         return methods.Choose(stored, doubt => model.Warn?.Invoke(doubt)) is null ? null : readPlain();
