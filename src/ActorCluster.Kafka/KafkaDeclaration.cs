@@ -66,7 +66,7 @@ internal static class KafkaDeclaration
         var directory = replica.Served.Get(Directory);
         var log = home.Log;
         var topicIds = new TopicIds(log, replica.Group, replica.View);
-        var topics = new TopicsApi(log, replica.Formats, topicIds, new ReplicaAssignments(replica.Group, limits), limits, replica.Time);
+        var topics = new TopicsApi(log, topicIds, new ReplicaAssignments(replica.Group, limits), limits, replica.Time);
         var groupChanges = new Signals();
         replica.Background.On<KafkaGroupChanged>(changed => groupChanges.Raise(changed.Group));
         return new(

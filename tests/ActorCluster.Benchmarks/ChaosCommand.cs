@@ -21,7 +21,7 @@ internal static class ChaosCommand
         }
         """;
 
-    /// <summary>Short absences are served from the journal, and long ones by a snapshot. Release 0.7.0 refuses this setting.</summary>
+    /// <summary>Short absences are served from the journal, and long ones by a snapshot.</summary>
     public const string ShortHold = "\nactorcluster.raft.hold.max-bytes = 1MiB\n";
 
     private const int Spares = 2;

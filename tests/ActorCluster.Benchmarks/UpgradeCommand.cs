@@ -11,7 +11,7 @@ internal static class UpgradeCommand
 {
     public static Command Create()
     {
-        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.7.0 (f4bffb4b)" }.AcceptExistingOnly();
+        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.8.0 (93fba445)" }.AcceptExistingOnly();
         var command = new Command("upgrade", "Upgrades a cluster node by node under load and checks every promise") { from };
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(from)!.FullName));
         return command;
@@ -19,7 +19,7 @@ internal static class UpgradeCommand
 
     private static async Task<int> RunAsync(string program)
     {
-        await using var cluster = await FaultCluster.LayOutAsync(settings: ChaosCommand.Settings);
+        await using var cluster = await FaultCluster.LayOutAsync(settings: ChaosCommand.Settings + ChaosCommand.ShortHold);
         foreach (var node in cluster.Nodes)
         {
             node.Program = program;
@@ -34,7 +34,6 @@ internal static class UpgradeCommand
             var (keys, side) = (Workload.Start(cluster), SideLoad.Start(cluster, upgraded.Number));
             await Task.WhenAll(keys.WhenWritingAsync(200), keys.WhenLibraryWritesAsync());
             upgraded.Program = null;
-            await File.AppendAllTextAsync(upgraded.SettingsFile, ChaosCommand.ShortHold);
             await RestartAsync(upgraded, upgraded.StopAsync());
             var failed = keys.Errors.Count;
             keys.Errors.Take(3).ToList().ForEach(error => Console.WriteLine($"      {error}"));

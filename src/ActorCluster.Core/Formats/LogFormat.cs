@@ -34,7 +34,7 @@ internal static class LogFormat
     public const int RunningWork = 9;
 
     /// <summary>Every running member must know this format. It is the latest one of the release before this.</summary>
-    public const int Minimum = SafeDeployments;
+    public const int Minimum = Archives;
 
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
     public const int Known = RunningWork;

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using ActorCluster.Core.Events;
-using ActorCluster.Core.Events.Batches;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Records;
 using static ActorCluster.Core.StateMachine.StateFormat;
@@ -23,10 +22,6 @@ internal static class BatchBlocks
     public static IEnumerable<ReadOnlyMemory<byte>> Attach(
         IEnumerable<ReadOnlyMemory<byte>> blocks, Func<BatchId, ReadOnlyMemory<byte>> read) =>
         Rewrite(blocks, new([], ReadBatch: read), (block, _, chunk) => ChunkRecords.WriteStored(block, chunk));
-
-    /// <summary>Expands a backup's stored batches, which release 0.7 cannot read.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> Recode(IEnumerable<ReadOnlyMemory<byte>> blocks, Unpacker unpack) =>
-        Rewrite(blocks, new([], unpack), (block, _, chunk) => ChunkRecords.WriteEvents(block, chunk));
 
     public static IEnumerable<EventChunk> ChunksIn(ReadOnlyMemory<byte> block, ChunkScanner scanner) =>
         KindOf(block) == Block.Events ? scanner.Split(block[BlockHeaderSize..]).Select(each => each.Chunk).OfType<EventChunk>() : [];

@@ -1,4 +1,3 @@
-using ActorCluster.Admission;
 using ActorCluster.Audit;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Formats;
@@ -11,8 +10,7 @@ using ActorCluster.Machine;
 namespace ActorCluster.Kafka.Apis;
 
 /// <summary>Creates, grows, trims and deletes topics.</summary>
-internal sealed class TopicsApi(
-    KafkaLog log, FormatGate formats, TopicIds topicIds, ReplicaAssignments assignments, KafkaLimits limits, TimeProvider time)
+internal sealed class TopicsApi(KafkaLog log, TopicIds topicIds, ReplicaAssignments assignments, KafkaLimits limits, TimeProvider time)
 {
     public async Task<CreateTopicsResponse> CreateAsync(Session session, CreateTopicsRequest request) =>
         new(await request.Topics.GroupBy(topic => topic.Name).InTurnAsync(async same => same.Count() == 1
@@ -59,7 +57,6 @@ internal sealed class TopicsApi(
     public Task<Outcome> ShapeAsync(Session session, string topic, Func<ShapeTopic> plan, bool validatesOnly) =>
         AsManagerAsync(session, topic, () => ApplyAsync(session, plan(), validatesOnly));
 
-    /// <summary>Beside members of the previous release, the settings take effect but their strings are not kept.</summary>
     private async Task<Outcome> ApplyAsync(Session session, ShapeTopic shape, bool validatesOnly)
     {
         if (validatesOnly)
@@ -67,7 +64,7 @@ internal sealed class TopicsApi(
             return await log.ReadAsync(new ShapeQuery(shape), session.Closed);
         }
 
-        if (shape.Given is not null && await CanUseAsync(session, LogKind.KafkaSettings))
+        if (shape.Given is not null)
         {
             return await log.ExecuteAsync<Outcome>(LogKind.KafkaSettings, [SettingsChange.Encode(shape)], session.Closed);
         }
@@ -76,8 +73,6 @@ internal sealed class TopicsApi(
             ? await log.ExecuteAsync<Outcome>(LogKind.KafkaCleanup, [CleanupChange.Encode(shape)], session.Closed)
             : await log.ExecuteAsync<Outcome>(shape, session.Closed);
     }
-
-    private ValueTask<bool> CanUseAsync(Session session, int kind) => formats.CanUseAsync(LogFormat.ThatAdded(kind), session.Closed);
 
     private async Task<CreatedTopic> CreateTopicAsync(Session session, NewTopic topic, bool validatesOnly)
     {
@@ -116,7 +111,7 @@ internal sealed class TopicsApi(
     {
         var isCompacted = topic.Configs.Any(each =>
             each is { Name: CleanupConfigs.Policy, Value: { } policy } && policy.Contains("compact", StringComparison.Ordinal));
-        if (isCompacted && session.MayWrite(topic.Name) && await CanUseAsync(session, LogKind.ReserveTopic))
+        if (isCompacted && session.MayWrite(topic.Name))
         {
             // The audit trail must not take this entry for the creation. The caller keeps its own value, and records the denial.
             AuditedCall.Current = null;

@@ -16,10 +16,7 @@ internal sealed record MovedLogin(ClientLink Client, SaslCredentials? Credential
             : new(client with { CertifiedName = head.Text() }, Credentials: null);
     }
 
-    /// <summary>
-    /// The first message of a relay, without the unanswered request. A node of release 0.7 reads a user and a password, and refuses the
-    /// empty user of a token or a certificate.
-    /// </summary>
+    /// <summary>The first message of a relay, without the unanswered request.</summary>
     public ReadOnlyMemory<byte> ToHead()
     {
         var head = new RecordWriter();

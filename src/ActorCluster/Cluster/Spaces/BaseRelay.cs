@@ -9,7 +9,7 @@ namespace ActorCluster.Spaces;
 /// <summary>Sends a space's state to a <see cref="BaseWriter"/> at another node, which first names the batches that it has.</summary>
 internal static class BaseRelay
 {
-    /// <summary>The request, and the first response. An earlier release responds with a whole backup instead.</summary>
+    /// <summary>The request, and the first response.</summary>
     public const byte Greeting = 2;
 
     private const int FrameBytes = 1 << 20;

@@ -67,7 +67,7 @@ internal sealed class SpaceBackups(PlanView plans, SpaceAccess access, SpaceHeal
         using var call = access.Open(space, RelayProtocol.Backup);
         await call.SendAsync(new[] { draft is null ? Convert.ToByte(allowsStale) : BaseRelay.Greeting });
         var first = await call.RequireAsync(cancellation);
-        if (draft is not null && first.Span is [BaseRelay.Greeting])
+        if (draft is not null)
         {
             var writer = await draft.BeginAsync(space.Layout.Group);
             draft.Spaces.Add(new(space.Name, space.Id, await BaseRelay.ReceiveAsync(call, writer, cancellation)));

@@ -46,7 +46,7 @@ internal sealed class SpaceHostingFeature : Feature
         services.Add(new SpaceAccess(root.Name, held, beats, relay, uses));
         services.Add(new RelayServer(root.Name, relay, courier, root.Served, held, uses, root.Scope.Log));
         services.Add(new GroupLookup(root.Name, plans, beats, relay, time));
-        services.Add(new SeedFiles(root.Name, root.Settings.DataDirectory, plans, relay, root.Log.Disk, root.Formats));
+        services.Add(new SeedFiles(root.Name, root.Settings.DataDirectory, plans, relay, root.Log.Disk));
     }
 
     private static void StartWork(Replica root)

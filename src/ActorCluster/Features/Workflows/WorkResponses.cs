@@ -61,7 +61,7 @@ internal sealed class WorkResponses(WorkflowService service)
 
         // An ordinary turn can be split, wait for room, or fail its instance.
         response = response with { NextTurn = null };
-        if (response is { Kind: WorkKind.Turn, Refusal: null } && service.AreMembersUpgraded())
+        if (response is { Kind: WorkKind.Turn, Refusal: null })
         {
             response = response with { Events = [.. response.Events.Select(FailIfOversized)] };
             refusal = RefusalOf(response);

@@ -88,7 +88,7 @@ internal sealed class WorkflowService(
         var start = new StartWorkflow(withNewId ? $"{Guid.CreateVersion7():N}" : id, old.Name, old.Input)
         {
             Version = old.Version,
-            PrefersCurrentVersion = AreMembersUpgraded(),
+            PrefersCurrentVersion = true,
             Tags = old.Tags,
             Hub = old.Hub != "" ? old.Hub : hub,
         };

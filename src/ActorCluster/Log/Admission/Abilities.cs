@@ -15,10 +15,10 @@ internal sealed record Abilities(int LogFormat, long Applied)
     /// <summary>The names of the saga definitions that it would run as the leader. Null while it stops.</summary>
     public IReadOnlyCollection<string>? SagaDefinitions { get; init; }
 
-    /// <summary>Its failure domain. Empty if it has none, and from release 0.7.</summary>
+    /// <summary>Its failure domain. Empty if it has none.</summary>
     public string Zone { get; init; } = "";
 
-    /// <summary>The leader that it knows. Null if there is none, and from release 0.7.</summary>
+    /// <summary>The leader that it knows. Null if there is none.</summary>
     public string? Leader { get; init; }
 
     /// <summary>The topics that its read models follow.</summary>

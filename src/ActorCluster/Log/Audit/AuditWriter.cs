@@ -6,7 +6,7 @@ using ActorCluster.Machine;
 
 namespace ActorCluster.Audit;
 
-/// <summary>Stores the records that commit with no change. They wait while there is no leader, or a member has an older release.</summary>
+/// <summary>Stores the records that commit with no change. They wait while there is no leader.</summary>
 internal sealed class AuditWriter(AuditTrail trail, IReplica log, FormatGate formats, NodeView view, int maxCommandBytes, TimeProvider time)
 {
     private const int MaxRecordsPerCommand = 100;

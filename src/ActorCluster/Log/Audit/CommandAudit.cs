@@ -1,6 +1,5 @@
 using ActorCluster.Admission;
 using ActorCluster.Core.Audit;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.StateMachine;
 using ActorCluster.Machine.Wire;
 using ActorCluster.StateMachine;
@@ -52,26 +51,21 @@ internal sealed class CommandAudit(
 
     private async Task<Answer> SubmitAsync(ParsedCommand command, AuditChanges changes, AuditedCall call, CancellationToken cancellation)
     {
-        bool isTogether;
-        try
+        var audited = command.Append(changes);
+        if (await formats.AdmitAsync(audited, cancellation) is { } refusal)
         {
-            isTogether = await formats.CanUseAsync(LogFormat.ThatAdded(changes.Kind), cancellation);
-        }
-        catch (ReadUnavailableException cause)
-        {
-            return Failures.Of(Code.Unavailable, cause.Message);
+            return refusal;
         }
 
         // A caller who hangs up must not keep the change out of the node's log.
         cancellation.ThrowIfCancellationRequested();
-        var answer = await submit(isTogether ? command.Append(changes) : command, CancellationToken.None);
+        var answer = await submit(audited, CancellationToken.None);
         if (answer.Failure?.Code is null or Code.AnswerTooLarge)
         {
-            Action<AuditRecord> report = isTogether ? trail.Log : trail.Add;
             foreach (var record in TakeApplied(command, changes, answer))
             {
                 call.Settle(record);
-                report(record);
+                trail.Log(record);
             }
         }
         else if (answer.Failure.Code == Code.OutcomeUnknown)

@@ -30,12 +30,12 @@ public sealed class CommandAuditTests
     }
 
     [Fact]
-    public async Task Beside_an_older_member_the_command_is_unchanged_and_its_record_waits()
+    public async Task Beside_a_member_of_the_previous_release_the_command_carries_its_record()
     {
-        await AddRoleAsync(LogFormat.SafeDeployments, new Answer());
+        await AddRoleAsync(LogFormat.Minimum, new Answer());
 
-        Assert.Single(Assert.Single(_submitted).Operations);
-        Assert.Equal(new("role.add", "clerk"), Assert.Single(_trail.Waiting()).Change);
+        Assert.True(Assert.Single(_submitted).Has(LogKind.AuditChanges));
+        Assert.Empty(_trail.Waiting());
     }
 
     [Fact]

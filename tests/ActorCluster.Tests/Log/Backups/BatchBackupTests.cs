@@ -75,18 +75,6 @@ public sealed class BatchBackupTests : IDisposable
     }
 
     [Fact]
-    public async Task A_backup_for_members_of_the_previous_release_has_the_same_events_and_no_stored_batch()
-    {
-        Fill();
-        var loader = new StateLoader();
-
-        BatchBlocks.Recode((await SaveAsync()).Blocks(), Decompression.Unpack).ToList().ForEach(loader.TakeBlock);
-
-        Assert.Equal(FilingMember.EventsOf(_member.State), FilingMember.EventsOf(loader.State!));
-        Assert.All(loader.EventArchive.InMemory(), chunk => Assert.Null(chunk.Batch));
-    }
-
-    [Fact]
     public async Task An_interrupted_restore_leaves_nothing_behind()
     {
         Fill();

@@ -128,7 +128,7 @@ public sealed class FormatGateTests
         _formatOfPeer = LogFormat.Minimum;
         var cluster = GateOf(() => LogFormat.Minimum, cluster: null);
         await cluster.SurveyAsync();
-        var latest = Admitted.Of(CommandBytes.Of(WireOperations.Of(LogKind.AgreeOnArchives, [])));
+        var latest = Admitted.Of(CommandBytes.Of(WireOperations.Of(LogFormat.AgreementOn(LogFormat.Known), [])));
         Assert.Contains("n2: upgrade", (await GateOf(() => _agreed, cluster).AdmitAsync(latest, default))!.Failure.Message);
     }
 

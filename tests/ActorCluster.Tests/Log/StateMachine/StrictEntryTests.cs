@@ -56,6 +56,7 @@ public sealed class StrictEntryTests
     [InlineData(LogKind.QualifiedChange, "0A0252007801")]
     [InlineData(LogKind.QualifiedChange, "0A021A00108080808004")] // a new option
     [InlineData(Unknown, "")]
+    [InlineData(18_999, "")] // a later kind, with a tag of three bytes
     public void An_unknown_case_is_refused_before_the_log_and_stops_a_node_only_in_a_strict_entry(int kind, string hex)
     {
         var command = CommandBytes.Join(7, [(kind, Convert.FromHexString(hex))]);

@@ -3,10 +3,8 @@ using ActorCluster.Admission;
 using ActorCluster.Background;
 using ActorCluster.Backups;
 using ActorCluster.Core;
-using ActorCluster.Core.Formats;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Spaces;
-using ActorCluster.Core.StateMachine;
 using ActorCluster.Spaces.Transport;
 
 namespace ActorCluster.Spaces.Recovery;
@@ -14,7 +12,7 @@ namespace ActorCluster.Spaces.Recovery;
 /// <summary>
 /// This node's seeds, each in a folder under <c>seeds</c>. A folder stays while a request works on it or the plan names it. Thread-safe.
 /// </summary>
-internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, Relay relay, DiskReserve disk, FormatGate formats)
+internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, Relay relay, DiskReserve disk)
 {
     private const string FileName = "space.backup";
     private const int PieceBytes = 256 << 10;
@@ -106,8 +104,6 @@ internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, 
         });
     }
 
-    private ValueTask<bool> AreAllUpgradedAsync() => formats.CanUseAsync(LogFormat.Known, CancellationToken.None);
-
     private string FolderOf(long id) => Path.Combine(Parent, $"{id:x16}");
 
     /// <summary>Lists the folders before it reads the plan, so a folder that the plan lacks is not about to enter it.</summary>
@@ -151,11 +147,7 @@ internal sealed class SeedFiles(NodeId self, string nodeFolder, PlanView plans, 
         {
             var source = RestoreSource.Of(new BackupFile(FilePath));
             var blocks = source.BumpedBy(bumpRevision);
-            if (!await files.AreAllUpgradedAsync())
-            {
-                await ReplaceAsync(write => BackupWriter.WriteAsync(BatchBlocks.Recode(blocks, Decompression.Unpack), write));
-            }
-            else if (bumpRevision > 0)
+            if (bumpRevision > 0)
             {
                 await ReplaceAsync(write => BackupWriter.WriteAsync(blocks, write));
             }

@@ -48,7 +48,6 @@ internal sealed class SpaceRestorer(
         await refounding.WaitUntilServedAsync(name, cancellation);
     }
 
-    /// <summary>Leaves an unchanged pause out, so that a restore also works beside members of the previous release.</summary>
     private Task RecordAsync(RefoundSpace refound, SpaceRestoreOptions options, bool isCopy)
     {
         var wasPaused = pause.Spaces.Contains(refound.Name);

@@ -12,7 +12,7 @@ internal static class SagaBaseline
 {
     private const string Topic = "topic";
 
-    /// <summary>A parent gets one in any case, because a leader of release 0.7.0 would otherwise give its children none.</summary>
+    /// <summary>A parent gets one in any case, because a child with <c>runAs</c> needs the record of the parent's starter.</summary>
     public static bool IsNeededBy(SagaDefinition definition) =>
         definition is { Baseline: not null } or { Json.IsEmpty: true, Topic: not null } or { RunAs: not null } or { HasLoops: true }
         || definition.Steps.Any(step => step.Child is { });

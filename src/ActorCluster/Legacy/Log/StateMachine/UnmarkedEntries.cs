@@ -6,6 +6,7 @@ namespace ActorCluster.Legacy.StateMachine;
 /// <summary>Early releases let a client's malformed command into the log, and did not mark their entries as strict.</summary>
 internal static class UnmarkedEntries
 {
+    /// <summary>Raising this would change how old entries replay. Higher kinds need no range, because their entries are strict.</summary>
     private const int LastReservedKind = 1999;
 
     /// <summary>Whether an entry has an unknown kind that only nodes write. Such an entry is no mistake of a client.</summary>
