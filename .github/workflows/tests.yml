@@ -46,6 +46,8 @@ jobs:
       options: --privileged --init
     steps:
       - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # The long tier runs the programs of the last release.
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json

@@ -1,5 +1,6 @@
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
+using Xunit;
 
 namespace ActorCluster.Tests.Docs;
 
@@ -7,6 +8,26 @@ namespace ActorCluster.Tests.Docs;
 internal static class FragmentHost
 {
     public static bool IsCompileOnly(CodeBlock block) => block.Tag == "compile-only";
+
+    /// <summary>Runs a page's fragments, and compares their output with the text that follows them.</summary>
+    public static async Task RunAsync(ManualPage page, ProgramLibraries? libraries = null)
+    {
+        var blocks = page.Blocks;
+        var fragments = blocks.Where(block => block is { Language: "csharp", IsFile: false }).ToList();
+        await using var program = new ShownProgram([Around(fragments)], libraries);
+        if (fragments.All(IsCompileOnly))
+        {
+            return;
+        }
+
+        var process = program.Start(ShownProgram.OneNodeOnFreePorts);
+        await process.WaitForExitAsync().WaitAsync(LocalCluster.Patience);
+        Assert.True(process.ExitCode == 0, program.Output);
+        foreach (var (_, shown) in blocks.Zip(blocks.Skip(1)).Where(pair => pair is ({ Language: "csharp" }, { Language: "text" })))
+        {
+            Assert.True(program.Output.Contains(shown.Code, StringComparison.Ordinal), $"Shown:\n{shown.Code}Printed:\n{program.Output}");
+        }
+    }
 
     /// <param name="fragments">The blocks of one page.</param>
     /// <param name="defaultCluster">The call that registers a cluster if the fragments do not.</param>

@@ -9,6 +9,7 @@ internal static class ServiceTemplate
     public const string Folder = "src/examples/Template";
 
     /// <summary>The code of each file of the project "Service" or "Tests", by its name.</summary>
-    public static Dictionary<string, string> SourcesOf(string project) => Repository.SourcesOf($"{Folder}/{project}")
+    public static Dictionary<string, string> SourcesOf(string project, string? root = null) => Repository
+        .SourcesOf(Path.Combine(root ?? Repository.Root, Folder, project))
         .ToDictionary(file => Path.GetFileName(file), file => File.ReadAllText(file).ReplaceLineEndings("\n"));
 }

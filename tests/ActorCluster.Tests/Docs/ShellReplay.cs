@@ -15,11 +15,11 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
     private readonly Dictionary<string, string> _addresses = [];
     private readonly Dictionary<string, Process> _processes = [];
 
-    public static async Task RunAsync(ManualPage page)
+    public static async Task RunAsync(ManualPage page, ProgramLibraries? libraries = null)
     {
         var files = page.Blocks.Where(block => block.IsFile).ToLookup(block => block.Language);
         var fromTemplate = page.Blocks.SkipWhile(block => !block.Code.Contains(ServiceTemplate.Command)).Skip(1).ToList();
-        var sources = fromTemplate.Count > 0 ? ServiceTemplate.SourcesOf("Service") : [];
+        var sources = fromTemplate.Count > 0 ? ServiceTemplate.SourcesOf("Service", page.Root) : [];
         foreach (var file in files["csharp"])
         {
             sources[file.Tag] = file.Code;
@@ -34,7 +34,7 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
         var script = string.Concat(blocks.Select((block, index) => ScriptOf(block, blocks.ElementAtOrDefault(index + 1))));
         Assert.Contains("\n# ", script, StringComparison.Ordinal);
 
-        await using var program = new ShownProgram(sources.Values);
+        await using var program = new ShownProgram(sources.Values, libraries);
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = LocalCluster.Patience };
         var replay = new ShellReplay(program, http);
         foreach (var file in files["hocon"])

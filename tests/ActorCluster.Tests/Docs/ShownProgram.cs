@@ -17,33 +17,25 @@ internal sealed class ShownProgram : IAsyncDisposable
         "Microsoft.Extensions.Hosting", "Microsoft.Extensions.Logging",
     ];
 
-    /// <summary>Each example has a class Program. The packages hide the other libraries from a project's compiler.</summary>
-    private static readonly string[] Hidden =
-        ["ActorCluster.Wallet", "LanguageExt.Core", "System.Interactive.Async", "System.Linq.Async"];
-
-    private static readonly MetadataReference[] Libraries =
-    [
-        .. from library in ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-           where !Hidden.Contains(Path.GetFileNameWithoutExtension(library))
-           select MetadataReference.CreateFromFile(library),
-    ];
-
-    private readonly string _assembly = Path.Combine(AppContext.BaseDirectory, $"shown-{Guid.NewGuid():N}.dll");
+    private readonly ProgramLibraries _libraries;
+    private readonly string _assembly;
     private readonly ConcurrentQueue<string?> _lines = [];
     private readonly List<Process> _processes = [];
 
-    public ShownProgram(IEnumerable<string> sources)
+    public ShownProgram(IEnumerable<string> sources, ProgramLibraries? libraries = null)
     {
+        _libraries = libraries ?? ProgramLibraries.OfTests;
+        _assembly = Path.Combine(Path.GetDirectoryName(_libraries.Host)!, $"shown-{Guid.NewGuid():N}.dll");
         var usings = string.Concat(ImplicitUsings.Select(name => $"global using {name};"));
         using var image = new MemoryStream();
         var result = CSharpCompilation.Create(
             Path.GetFileNameWithoutExtension(_assembly),
             sources.Append(usings).Select(source => CSharpSyntaxTree.ParseText(source)),
-            Libraries,
+            _libraries.References,
             new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable)).Emit(image);
 
         // The SDK suppresses these two, which say that a library was built for an earlier .NET.
-        var faults = result.Diagnostics.Where(each => each is { Severity: >= DiagnosticSeverity.Warning, Id: not ("CS1701" or "CS1702") });
+        var faults = result.Diagnostics.Where(each => each.Severity >= _libraries.FailsAt && each.Id is not ("CS1701" or "CS1702"));
         Assert.True(!faults.Any(), string.Join('\n', faults));
         File.WriteAllBytes(_assembly, image.ToArray());
         Folder = Directory.CreateTempSubdirectory("actorcluster-page-").FullName;
@@ -58,11 +50,10 @@ internal sealed class ShownProgram : IAsyncDisposable
     /// <summary>What all processes have printed so far.</summary>
     public string Output => string.Join('\n', _lines.OfType<string>()) + '\n';
 
-    /// <summary>Starts a process with the tests' own runtime settings and libraries.</summary>
     public Process Start(IEnumerable<string> arguments)
     {
-        var tests = Path.Combine(AppContext.BaseDirectory, typeof(ShownProgram).Assembly.GetName().Name!);
-        string[] exec = ["exec", "--runtimeconfig", $"{tests}.runtimeconfig.json", "--depsfile", $"{tests}.deps.json", _assembly];
+        var host = _libraries.Host;
+        string[] exec = ["exec", "--runtimeconfig", $"{host}.runtimeconfig.json", "--depsfile", $"{host}.deps.json", _assembly];
         var start = new ProcessStartInfo(Environment.GetEnvironmentVariable("DOTNET_HOST_PATH") ?? "dotnet", exec.Concat(arguments))
         {
             WorkingDirectory = Folder,

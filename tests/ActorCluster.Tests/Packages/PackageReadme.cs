@@ -42,10 +42,8 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         });
     }
 
-    private static string[] FreeAddresses(int count) => [.. LocalCluster.FreePorts(count).Select(port => $"127.0.0.1:{port}")];
-
     /// <summary>Runs <c>actorcluster up</c> on free ports. Commands in its folder find the node through <c>data/nodes.json</c>.</summary>
-    private static async Task<(BackgroundProgram Up, string Folder, string Client)> StartClusterAsync(PackedClone packed)
+    public static async Task<(BackgroundProgram Up, string Folder, string Client)> StartClusterAsync(PackedClone packed)
     {
         var tool = await packed.InstallToolOnceAsync();
         var (folder, at) = (Directory.CreateDirectory(Path.Combine(packed.Folder, Path.GetRandomFileName())).FullName, FreeAddresses(3));
@@ -55,15 +53,10 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         return (await BackgroundProgram.StartAsync("The cluster serves", folder, tool, "up", "--config", "free.conf"), folder, at[0]);
     }
 
-    private static async Task RunTemplateAsync(PackedClone packed)
+    /// <summary>Runs the test of a solution that was made from the template, and takes an order to "paid".</summary>
+    public static async Task RunServiceAsync(string folder, params string[] buildOptions)
     {
-        // The account's own templates stay as they are.
-        string[] hive = ["--debug:custom-hive", Path.Combine(packed.Folder, "templates")];
-        var package = Path.Combine(packed.Packages, $"{Templates}.*.nupkg");
-        var folder = packed.CreateProjectFolder("shop");
-        await PackedClone.RunAsync(folder, "dotnet", ["new", "install", package, .. hive]);
-        await PackedClone.RunAsync(folder, "dotnet", ["new", "actorcluster", .. hive]);
-        await PackedClone.CompileAsync(folder, "test", "--logger", "trx;LogFileName=result.trx");
+        await PackedClone.CompileAsync(folder, ["test", "--logger", "trx;LogFileName=result.trx", .. buildOptions]);
         Assert.Contains(" passed=\"1\"", await File.ReadAllTextAsync(Path.Combine(folder, "Tests/TestResults/result.trx")));
 
         var url = $"http://{FreeAddresses(1)[0]}";
@@ -74,6 +67,19 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         using var response = await http.PostAsJsonAsync($"{url}/orders/1", new { item = "tea", total = 5 });
         response.EnsureSuccessStatusCode();
         await Eventually.HoldsAsync("the order is paid", async () => (await http.GetStringAsync($"{url}/orders")).Contains("\"paid\""));
+    }
+
+    private static string[] FreeAddresses(int count) => [.. LocalCluster.FreePorts(count).Select(port => $"127.0.0.1:{port}")];
+
+    private static async Task RunTemplateAsync(PackedClone packed)
+    {
+        // The account's own templates stay as they are.
+        string[] hive = ["--debug:custom-hive", Path.Combine(packed.Folder, "templates")];
+        var package = Path.Combine(packed.Packages, $"{Templates}.*.nupkg");
+        var folder = packed.CreateProjectFolder("shop");
+        await PackedClone.RunAsync(folder, "dotnet", ["new", "install", package, .. hive]);
+        await PackedClone.RunAsync(folder, "dotnet", ["new", "actorcluster", .. hive]);
+        await RunServiceAsync(folder);
     }
 
     /// <summary>A store's package has no API. Only its own code can refuse this location, which it does before any request.</summary>
@@ -163,9 +169,9 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
             Path.Combine(Directory.CreateDirectory(Path.Combine(api, "Properties")).FullName, "launchSettings.json"),
             $$"""{ "profiles": { "http": { "commandName": "Project", "applicationUrl": "http://{{at[0]}}" } } }""");
 
-        var example = XDocument.Load(Path.Combine(Repository.Root, "src/examples/ActorCluster.AppHost/ActorCluster.AppHost.csproj"));
+        var example = XDocument.Load(Path.Combine(Page.Root, "src/examples/ActorCluster.AppHost/ActorCluster.AppHost.csproj"));
         var sdk = example.Root!.Attribute("Sdk")!.Value;
-        var appHosts = ManualPage.All.SelectMany(page => page.Blocks).Where(block => block.Tag == "AppHost.cs").ToList();
+        var appHosts = ManualPage.AllIn(Page.Root).SelectMany(page => page.Blocks).Where(block => block.Tag == "AppHost.cs").ToList();
         Assert.NotEmpty(appHosts);
         foreach (var appHost in appHosts)
         {

@@ -5,9 +5,8 @@ namespace ActorCluster.Tests.Packages;
 
 /// <summary>The packages that <c>dotnet pack</c> makes, in projects that know nothing of this repository.</summary>
 [Collection(nameof(PackagesSpec))]
-[CollectionDefinition(nameof(PackagesSpec), DisableParallelization = true)] // Compilers would take the processors from specs that expect an answer in time.
 [Long(TimeoutMinutes = 15)]
-public sealed class PackagesSpec(PackedClone packed) : IClassFixture<PackedClone>
+public sealed class PackagesSpec(PackedClone packed)
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 

@@ -1,0 +1,75 @@
+using System.IO.Compression;
+using System.Text.Json.Nodes;
+using System.Xml.Linq;
+using ActorCluster.Core.Tests.Architecture;
+using ActorCluster.Tests.Docs;
+using Microsoft.CodeAnalysis;
+using Xunit;
+
+namespace ActorCluster.Tests.Packages;
+
+/// <summary>The files of the last release, taken from git. Its programs are built against today's packages.</summary>
+internal sealed class LastRelease(PackedClone packed, string root)
+{
+    public const string Version = "0.8.0";
+
+    private const string Commit = "93fba44558ea214f8819762e93a1c7d489374bd3";
+
+    public string Root => root;
+
+    public static async Task<LastRelease> ExtractAsync(PackedClone packed)
+    {
+        var root = packed.CreateProjectFolder($"release-{Guid.NewGuid():N}");
+        var found = await PackedClone.RunAsync(Repository.Root, PackedClone.Git, "rev-list", "--ignore-missing", "--no-walk", Commit);
+        Assert.True(found != "", $"This clone lacks release {Version} ({Commit}). Run 'git fetch --unshallow'.");
+        await PackedClone.RunAsync(Repository.Root, PackedClone.Git, "archive", "--output", $"{root}.zip", Commit);
+        await ZipFile.ExtractToDirectoryAsync($"{root}.zip", root);
+        Assert.Equal(Version, XDocument.Load(Path.Combine(root, "Directory.Build.props")).Descendants("Version").Single().Value);
+
+        // An example must fail to build if it still refers to a library of its own release.
+        Directory.GetDirectories(Path.Combine(root, "src")).SelectMany(folder => Directory.GetFiles(folder, "*.csproj"))
+            .ToList().ForEach(File.Delete);
+        await packed.PackOnceAsync();
+        return new(packed, root);
+    }
+
+    /// <summary>Moves the template away from the repository's build settings, and returns its folder.</summary>
+    public string TakeTemplate()
+    {
+        var folder = $"{root}-template";
+        Directory.Move(Path.Combine(root, ServiceTemplate.Folder), folder);
+        return folder;
+    }
+
+    /// <summary>Builds an example with a package in the place of each referenced project, and returns its assembly's path.</summary>
+    public async Task<string> BuildExampleAsync(string name)
+    {
+        var examples = Path.Combine(root, "src", "examples");
+        await File.WriteAllTextAsync(Path.Combine(examples, "Directory.Build.targets"), $"""
+            <Project>
+              <ItemGroup>
+                <PackageReference Include="@(ProjectReference -> '%(Filename)')" VersionOverride="[{packed.Version}]" />
+                <ProjectReference Remove="@(ProjectReference)" />
+              </ItemGroup>
+            </Project>
+            """);
+        var folder = Path.Combine(examples, $"ActorCluster.{name}");
+        await PackedClone.CompileAsync(folder, "build", "-v", "quiet", "-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false");
+        return Path.Combine(folder, "bin", "Debug", "net10.0", $"ActorCluster.{name}.dll");
+    }
+
+    /// <summary>Builds one project with the packages that the manual uses. A project for each page would take minutes longer.</summary>
+    public async Task<ProgramLibraries> BuildManualLibrariesAsync()
+    {
+        string[] packages = ["AkkaPlugins", "AspNetCore", "EntityFrameworkCore", "Kafka", "Workflows"];
+        var sqlite = XDocument.Load(Path.Combine(root, ServiceTemplate.Folder, "Service", "Service.csproj")).Descendants("PackageReference")
+            .Single(package => package.Attribute("Include")!.Value == "Microsoft.EntityFrameworkCore.Sqlite");
+        string[] items = [$"{sqlite}", .. packages.Select(name => packed.ReferenceTo($"ActorCluster.{name}"))];
+        var folder = packed.WriteProject("Manual", "Microsoft.NET.Sdk.Web", "return;", items);
+        var built = JsonNode.Parse(await PackedClone.RunAsync(folder, "dotnet", "build", "-t:Build", "-getItem:ReferencePath"))!;
+        var references = built["Items"]!["ReferencePath"]!.AsArray().Select(each => $"{each!["Identity"]}");
+
+        // A member may have become obsolete since the release.
+        return new(Path.Combine(folder, "bin", "Debug", "net10.0", "Manual"), references) { FailsAt = DiagnosticSeverity.Error };
+    }
+}
