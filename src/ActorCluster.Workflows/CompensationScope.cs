@@ -7,9 +7,6 @@ namespace ActorCluster.Workflows;
 /// <summary>The compensations of the steps in <see cref="WorkflowExtensions.WithCompensationAsync{T}"/>.</summary>
 public sealed class CompensationScope
 {
-    /// <summary>The cluster parks this activity, and completes it with the operator's decision.</summary>
-    private const string StuckActivity = "actorcluster.stuck";
-    private const string Skip = "skip";
     private const int MaxReasonLength = 500;
 
     private static readonly Backoff Pauses = new(TimeSpan.FromSeconds(1), TimeSpan.FromHours(1));
@@ -139,10 +136,7 @@ public sealed class CompensationScope
             while (await AttemptAsync(compensation.Undo) is { } failure)
             {
                 var reason = $"the compensation '{compensation.Name}' failed {_maxAttempts} times: {failure.Message}";
-
-                // A dictionary's keys are not renamed by the application's naming policy.
-                var input = new Dictionary<string, string> { ["reason"] = Shorten(reason) };
-                if (await _context.CallActivityAsync<string>(StuckActivity, input) == Skip)
+                if (!await OrchestratorState.AskToRetryAsync(_context, Shorten(reason)))
                 {
                     break;
                 }

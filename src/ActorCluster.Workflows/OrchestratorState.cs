@@ -9,6 +9,7 @@ internal sealed class OrchestratorState
 {
     public const string CancelEvent = "actorcluster.cancel";
 
+    private const string StuckActivity = "actorcluster.stuck";
     private const string CompensatingEvent = "actorcluster.compensating";
     private const string CompensatedEvent = "actorcluster.compensated";
 
@@ -34,6 +35,14 @@ internal sealed class OrchestratorState
         context.SendEvent(context.InstanceId, CompensatingEvent, label);
         await task;
         context.SendEvent(context.InstanceId, CompensatedEvent, label);
+    }
+
+    /// <summary>Calls an activity that the cluster parks. Returns true if an operator retries it, and false for a skip.</summary>
+    public static async Task<bool> AskToRetryAsync(TaskOrchestrationContext context, string reason)
+    {
+        // A dictionary's keys are not renamed by the application's naming policy.
+        var input = new Dictionary<string, string> { ["reason"] = reason };
+        return await context.CallActivityAsync<string>(StuckActivity, input) != "skip";
     }
 
     public int NextScope() => ++_scopes;

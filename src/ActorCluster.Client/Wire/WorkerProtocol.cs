@@ -19,4 +19,7 @@ internal static class WorkerProtocol
 
     /// <summary>On <c>GetWorkItems</c>: the worker reports when it stops, so the node need not infer that from the stream's end.</summary>
     public const string ReportsHeader = "actorcluster-reports-work";
+
+    /// <summary>A property of a turn whose new events have the notice of a cancel from before the upgrade to release 0.9.</summary>
+    public const string EarlierCancel = "actorcluster-earlier-cancel";
 }

@@ -63,11 +63,8 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
         return WithDefault<T>(run.Canceled.WaitAsync(cancellationToken));
     }
 
-    public override void SendEvent(string instanceId, string eventName, object payload)
-    {
-        run.CheckSend(eventName);
-        sdk.SendEvent(instanceId, eventName, payload);
-    }
+    public override void SendEvent(string instanceId, string eventName, object payload) =>
+        run.Send(eventName, () => sdk.SendEvent(instanceId, eventName, payload));
 
     private static async Task<T> WithDefault<T>(Task task)
     {
@@ -109,8 +106,9 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
         public override Task SignalEntityAsync(
             EntityInstanceId id, string operationName, object? input = null, SignalEntityOptions? options = null)
         {
-            run.CheckSend(operationName);
-            return sdk.SignalEntityAsync(id, operationName, input, options);
+            var sent = Task.CompletedTask;
+            run.Send(operationName, () => sent = sdk.SignalEntityAsync(id, operationName, input, options));
+            return sent;
         }
 
         public override Task<IAsyncDisposable> LockEntitiesAsync(IEnumerable<EntityInstanceId> entityIds) =>

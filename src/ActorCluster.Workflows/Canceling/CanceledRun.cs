@@ -75,7 +75,7 @@ internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions except
     }
 
     /// <summary>Begins a call of the SDK, unless the cancel forbids it.</summary>
-    public Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name)
+    public virtual Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name)
     {
         var result = new TaskCompletionSource<T>();
         var wait = new OpenWait(kind, name, result.Task, result.SetException);
@@ -103,12 +103,14 @@ internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions except
     }
 
     /// <exception cref="WorkflowCanceledException">The code may send no event or signal now.</exception>
-    public void CheckSend(string name)
+    public virtual void Send(string name, Action send)
     {
         if (!Admit(name))
         {
             throw new WorkflowCanceledException();
         }
+
+        send();
     }
 
     protected virtual bool Admit(string name)

@@ -37,7 +37,7 @@ internal sealed class CanceledTurns(IServiceProvider services, string worker)
         {
             var parent = start.ParentInstance;
             var canceled = new CanceledTurn(
-                start.Name, place, parent?.Name, parent?.OrchestrationInstance.InstanceId, EarlierCanceledRun.StepsIn(turn.PastEvents));
+                start.Name, place, parent?.Name, parent?.OrchestrationInstance.InstanceId, EarlierCanceledRun.StepsOf(turn));
             var redirected = first.Clone();
             redirected.ExecutionStarted.Name = CancelOrchestrator.Name;
             redirected.ExecutionStarted.ParentInstance = canceled.AsParent();

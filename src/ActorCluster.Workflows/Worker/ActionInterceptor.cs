@@ -1,4 +1,3 @@
-using ActorCluster.Workflows.Legacy.Canceling;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using P = Microsoft.DurableTask.Protobuf;
@@ -25,7 +24,6 @@ internal sealed class ActionInterceptor : Interceptor
         {
             LastCommit.ReplaceEvent(response);
             ScopeTags.AddTo(response);
-            EarlierCanceledRun.ReportBlock(response);
         }
 
         return continuation(request, context);

@@ -54,7 +54,7 @@ public sealed partial class HistoryTests
             "ChecksumMark: SqliteDatabase TablesCheck",
             "ClassHeader: EventClass Events ProjectionHarness",
             "DynamicCalls: ApplyMethod",
-            "EarlierCanceledRun: ActionInterceptor CancelOrchestrator CanceledTurns HistoryReplay",
+            "EarlierCanceledRun: CancelOrchestrator CanceledTurns HistoryReplay",
             "EarlierRules: EventStore RuleContext",
             "ErrorTexts: CallFailedException Failover GrpcClient MembersClient ReceivedEventCommits",
             "EventClasses: DeclaredTopic EventClass",

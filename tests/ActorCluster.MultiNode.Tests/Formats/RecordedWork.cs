@@ -65,7 +65,7 @@ internal sealed class RecordedWork(HttpClient http, string place)
         string[] orders = ["finally", "finally-unread", "scope", "scope-unread", "parent-child", "parent", "swallow-parent-child"];
         foreach (var id in orders)
         {
-            await ReachesAsync(id, "terminated");
+            await Eventually.HoldsAsync($"{place}-{id} is terminated", async () => $"{(await AnswerAsync(id))["status"]}" == "terminated");
             Assert.Equal($"{id}: refund notify", RunsOf(id));
         }
 
@@ -79,7 +79,7 @@ internal sealed class RecordedWork(HttpClient http, string place)
         foreach (var id in new[] { "swallow", "swallow-unread", "swallow-parent" })
         {
             var shown = await Eventually.GetAsync($"{place}-{id} ends or is blocked", async () =>
-                await ShowAsync(id) is var instance && ($"{instance["status"]}" != "running" || IsBlocked(instance)) ? instance : null);
+                await AnswerAsync(id) is var instance && ($"{instance["status"]}" != "running" || IsBlocked(instance)) ? instance : null);
             Assert.DoesNotContain($"\"{place}-charge\"", await http.GetStringAsync($"workflows/{place}-{id}/history"));
             Assert.DoesNotContain((id, "charge"), _runs);
             if (!IsBlocked(shown))
@@ -89,6 +89,20 @@ internal sealed class RecordedWork(HttpClient http, string place)
         }
 
         static bool IsBlocked(JsonNode instance) => instance["waits"]!.AsArray().Any(wait => $"{wait!["problem"]}" == "mismatch");
+    }
+
+    /// <summary>Shows an instance. If it asks whether a step is cleanup, answers as an operator would. A scope never asks.</summary>
+    private async Task<JsonNode> AnswerAsync(string id)
+    {
+        var instance = await ShowAsync(id);
+        if (instance["waits"]!.AsArray().FirstOrDefault(wait => $"{wait!["problem"]}" == "parked") is { } question)
+        {
+            Assert.DoesNotContain("scope", id);
+            var verb = $"{question["text"]}".Contains($"if '{place}-charge' is cleanup") ? "skip" : "retry";
+            (await http.PostAsync($"workflows/{place}-{id}/{verb}", null)).EnsureSuccessStatusCode();
+        }
+
+        return instance;
     }
 
     private async Task FinishPausedWorkAsync()

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Wire;
 using ActorCluster.Workflows.Canceling;
 using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
@@ -5,72 +6,99 @@ using P = Microsoft.DurableTask.Protobuf;
 namespace ActorCluster.Workflows.Legacy.Canceling;
 
 /// <summary>
-/// Finishes a cancel that a worker of release 0.8.0 has begun. That release always ran compensations, and the steps of code that awaits
-/// the cancel. It guessed whether any other step was cleanup. So such a step is replayed if the history has it, and otherwise the
-/// instance is blocked.
+/// Finishes a cancel that has begun under release 0.8.0. That release always ran compensations, and the steps of code that awaits the
+/// cancel. It guessed whether any other step was cleanup. So such a step is replayed if the history has it, and is otherwise parked until
+/// an operator decides.
 /// </summary>
 /// <param name="sdk">The SDK's context.</param>
 /// <param name="recorded">The result of <see cref="StepsIn"/>.</param>
 internal sealed class EarlierCanceledRun(TaskOrchestrationContext sdk, List<string> recorded) : CanceledRun(sdk, new CancelExceptions())
 {
-    private const string BlockEvent = "actorcluster.block";
+    /// <summary>As <see cref="StepsIn"/>, and empty if the node says that a notice which no worker has read is that release's.</summary>
+    public static List<string>? StepsOf(P.OrchestratorRequest turn) =>
+        turn.Properties.ContainsKey(WorkerProtocol.EarlierCancel) ? [] : StepsIn(turn.PastEvents);
 
-    private bool _isBlocked;
-
-    /// <summary>The names of the steps after the notice; null unless that release has read the notice.</summary>
+    /// <summary>The names of the steps that were taken without a question, but not of their retries. Null under today's rule.</summary>
     public static List<string>? StepsIn(IEnumerable<P.HistoryEvent> history)
     {
-        List<P.HistoryEvent> later = [.. history.SkipWhile(each => each.EventSent?.Name != NoticeEvent)];
-        return later is [] || later.Exists(each => each.EventSent?.Name == CleanupEvent)
-            ? null
-            : [.. later.Select(each => each.TaskScheduled?.Name ?? each.SubOrchestrationInstanceCreated?.Name).OfType<string>()];
-    }
-
-    /// <summary>Replaces the response of a blocked run with the failure by which the SDK reports changed code.</summary>
-    public static void ReportBlock(P.OrchestratorResponse response)
-    {
-        if (!response.Actions.Any(action => action.SendEvent?.Name == BlockEvent))
+        List<P.HistoryEvent> later = [.. history.SkipWhile(each => !IsEcho(each))];
+        if (later is [] || later.Exists(each => each.EventSent?.Name == CleanupEvent))
         {
-            return;
+            return null;
         }
 
-        var failure = new P.TaskFailureDetails
-        {
-            ErrorType = "NonDeterministicOrchestrationException",
-            ErrorMessage = "its cancel began under ActorCluster.Workflows 0.8.0, which may not have taken its next step: "
-                + "run a worker of that release until the instance has ended, or clean up by hand and terminate it",
-        };
-        var end = new P.CompleteOrchestrationAction { OrchestrationStatus = P.OrchestrationStatus.Failed, FailureDetails = failure };
-        response.Actions.Clear();
-        response.Actions.Add(new P.OrchestratorAction { CompleteOrchestration = end });
+        var unasked = later.Skip(1).TakeWhile(each => !IsEcho(each));
+        var calls = unasked.DistinctBy(each => (NameOf(each), each.TaskScheduled?.Input ?? $"{each.EventId}"));
+        return [.. calls.Select(NameOf).OfType<string>()];
     }
 
     public override async Task<object?> RunAsync(Func<Task<object?>> code)
     {
         var result = await base.RunAsync(code);
-        return IsHandledByCode ? result : throw new WorkflowCanceledException();
+        return IsHandledByCode || !HasNotice ? result : throw new WorkflowCanceledException();
     }
 
-    protected override bool Admit(string name)
+    public override Task<T> Begin<T>(WaitKind kind, Func<Task<T>> call, string name)
     {
-        var isRecorded = HasNotice && Sdk.IsReplaying && recorded.Remove(name);
-        if (!HasNotice || isRecorded || ScopePart.Current is { IsUndoing: true } || (IsHandledByCode && !IsInCanceledScope))
+        var task = base.Begin(kind, IsCertain(name) ? call : () => AskAsync(call, name), name);
+        if (kind == WaitKind.LockedCall && !Canceled.IsCompleted)
         {
-            return true;
+            _ = OutlastCancelAsync(Task.WhenAny(task));
         }
 
-        if (!_isBlocked)
-        {
-            _isBlocked = true;
-            Sdk.SendEvent(Sdk.InstanceId, BlockEvent, "");
-        }
-
-        return false;
+        return task;
     }
+
+    public override void Send(string name, Action send)
+    {
+        if (IsCertain(name))
+        {
+            send();
+            return;
+        }
+
+        _ = Begin(WaitKind.Entity, SendAsync, name);
+
+        Task<bool> SendAsync()
+        {
+            send();
+            return Task.FromResult(true);
+        }
+    }
+
+    protected override bool Admit(string name) => true;
 
     protected override void AnnounceCleanup()
     {
     }
 
     protected override bool FailsLast(OpenWait wait) => false;
+
+    private static bool IsEcho(P.HistoryEvent item) => item.EventSent?.Name == NoticeEvent;
+
+    private static string? NameOf(P.HistoryEvent item) => item switch
+    {
+        { TimerCreated: not null } => "timer",
+        { EntityLockRequested: not null } => "lock",
+        _ => item.TaskScheduled?.Name ?? item.SubOrchestrationInstanceCreated?.Name ?? item.EventSent?.Name
+            ?? item.EntityOperationCalled?.Operation ?? item.EntityOperationSignaled?.Operation,
+    };
+
+    private bool IsCertain(string name) =>
+        !HasNotice || recorded.Remove(name) || ScopePart.Current is { IsUndoing: true } || (IsHandledByCode && !IsInCanceledScope);
+
+    private async Task<T> AskAsync<T>(Func<Task<T>> call, string name)
+    {
+        Sdk.SendEvent(Sdk.InstanceId, NoticeEvent, ""); // Ends the steps that later replays take without a question.
+        var question = $"the cancel began under release 0.8.0, which ran only cleanup: retry if '{name}' is cleanup, and skip it otherwise";
+        return await OrchestratorState.AskToRetryAsync(Sdk, question) ? await call() : throw new WorkflowCanceledException();
+    }
+
+    private async Task OutlastCancelAsync(Task ended)
+    {
+        if (await Task.WhenAny(ended, Canceled) != ended)
+        {
+            await OrchestratorState.KeepRunningAsync(Sdk, ended, label: "lock");
+        }
+    }
 }

@@ -9,6 +9,9 @@ internal class CancelOutcome(WorkflowStore workflows)
 {
     private const int MaxReasonLength = 2000;
 
+    /// <summary>Marks a cancel after which the code runs as written. An operator who canceled earlier has expected only cleanup.</summary>
+    public virtual string? NoticeVersion => "2";
+
     /// <param name="instance">The instance.</param>
     /// <param name="ofCode">The end that its code has asked for; null if the code waits for nothing that can end.</param>
     public void End(Instance instance, WorkflowEvent? ofCode)

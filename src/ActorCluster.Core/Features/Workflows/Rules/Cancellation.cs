@@ -18,6 +18,8 @@ internal sealed class Cancellation(WorkflowStore workflows)
 
     public static bool IsEvent(WorkflowEvent item) => item is { Kind: WorkflowEventKind.EventRaised, Name: WorkflowNames.Cancel };
 
+    public static bool IsEarlierNotice(WorkflowEvent item) => IsNotice(item) && item.Version is null;
+
     public static WorkflowFailure FailureOf(Instance instance) =>
         WorkflowFailure.Canceled($"workflow instance '{instance.Id}' was canceled" + (instance.CancelReason is { } why ? $": {why}" : ""));
 
@@ -107,7 +109,8 @@ internal sealed class Cancellation(WorkflowStore workflows)
 
             if (instance.GetsCancelNotice)
             {
-                workflows.Inboxes.Raise(instance.Id, WorkflowNames.Canceling, data: null);
+                var notice = workflows.NewEvent(WorkflowEventKind.EventRaised) with { Name = WorkflowNames.Canceling };
+                workflows.Inboxes.Deliver(instance, notice with { Version = workflows.CancelOutcome.NoticeVersion });
             }
 
             if (HasReadEarlierEvents(instance))

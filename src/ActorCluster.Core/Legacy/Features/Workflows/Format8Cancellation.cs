@@ -22,6 +22,8 @@ internal sealed class Format8CanceledAttempts(WorkflowStore workflows) : Cancele
 /// <summary>A failed cleanup is not listed.</summary>
 internal sealed class Format8CancelOutcome(WorkflowStore workflows) : CancelOutcome(workflows)
 {
+    public override string? NoticeVersion => null;
+
     public override bool AsksForEnd(Instance instance, List<WorkflowEvent> actions) => false;
 
     protected override string? ErrorOf(Instance instance, WorkflowFailure? ofCode) => null;

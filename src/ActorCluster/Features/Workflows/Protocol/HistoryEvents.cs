@@ -1,4 +1,6 @@
+using ActorCluster.Client.Wire;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Core.Workflows.Rules;
 using static ActorCluster.Workflows.Protocol.ProtocolValues;
 using Kind = ActorCluster.Core.Workflows.WorkflowEventKind;
 using P = Microsoft.DurableTask.Protobuf;
@@ -20,6 +22,11 @@ internal static class HistoryEvents
         {
             case WorkKind.Turn:
                 wire.OrchestratorRequest = TurnOf(item, instance);
+                if (item.New.Any(Cancellation.IsEarlierNotice))
+                {
+                    wire.OrchestratorRequest.Properties[WorkerProtocol.EarlierCancel] = new() { BoolValue = true };
+                }
+
                 break;
             case WorkKind.Activity:
                 var action = item.New[0];
