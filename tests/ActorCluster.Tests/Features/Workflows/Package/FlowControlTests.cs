@@ -128,6 +128,33 @@ public sealed class FlowControlTests : Deployments
     }
 
     [Fact]
+    [Long]
+    public async Task The_node_confirms_the_attempt_of_a_worker_that_sends_no_reports()
+    {
+        await Client.SetLimitAsync(LimitTarget.Activity, "bank", new() { MaxConcurrent = 1 });
+        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", context => context.CallActivityAsync("bank")));
+        var service = Node.Replica.WorkflowService;
+        var plain = new WorkerRegistration(service, new(0, service.Node) { MaxActivities = 1, Limits = service.Settings.Limits }, []);
+        using var stop = new CancellationTokenSource();
+        var stream = new WorkerSession(service, plain, streamsHistory: false).RunAsync(ReceiveAsync, () => default, stop.Token);
+        await StartAsync();
+        await Eventually.HoldsAsync("the bank is called", () => !Done.IsEmpty);
+
+        await Client.TerminateInstanceAsync("a");
+        await Eventually.HoldsAsync(
+            "the attempt is confirmed",
+            async () => (await AskAsync<WorkflowDuties>(new WorkflowDutiesQuery(0))).Overruns is [{ Renewals: > 0 }]);
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => stream);
+
+        ValueTask ReceiveAsync(IReadOnlyList<LeasedItem> items, CancellationToken cancellation)
+        {
+            items.ToList().ForEach(item => Done.Enqueue(item.Id));
+            return ValueTask.CompletedTask;
+        }
+    }
+
+    [Fact]
     public async Task A_parent_that_holds_its_childs_slot_is_a_warning()
     {
         await DeployAsync(
