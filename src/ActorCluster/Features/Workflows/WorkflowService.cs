@@ -29,9 +29,6 @@ internal sealed class WorkflowService(
 
     public TimeProvider Time => time;
 
-    /// <summary>Whether all members apply this release's rules. Until then, the node writes only what earlier releases write.</summary>
-    public Func<bool> AreMembersUpgraded { get; init; } = () => true;
-
     public ActivityBreakers Breakers { get; } = new(breakers, time);
 
     /// <summary>Raised by <see cref="WakeWaiters"/>.</summary>

@@ -21,7 +21,6 @@ internal sealed class WorkflowsFeature : ServedFeature
         var workflows = replica.Services.Add(
             new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers)
             {
-                AreMembersUpgraded = () => replica.Formats.IsUpToDate,
                 IsPaused = () => replica.Pause.IsPaused,
                 KeepsDeclarations = () => replica.Formats.IsUpToDate,
             });
