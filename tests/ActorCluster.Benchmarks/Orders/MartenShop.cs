@@ -1,3 +1,4 @@
+using ActorCluster.TemplateShop;
 using JasperFx.Events;
 using JasperFx.Events.Daemon;
 using JasperFx.Events.Projections;
@@ -16,15 +17,21 @@ namespace ActorCluster.Benchmarks.Orders;
 /// <summary>Marten with Wolverine on PostgreSQL, with their options for speed that keep every order and message durable.</summary>
 internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotices commits) : IShop
 {
+    /// <summary>The number of handlers does not limit a workflow's steps.</summary>
+    private const int ParallelSteps = 64;
+
     private readonly IWolverineRuntime _runtime = host.Services.GetRequiredService<IWolverineRuntime>();
 
     public CommitNotices Commits => commits;
 
-    public static async Task<IShop> StartAsync(int handlers, string postgres, ProjectionLifecycle lifecycle)
+    public Bank Bank => host.Services.GetRequiredService<Bank>();
+
+    public static async Task<IShop> StartAsync(int? handlers, string postgres, ProjectionLifecycle lifecycle)
     {
         var commits = new CommitNotices();
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
+        builder.Services.AddSingleton<Bank>();
         var marten = builder.Services.AddMarten(options => Configure(options, postgres, lifecycle, new(commits)))
             .UseLightweightSessions().ApplyAllDatabaseChangesOnStartup().IntegrateWithWolverine();
         if (lifecycle == ProjectionLifecycle.Async)
@@ -35,10 +42,13 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
         builder.Services.AddWolverine(ExtensionDiscovery.ManualOnly, options =>
         {
             options.UseRuntimeCompilation();
-            options.Discovery.DisableConventionalDiscovery().IncludeType(typeof(PlaceOrderHandler)).IncludeType(typeof(PayOrderHandler));
+            options.Discovery.DisableConventionalDiscovery()
+                .IncludeType(typeof(PlaceOrderHandler)).IncludeType(typeof(PaymentSaga)).IncludeType(typeof(ChargeOrderHandler));
             options.Durability.Mode = DurabilityMode.Solo;
             options.Policies.AutoApplyTransactions();
-            options.LocalQueueFor<PayOrder>().UseDurableInbox().MaximumParallelMessages(handlers);
+            options.LocalQueueFor<PayOrder>().UseDurableInbox().MaximumParallelMessages(handlers ?? ParallelSteps);
+            options.LocalQueueFor<ChargeOrder>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
+            options.LocalQueueFor<OrderCharged>().UseDurableInbox().MaximumParallelMessages(ParallelSteps);
         });
         var host = builder.Build();
         await host.StartAsync();
@@ -74,7 +84,6 @@ internal sealed class MartenShop(IHost host, NpgsqlDataSource table, CommitNotic
         options.DisableNpgsqlLogging = true;
         options.Events.StreamIdentity = StreamIdentity.AsString;
         options.Events.AppendMode = EventAppendMode.Quick;
-        options.Events.UseIdentityMapForAggregates = true;
         options.Projections.Add(new OrderDocuments { Options = { BatchSize = 1024, CacheLimitPerTenant = 10_000 } }, lifecycle);
         options.Projections.FastPollingTime = options.Projections.SlowPollingTime = TimeSpan.FromMilliseconds(10);
         options.Listeners.Add(listener);

@@ -1,15 +1,18 @@
 extern alias InProcess;
 
 using System.CommandLine;
+using ActorCluster.Benchmarks.Events;
+using ActorCluster.TemplateShop;
 using JasperFx.Events.Projections;
 using PostgresServer = InProcess::ActorCluster.Tests.Harness.PostgresServer;
 
 namespace ActorCluster.Benchmarks.Orders;
 
-/// <summary><c>orders</c>: from a command through an aggregate and a handler to a row, beside Marten with Wolverine.</summary>
+/// <summary><c>orders</c>: the project template, from a command through its workflow to a row, beside Marten with Wolverine.</summary>
 internal static class OrdersCommand
 {
     private const string Peer = "marten";
+    private const string Baseline = "baseline";
 
     private static readonly Option<string[]> Only = new("--only")
     {
@@ -24,7 +27,18 @@ internal static class OrdersCommand
         DefaultValueFactory = _ => "Maximum Pool Size=32;Max Auto Prepare=64;No Reset On Close=true",
     };
 
-    private static readonly Option<int> Callers = Number("--callers", "Concurrent commands, and concurrent handlers", 64);
+    private static readonly Option<DirectoryInfo> BaselinePackages = new("--baseline")
+    {
+        Description = "A folder with the packages of another release, whose template then takes turns too, with an embedded node",
+    };
+
+    private static readonly Option<int?> Handlers = new("--handlers")
+    {
+        Description = "Concurrent handlers that start payments; by default each template's own setting, and 64 for Marten",
+    };
+
+    private static readonly Option<int> Callers = Number("--callers", "Concurrent commands", 64);
+    private static readonly Option<int> Burst = Number("--burst", "Orders that the callers place before they wait for the rows", 2000);
     private static readonly Option<int> Nodes = Number("--nodes", "Node processes of 'server'", 1);
     private static readonly Option<int> Rounds = Number("--rounds", "The systems take turns in each", 3);
     private static readonly Option<int> Seconds = Number("--seconds", "Of each turn; one caller gets a third more", 3);
@@ -35,20 +49,22 @@ internal static class OrdersCommand
         Only.AcceptOnlyFromAmong("embedded", "server", Peer, "marten-async");
         var command = new Command("orders", "Measures orders from a command to a queryable row, beside Marten with Wolverine")
         {
-            Only, Callers, Nodes, Rounds, Seconds, WarmUp, Npgsql,
+            Only, BaselinePackages, Handlers, Callers, Burst, Nodes, Rounds, Seconds, WarmUp, Npgsql,
         };
         command.SetAction(async (parsed, _) =>
         {
             using var server = new PostgresServer();
-            OrderedDictionary<string, IShop> shops = [];
+            await using var nodes = parsed.GetValue(Only)!.Contains("server") ? new OwnBroker(version: null, parsed.GetValue(Nodes)) : null;
+            await (nodes?.StartAsync() ?? Task.CompletedTask);
+            OrderedDictionary<string, IOrderLoad> shops = [];
             try
             {
-                foreach (var name in parsed.GetValue(Only)!.Distinct())
+                foreach (var name in parsed.GetValue(Only)!.Union(parsed.GetValue(BaselinePackages) is null ? [] : [Baseline]))
                 {
-                    shops[name] = await StartAsync(name, parsed, server);
+                    shops[name] = await StartAsync(name, parsed, server, nodes?.Endpoints);
                 }
 
-                await CompareAsync([.. shops.Select(shop => (shop.Key, new OrderLoad(shop.Value)))], parsed);
+                await CompareAsync(shops, parsed);
             }
             finally
             {
@@ -61,21 +77,25 @@ internal static class OrdersCommand
     private static Option<int> Number(string name, string description, int standard) =>
         new(name) { Description = description, DefaultValueFactory = _ => standard };
 
-    private static Task<IShop> StartAsync(string name, ParseResult parsed, PostgresServer server)
+    private static async Task<IOrderLoad> StartAsync(string name, ParseResult parsed, PostgresServer server, string? endpoints)
     {
-        var handlers = parsed.GetValue(Callers);
-        return name switch
+        var settings = new ShopSettings(parsed.GetValue(Handlers), parsed.GetValue(Burst));
+        return await (name switch
         {
-            "embedded" => OwnShop.StartEmbeddedAsync(handlers),
-            "server" => OwnShop.StartRemoteAsync(handlers, parsed.GetValue(Nodes), NewDatabase()),
-            Peer => MartenShop.StartAsync(handlers, NewDatabase(), ProjectionLifecycle.Inline),
-            _ => MartenShop.StartAsync(handlers, NewDatabase(), ProjectionLifecycle.Async),
-        };
+            "embedded" => ShopProcess.StartAsync(name, ShopBuilds.Current, settings),
+            "server" => ShopProcess.StartAsync(name, ShopBuilds.Current, settings with { Endpoints = endpoints, Postgres = NewDatabase() }),
+            Baseline => ShopProcess.StartAsync(name, await ShopBuilds.BuildBaselineAsync(parsed.GetValue(BaselinePackages)!), settings),
+            Peer => StartPeerAsync(ProjectionLifecycle.Inline),
+            _ => StartPeerAsync(ProjectionLifecycle.Async),
+        });
+
+        async Task<IOrderLoad> StartPeerAsync(ProjectionLifecycle lifecycle) =>
+            new OrderLoad(await MartenShop.StartAsync(settings.Handlers, NewDatabase(), lifecycle), settings.OrdersPerBurst);
 
         string NewDatabase() => $"{server.NewDatabase()};Pooling=true;{parsed.GetValue(Npgsql)}";
     }
 
-    private static async Task CompareAsync(List<(string Name, OrderLoad Load)> systems, ParseResult parsed)
+    private static async Task CompareAsync(OrderedDictionary<string, IOrderLoad> systems, ParseResult parsed)
     {
         var callers = parsed.GetValue(Callers);
         foreach (var (_, load) in systems)
@@ -98,8 +118,7 @@ internal static class OrdersCommand
 
         foreach (var (name, load) in systems)
         {
-            await load.VerifyAsync();
-            Console.WriteLine($"{name}: all {load.Placed:N0} rows are right");
+            Console.WriteLine($"{name}: all {await load.VerifyAsync():N0} rows are right");
         }
 
         Print($"{callers} callers", turns.ToLookup(turn => turn.Name, turn => turn.Together));
@@ -111,8 +130,9 @@ internal static class OrdersCommand
         Console.WriteLine($"{title}: orders/s, median (range)");
         foreach (var system in rates)
         {
-            var ratio = system.Key != Peer && rates.Contains(Peer) ? $", {Median(system) / Median(rates[Peer]):F2} times {Peer}" : "";
-            Console.WriteLine($"  {system.Key,-12} {Median(system),7:N0} ({system.Min():N0} to {system.Max():N0}){ratio}");
+            var others = rates.Where(other => other.Key is Peer or Baseline && other.Key != system.Key);
+            var ratios = string.Concat(others.Select(other => $", {Median(system) / Median(other):F2} times {other.Key}"));
+            Console.WriteLine($"  {system.Key,-12} {Median(system),7:N0} ({system.Min():N0} to {system.Max():N0}){ratios}");
         }
     }
 

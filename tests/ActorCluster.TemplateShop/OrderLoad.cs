@@ -1,19 +1,15 @@
 using System.Diagnostics;
 
-namespace ActorCluster.Benchmarks.Orders;
+namespace ActorCluster.TemplateShop;
 
 /// <summary>Places numbered orders in one shop. An order counts when a query finds its row paid.</summary>
-internal sealed class OrderLoad(IShop shop)
+internal sealed class OrderLoad(IShop shop, int ordersPerBurst) : IOrderLoad
 {
-    private const int OrdersPerBurst = 2000;
-
-    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(5);
-    private static readonly TimeSpan RowTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(25);
+    private static readonly TimeSpan RowTimeout = TimeSpan.FromMinutes(2);
 
     public int Placed { get; private set; }
 
-    /// <summary>One caller waits for each order's row. Several place a burst of orders, and then wait for all its rows.</summary>
-    /// <returns>Orders per second.</returns>
     public async Task<double> MeasureAsync(int callers, double seconds)
     {
         var before = Placed;
@@ -27,13 +23,12 @@ internal sealed class OrderLoad(IShop shop)
         return (Placed - before) / clock.Elapsed.TotalSeconds;
     }
 
-    /// <exception cref="InvalidOperationException">A row is missing or wrong, or an order was paid twice.</exception>
-    public async Task VerifyAsync()
+    public async Task<int> VerifyAsync()
     {
         var rows = await shop.ReadAllAsync();
-        if (rows.Count != Placed)
+        if (rows.Count != Placed || shop.Bank.Charges.Count != Placed)
         {
-            throw new InvalidOperationException($"{Placed} orders have {rows.Count} rows");
+            throw new InvalidOperationException($"{Placed} orders have {rows.Count} rows and {shop.Bank.Charges.Count} charges");
         }
 
         foreach (var (number, row) in rows.OrderBy(each => each.Order.Id, StringComparer.Ordinal).Index())
@@ -44,7 +39,11 @@ internal sealed class OrderLoad(IShop shop)
                 throw new InvalidOperationException($"order {number} has the row {row}");
             }
         }
+
+        return Placed;
     }
+
+    public ValueTask DisposeAsync() => shop.DisposeAsync();
 
     private static string IdOf(int number) => $"order{number:D9}";
 
@@ -65,7 +64,7 @@ internal sealed class OrderLoad(IShop shop)
     private async Task PlaceBurstAsync(int callers)
     {
         var first = Placed;
-        Placed += OrdersPerBurst;
+        Placed += ordersPerBurst;
         await Parallel.ForAsync(
             first, Placed, new ParallelOptions { MaxDegreeOfParallelism = callers },
             async (number, _) => await shop.PlaceAsync(IdOf(number), EventOf(number)));

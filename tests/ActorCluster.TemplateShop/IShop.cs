@@ -1,14 +1,16 @@
-namespace ActorCluster.Benchmarks.Orders;
+namespace ActorCluster.TemplateShop;
 
-/// <summary>An application that stores an order, pays it in a durable handler, and keeps it as a row.</summary>
+/// <summary>An application that stores an order, pays it in a durable workflow, and keeps it as a row.</summary>
 internal interface IShop : IAsyncDisposable
 {
     CommitNotices Commits { get; }
 
+    Bank Bank { get; }
+
     /// <summary>Returns when the order is on disk.</summary>
     Task PlaceAsync(string id, OrderPlaced placed);
 
-    /// <summary>Queries the table for a range of IDs.</summary>
+    /// <summary>Queries the table for a range of IDs, in the way of a caller who wants to see earlier writes.</summary>
     Task<long> CountPaidAsync(string firstId, string lastId);
 
     /// <summary>All rows, each with the number of its stream's events.</summary>
