@@ -2,12 +2,14 @@ using System.CommandLine;
 using System.Diagnostics;
 using ActorCluster.Core.Histories;
 using ActorCluster.MultiNode.Tests.Faults;
+using ActorCluster.MultiNode.Tests.Faults.Accounts;
 
 namespace ActorCluster.Benchmarks;
 
 /// <summary>
 /// <c>chaos</c>: three to five node processes under load, one fault after the other, and a check of what the clients of the log, of registers and of a shared counter have recorded after each. With root, every node has a
 /// network namespace of its own, and the network is cut too, and disks fill up. Snapshots are taken and sent all the time.
+/// Two instances of an application with accounts run throughout, and are killed and frozen too.
 /// </summary>
 internal static class ChaosCommand
 {
@@ -25,6 +27,9 @@ internal static class ChaosCommand
     public const string ShortHold = "\nactorcluster.raft.hold.max-bytes = 1MiB\n";
 
     private const int Spares = 2;
+
+    /// <summary>Keeps the accounts' seeds of two runs apart.</summary>
+    private const int MaxRounds = 10_000;
 
     /// <summary>Of each round: a fault that is to fail nothing fails little, and that is what one wants to read.</summary>
     private const int ErrorsShown = 3;
@@ -53,25 +58,29 @@ internal static class ChaosCommand
     {
         var network = NamespaceNetwork.IsPossible ? new NamespaceNetwork(3 + Spares) : null;
         Console.WriteLine(network is null ? "without root: no cuts of the network, no full disk" : "a network namespace for each node");
-        Fault[] faults = [.. Fault.Of(network).Where(fault => fault.Name.Contains(only, StringComparison.Ordinal))];
         var random = new Random(seed);
         var clock = Stopwatch.StartNew();
         var (rounds, operations, unanswered) = (0, 0L, 0L);
         var answered = Levels.ToDictionary(level => level, _ => 0L);
         await using var cluster = await FaultCluster.StartAsync(network, settings, Spares, servesKafka: true);
+        await using var deployment = new AccountDeployment(cluster);
+        await deployment.StartAsync();
+        Fault[] faults = [.. Fault.Of(network).Concat(deployment.Faults).Where(each => each.Name.Contains(only, StringComparison.Ordinal))];
         while (clock.Elapsed < length && !cancellation.IsCancellationRequested)
         {
             var fault = faults[rounds % faults.Length == 0 ? Shuffle(faults, random) : rounds % faults.Length];
+            using var accounts = deployment.StartLoad((seed * MaxRounds) + rounds);
             using var orders = await OrderLoad.StartAsync(cluster, rounds);
             var kafka = await KafkaLoad.StartAsync(cluster, rounds);
             var load = Workload.Start(cluster, clients);
             var side = SideLoad.Start(cluster, rounds);
             var actor = new ActorLoad(cluster, rounds);
-            var broken = await StrikeAsync(cluster, load, fault, random);
+            var broken = await StrikeAsync(cluster, load, accounts, fault, random);
             try
             {
                 broken ??= await Verdicts.FirstBrokenAsync(
-                    side.StopAndJudgeAsync(), actor.StopAndJudgeAsync(), orders.StopAndJudgeAsync(), kafka.StopAndJudgeAsync());
+                    side.StopAndJudgeAsync(), actor.StopAndJudgeAsync(), orders.StopAndJudgeAsync(), kafka.StopAndJudgeAsync(),
+                    accounts.StopAndJudgeAsync());
             }
             catch (Client.ActorClusterException gaveUp)
             {
@@ -79,15 +88,15 @@ internal static class ChaosCommand
             }
 
             rounds++;
-            operations += load.Count + side.Count + orders.Count + kafka.Count;
+            operations += load.Count + side.Count + orders.Count + kafka.Count + accounts.Count;
             unanswered += load.Errors.Count;
             foreach (var level in Levels) answered[level] += load.CountAnswered(level);
-            Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered, {(broken is null ? "ok" : "BROKEN")}");
+            Console.WriteLine($"{clock.Elapsed:h\\:mm\\:ss} round {rounds}: {fault.Name}: {cluster.Nodes.Count} members, {load.Count} operations, {load.Errors.Count} unanswered; accounts: {accounts}; {(broken is null ? "ok" : "BROKEN")}");
             foreach (var error in load.Errors.Take(ErrorsShown)) Console.WriteLine($"      {error}");
             if (broken is null) continue;
             var report = Path.Combine(Path.GetTempPath(), $"actorcluster-chaos-{Environment.ProcessId}.txt");
-            await File.WriteAllTextAsync(report, $"{broken}\n\n{string.Join('\n', load.Errors)}\n\n{cluster.Log}", CancellationToken.None);
-            Console.WriteLine($"{broken}\nwhat the nodes have printed: {report}");
+            await File.WriteAllTextAsync(report, $"{broken}\n\n{string.Join('\n', load.Errors)}\n\n{cluster.Log}\n\n{deployment.Log}", CancellationToken.None);
+            Console.WriteLine($"{broken}\nwhat the nodes and instances have printed: {report}");
             return 1;
         }
 
@@ -103,16 +112,16 @@ internal static class ChaosCommand
     }
 
     /// <summary>What was broken, in words; null where nothing was.</summary>
-    private static async Task<string?> StrikeAsync(FaultCluster cluster, Workload load, Fault fault, Random random)
+    private static async Task<string?> StrikeAsync(FaultCluster cluster, Workload load, AccountLoad accounts, Fault fault, Random random)
     {
         try
         {
-            await load.WhenWritingAsync();
+            await Task.WhenAll(load.WhenWritingAsync(), accounts.WhenAnsweredAsync(20));
             await fault.StrikeAsync(new Target(cluster, load, random));
             await cluster.WhenServingAsync();
             await Task.WhenAll(load.WhenWritingAsync(), load.WhenLibraryWritesAsync());
         }
-        catch (Exception e) when (e is Xunit.Sdk.XunitException or InvalidOperationException)
+        catch (Exception e) when (e is Xunit.Sdk.XunitException or InvalidOperationException or TimeoutException)
         {
             return $"{e.Message}\n{await load.StopAndJudgeAsync()}";
         }

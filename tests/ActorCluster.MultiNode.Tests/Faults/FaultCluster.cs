@@ -44,6 +44,9 @@ internal sealed partial class FaultCluster : IAsyncDisposable
 
     public IReadOnlyList<FaultNode> Nodes => members;
 
+    /// <summary>The client addresses of all nodes that are or may become members.</summary>
+    public string Endpoints => string.Join(',', all.Select(node => node.Client));
+
     public List<string> KafkaAddresses { get; } = [];
 
     /// <summary>What the nodes have printed.</summary>

@@ -1,4 +1,5 @@
 using ActorCluster.MultiNode.Tests.EntityFrameworkCore;
+using ActorCluster.MultiNode.Tests.Faults.Accounts;
 using ActorCluster.MultiNode.Tests.Kafka;
 using Serilog;
 
@@ -15,6 +16,11 @@ internal static class Program
         if (arguments is [OrdersApplication.Command, var endpoints, var connection, var instance])
         {
             return await OrdersApplication.RunAsync(endpoints, connection, int.Parse(instance));
+        }
+
+        if (arguments is [AccountProgram.Command, var nodes, var database])
+        {
+            return await AccountProgram.RunAsync(nodes, database);
         }
 
         if (arguments is [CountingApplication.Command, var brokers, var stateFolder])
