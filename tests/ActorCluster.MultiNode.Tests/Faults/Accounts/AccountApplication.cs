@@ -80,13 +80,15 @@ internal sealed class Bookkeeper(IAggregateStore<Account> accounts, IActorCluste
 
 internal sealed record PayoutOrder(string Command, string Account, int Amount);
 
+/// <summary>A payment ends with its commit, as in the template. A refund takes another turn.</summary>
 internal sealed class Payout : TaskOrchestrator<PayoutOrder, bool>
 {
     public override async Task<bool> RunAsync(TaskOrchestrationContext context, PayoutOrder order)
     {
         var isPaid = await context.CallActivityAsync<bool>(nameof(AskBank), order);
         IAccountEvent outcome = isPaid ? new PaidOut(order.Command, 0) : new Refunded(order.Command, order.Amount);
-        await context.CommitAsync(new AtomicCommit().Publish(order.Account, outcome));
+        var commit = new AtomicCommit().Publish(order.Account, outcome);
+        await (isPaid ? context.CommitLastAsync(commit) : context.CommitAsync(commit));
         return isPaid;
     }
 }

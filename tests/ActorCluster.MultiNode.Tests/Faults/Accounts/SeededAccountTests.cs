@@ -1,3 +1,4 @@
+using ActorCluster.Client.Values;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using Microsoft.Extensions.DependencyInjection;
@@ -51,6 +52,7 @@ public sealed class SeededAccountTests(ITestOutputHelper output) : IDisposable
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Services.AddClusterApi(_ => first.Services.GetRequiredService<ClusterNode>().CreateClient());
         builder.Services.AddSingleton(first.Services.GetRequiredService<TimeProvider>()).AddAccounts(connection, bug);
+        builder.Services.AddSingleton(first.Services.GetRequiredService<FaultInjector>());
         using var second = builder.Build();
         await Task.Run(() => second.StartAsync());
         try
