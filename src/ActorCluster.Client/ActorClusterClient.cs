@@ -2,6 +2,7 @@ using ActorCluster.Client.Administration;
 using ActorCluster.Client.Keys.Coordination;
 using ActorCluster.Client.Schedules;
 using ActorCluster.Client.Subscriptions;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -146,11 +147,13 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     public async Task<CommitResult> CommitAsync(AtomicCommit commit, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(commit);
-        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(Calls.Values)) { IsNewData = commit.HasNewData };
+        commit.RequireNotOfHandler();
+        var request = commit.ToRequest(Calls.Values);
         HandlerLoads.In(Calls.Space)?.Forget(commit.Batches);
         var calls = await commit.VerifyAsync(Calls, cancellationToken).ConfigureAwait(false);
-        var response = await calls.SendAsync(request, commit.Repetition, cancellationToken).ConfigureAwait(false);
-        return response.Read<CommitResult>();
+        var response = await new Attempts(calls, commit.Repetition) { Call = CommitCall.Route }
+            .RunAsync(node => node.CommitAsync(request, cancellationToken), cancellationToken).ConfigureAwait(false);
+        return CommitResult.Of(request, response);
     }
 
     /// <inheritdoc />

@@ -1,12 +1,13 @@
 using System.Diagnostics;
-using System.Text.Json;
-using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
+using Google.Protobuf;
+using static ActorCluster.Client.Topics.EventWire;
+using P = ActorCluster.Client.Wire.Commits;
 
 namespace ActorCluster.Client;
 
@@ -25,7 +26,7 @@ namespace ActorCluster.Client;
 /// </example>
 public sealed class AtomicCommit
 {
-    private readonly List<(Type Kind, Func<ValueSerializer, object> Make)> _items = [];
+    private readonly List<Action<P.CommitRequest, ValueSerializer>> _items = [];
     private readonly List<EventBatch> _batches = [];
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), Func<ClusterCalls, CancellationToken, Task>> _appendChecks = [];
     private readonly CommitOrigins _origins = new();
@@ -48,31 +49,27 @@ public sealed class AtomicCommit
     /// <summary>Whether <see cref="VerifyAsync"/> has anything to do.</summary>
     internal bool HasChecks => _appendChecks.Count > 0 || !_origins.IsEmpty;
 
-    /// <summary>Conditions and deletions alone are not new data, so they pass during overload.</summary>
-    internal bool HasNewData => _items.Exists(item => item.Kind != typeof(ConditionBody) && item.Kind != typeof(StreamConditionBody)
-        && item.Kind != typeof(KeyDeleteBody) && item.Kind != typeof(CancelDelayedBody));
-
     /// <summary>The cluster recognizes a repeated commit by its events' message IDs.</summary>
     internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
 
     /// <summary>Requires that a key does not exist.</summary>
-    public AtomicCommit IfMissing(Bytes key) => If(key, new(Exists: false));
+    public AtomicCommit IfMissing(Bytes key) => If(key, new() { Exists = false });
 
     /// <summary>Requires that a key exists.</summary>
-    public AtomicCommit IfExists(Bytes key) => If(key, new(Exists: true));
+    public AtomicCommit IfExists(Bytes key) => If(key, new() { Exists = true });
 
     /// <summary>Requires that a key has this <see cref="KeyValue.Version"/>; 0: that it does not exist.</summary>
-    public AtomicCommit IfVersion(Bytes key, long version) => If(key, new(Version: version));
+    public AtomicCommit IfVersion(Bytes key, long version) => If(key, new() { Version = version });
 
     /// <summary>Requires that a key has exactly these bytes as its value.</summary>
-    public AtomicCommit IfValue(Bytes key, Bytes value) => If(key, new(Value: TextOf(value), ValueBase64: Base64Of(value)));
+    public AtomicCommit IfValue(Bytes key, Bytes value) => If(key, new() { Value = CopyOf(value) });
 
     /// <summary>Requires that a key was not written since it was read. Unlike a version, this notices a key that was recreated.</summary>
     public AtomicCommit IfUnchanged(KeyValue read)
     {
         ArgumentNullException.ThrowIfNull(read);
         _origins.Add(read.Origin, "key", read.Key);
-        return If(read.Key, new(ModRevision: read.ModRevision));
+        return If(read.Key, new() { ModRevision = read.ModRevision });
     }
 
     /// <summary>Requires that a stream has no new events since it was loaded.</summary>
@@ -84,7 +81,7 @@ public sealed class AtomicCommit
     {
         ArgumentNullException.ThrowIfNull(held);
         _origins.Add((held as HeldLock)?.Origin, "lock", held.Key);
-        return If(held.Key, new(CreateRevision: held.Token));
+        return If(held.Key, new() { CreateRevision = held.Token });
     }
 
     /// <summary>Writes a string or bytes to a key. With a lease, the key is deleted when the lease ends.</summary>
@@ -95,7 +92,7 @@ public sealed class AtomicCommit
         AddPut(key, value is string ? values => values.WriteKeyValue(value) : new CapturedValue(value).WriteWith, lease);
 
     /// <summary>Deletes a key if it exists.</summary>
-    public AtomicCommit Delete(Bytes key) => Add(_ => new KeyDeleteBody(TextOf(key), Base64Of(key)));
+    public AtomicCommit Delete(Bytes key) => Add((request, _) => request.Delete.Add(CopyOf(key)));
 
     /// <summary>Appends a declared event to its topic.</summary>
     /// <exception cref="InvalidOperationException">No <see cref="TopicAttribute"/> declares the class.</exception>
@@ -135,8 +132,8 @@ public sealed class AtomicCommit
         NewEvent[] events = [.. batch.Events];
         batch = batch with { ExpectedVersions = batch.ExpectedVersions?.ToDictionary() };
         var index = _batches.Count;
-        Add(values =>
-            PublishBodies.BatchOf(EventWire.RequestOf(_batches[index] with { Events = [.. events.Select(each => each.With(values))] })));
+        Add((request, values) =>
+            request.Publish.Add(RequestOf(_batches[index] with { Events = [.. events.Select(each => each.With(values))] })));
         _batches.Add(batch with { Events = events });
         return this;
     }
@@ -153,7 +150,8 @@ public sealed class AtomicCommit
             return Publish(batch);
         }
 
-        return expectedVersion is { } version ? Add(_ => new StreamConditionBody(topic, key, version)) : this;
+        return expectedVersion is not { } version ? this : Add((request, _) =>
+            request.StreamConditions.Add(new P.StreamCondition { Topic = Checked(topic), Key = Checked(key), Version = version }));
     }
 
     /// <summary>
@@ -188,10 +186,14 @@ public sealed class AtomicCommit
         ArgumentNullException.ThrowIfNull(definition);
         id ??= $"{Guid.NewGuid():N}";
         var captured = input is null or string ? null : new CapturedValue(input);
-        return Add(values => new CommitSagaBody(definition, id, InputBy(values), ParentOf(trace), trace.TraceState));
-
-        JsonElement? InputBy(ValueSerializer values) =>
-            input is null ? null : Json.Parse("input", captured?.WriteWith(values) ?? values.WriteInput(input));
+        return Add((request, values) => request.Start.Add(new P.SagaStart
+        {
+            Definition = Checked(definition),
+            Id = Checked(id),
+            Input = input is null ? ByteString.Empty : JsonOf("input", captured?.WriteWith(values) ?? values.WriteInput(input)),
+            Traceparent = ParentOf(trace),
+            Tracestate = Checked(trace.TraceState),
+        }));
     }
 
     /// <summary>Starts an instance of a workflow. An ID that is taken is a conflict, unless the whole commit is a repeat.</summary>
@@ -209,10 +211,23 @@ public sealed class AtomicCommit
         ArgumentNullException.ThrowIfNull(name);
         id ??= $"{Guid.NewGuid():N}";
         var captured = input is null ? null : new CapturedValue(input);
-        return Add(values => new CommitWorkflowBody(name, id, InputBy(values), version, ParentOf(trace), trace.TraceState));
+        return Add((request, values) =>
+        {
+            var start = new P.WorkflowStart
+            {
+                Name = Checked(name),
+                Id = Checked(id),
+                Input = captured is null ? ByteString.Empty : JsonOf("input", captured.WriteWith(values.ForWorkflows)),
+                Traceparent = ParentOf(trace),
+                Tracestate = Checked(trace.TraceState),
+            };
+            if (version is not null)
+            {
+                start.Version = Checked(version);
+            }
 
-        JsonElement? InputBy(ValueSerializer values) =>
-            captured is null ? null : Json.Parse("input", captured.WriteWith(values.ForWorkflows));
+            request.StartWorkflows.Add(start);
+        });
     }
 
     /// <summary>Raises an external event in a workflow instance. The commit fails unless the instance was running before it.</summary>
@@ -224,10 +239,12 @@ public sealed class AtomicCommit
         ArgumentException.ThrowIfNullOrEmpty(instanceId);
         ArgumentException.ThrowIfNullOrEmpty(name);
         var captured = data is null ? null : new CapturedValue(data);
-        return Add(values => new RaiseEventBody(instanceId, name, DataBy(values)));
-
-        JsonElement? DataBy(ValueSerializer values) =>
-            captured is null ? null : Json.Parse("data", captured.WriteWith(values.ForWorkflows));
+        return Add((request, values) => request.RaiseEvents.Add(new P.RaisedEvent
+        {
+            Id = Checked(instanceId),
+            Name = Checked(name),
+            Data = captured is null ? ByteString.Empty : JsonOf("data", captured.WriteWith(values.ForWorkflows)),
+        }));
     }
 
     /// <summary>
@@ -255,7 +272,8 @@ public sealed class AtomicCommit
     public AtomicCommit CancelDelayed(string topic, string key, string? type = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(key);
-        return Add(_ => new CancelDelayedBody(topic, key, type));
+        return Add((request, _) =>
+            request.CancelDelayed.Add(new P.DelayedEvents { Topic = Checked(topic), Key = Checked(key), Type = Checked(type) }));
     }
 
     /// <summary>
@@ -293,71 +311,45 @@ public sealed class AtomicCommit
     /// <summary>Equal for two commits that expect the same of keys, streams and topics; null if it expects nothing.</summary>
     internal Bytes? DescribeConditions(ValueSerializer values)
     {
-        var keys = Items<ConditionBody>(values);
-        var streams = Items<StreamConditionBody>(values);
+        var whole = ToRequest(values);
+        var conditions = new P.CommitRequest { Conditions = { whole.Conditions }, StreamConditions = { whole.StreamConditions } }
+            .ToByteArray();
         var expected = _batches
             .SelectMany(batch => (batch.ExpectedVersions?.Values ?? []).Append(batch.ExpectedLastOffset ?? -1))
             .Where(number => number >= 0).ToList();
-        return keys is null && streams is null && expected.Count == 0 ? (Bytes?)null : new Bytes(Json.Of(new { keys, streams, expected }));
+        return conditions.Length == 0 && expected.Count == 0 ? (Bytes?)null : new Bytes(Json.Of(new { conditions, expected }));
     }
 
-    internal ReadOnlyMemory<byte> ToBody(ValueSerializer values)
+    internal P.CommitRequest ToRequest(ValueSerializer values)
     {
-        RequireNotOfHandler();
-        return ToBody(values, acknowledge: null);
+        var request = new P.CommitRequest();
+        _items.ForEach(add => add(request, values));
+        return request;
     }
-
-    internal ReadOnlyMemory<byte> ToBody(ValueSerializer values, AcknowledgeBody? acknowledge) => Json.Of(new CommitBody(
-        Items<ConditionBody>(values), Items<KeyPutBody>(values), Items<KeyDeleteBody>(values), Items<BatchBody>(values),
-        Items<CommitSagaBody>(values), Items<CommitWorkflowBody>(values), Items<StreamConditionBody>(values), acknowledge,
-        Items<RaiseEventBody>(values), Items<CancelDelayedBody>(values)));
-
-    /// <summary>Escapes can make a string six times as long, so only plain text is sent as one.</summary>
-    private static bool IsPlain(Bytes bytes) =>
-        !bytes.Span.ContainsAnyExceptInRange((byte)' ', (byte)'~') && !bytes.Span.ContainsAny((byte)'"', (byte)'\\');
 
     private static bool AppendsTo(EventBatch batch, string topic) => batch.Topic == topic && batch is { Delay: null, DeliverAt: null };
 
-    private static string? TextOf(Bytes bytes) => IsPlain(bytes) ? bytes.ToString() : null;
+    private static ByteString CopyOf(Bytes bytes) => ByteString.CopyFrom(bytes.Span);
 
-    private static string? Base64Of(Bytes bytes) => IsPlain(bytes) ? null : Convert.ToBase64String(bytes.Span);
+    private static ByteString JsonOf(string name, Bytes json) => UnsafeByteOperations.UnsafeWrap(Json.Raw(Json.Parse(name, json)).Memory);
 
-    private static string? ParentOf(ActivityContext trace) =>
-        trace == default ? null : $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}";
-
-    /// <summary>The items of one kind, in the order in which they were added; null if there are none.</summary>
-    private T[]? Items<T>(ValueSerializer values)
-    {
-        List<T>? found = null;
-        foreach (var (kind, make) in _items)
-        {
-            if (kind == typeof(T))
-            {
-                (found ??= []).Add((T)make(values));
-            }
-        }
-
-        return found?.ToArray();
-    }
+    private static string ParentOf(ActivityContext trace) =>
+        trace == default ? "" : $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}";
 
     private List<NewEvent> EventsOfStream(string topic, string key) =>
         [.. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)];
 
-    private AtomicCommit If(Bytes key, ConditionBody condition) =>
-        Add(_ => condition with { Key = TextOf(key), KeyBase64 = Base64Of(key) });
+    private AtomicCommit If(Bytes key, P.KeyCondition condition) =>
+        Add((request, _) => request.Conditions.Add(new P.KeyCondition(condition) { Key = CopyOf(key) }));
 
     private AtomicCommit AddPut(Bytes key, Func<ValueSerializer, Bytes> valueOf, IKeyLease? lease)
     {
         _origins.Add((lease as KeyLease)?.Origin, "the lease for key", key);
-        return Add(values =>
-        {
-            var value = valueOf(values);
-            return new KeyPutBody(TextOf(key), Base64Of(key), TextOf(value), Base64Of(value), lease?.Id);
-        });
+        return Add((request, values) =>
+            request.Put.Add(new P.KeyPut { Key = CopyOf(key), Value = CopyOf(valueOf(values)), Lease = lease?.Id ?? 0 }));
     }
 
-    private AtomicCommit Add<T>(Func<ValueSerializer, T> make)
-        where T : class
+    private AtomicCommit Add(Action<P.CommitRequest, ValueSerializer> item)
     {
         if (_isClosed)
         {
@@ -373,7 +365,7 @@ public sealed class AtomicCommit
                 + "No commit spans two spaces: write there with an idempotent call, or add to the commit outside that scope");
         }
 
-        _items.Add((typeof(T), make));
+        _items.Add(item);
         return this;
     }
 }
@@ -387,4 +379,13 @@ public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<Pu
 {
     /// <summary>The ID of each workflow instance, in the order in which they were added.</summary>
     public IReadOnlyList<string> WorkflowIds { get; init; } = [];
+
+    internal static CommitResult Of(P.CommitRequest request, P.CommitResponse response)
+    {
+        var batches = response.Batches.Select(each => new PublishedBatch(each.FirstOffset, each.LastOffset, each.Duplicates));
+        return new(response.Revision, response.IsRepeat, [.. batches], [.. request.Start.Select(start => start.Id)])
+        {
+            WorkflowIds = [.. request.StartWorkflows.Select(start => start.Id)],
+        };
+    }
 }

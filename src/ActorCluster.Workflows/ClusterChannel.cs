@@ -44,7 +44,7 @@ internal sealed class ClusterChannel : IDisposable
     /// <summary>Null in a replay.</summary>
     public ClusterCalls? Calls { get; }
 
-    public DataConverter Values { get; }
+    public DataConverter Values { get; init; }
 
     public void Dispose()
     {

@@ -8,10 +8,13 @@ namespace ActorCluster.Workflows;
 /// <summary>Converts inputs, results and state with the checks of keys and events, and reads names in any case.</summary>
 internal sealed class ClusterDataConverter(ValueSerializer values) : DataConverter
 {
+    /// <summary>Whether the latest turn has said that all nodes take commits as protobuf. Those of release 0.8 need JSON.</summary>
+    public bool WritesTypedCommits { get; set; }
+
     public override string? Serialize(object? value) => value switch
     {
         null => null,
-        CommitInput input => input.ToJson(values),
+        CommitInput input => input.ToJson(values, WritesTypedCommits),
 
         // The SDK wraps an activity's input in such an array.
         object?[] items when items.GetType() == typeof(object[]) =>

@@ -2,20 +2,28 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values.Serialization;
+using Google.Protobuf;
 
 namespace ActorCluster.Workflows;
 
 /// <summary>
-/// The input of the reserved activity that commits: the body of <c>POST /v1/commit</c>. <see cref="ClusterDataConverter"/> writes it with
-/// the application's options; the SDK's own converter finds the attribute, and writes it with the defaults.
+/// The input of the reserved activity that commits. <see cref="ClusterDataConverter"/> writes it with the application's options; the SDK's
+/// own converter finds the attribute, and writes it with the defaults.
 /// </summary>
 [JsonConverter(typeof(Converter))]
 internal sealed class CommitInput(AtomicCommit commit)
 {
     public AtomicCommit Commit => commit;
 
-    public string ToJson(ValueSerializer values) => Encoding.UTF8.GetString(commit.ToBody(values).Span);
+    /// <summary>The protobuf message in a base64 string, or else the body of <c>POST /v1/commit</c>.</summary>
+    public string ToJson(ValueSerializer values, bool isTyped)
+    {
+        commit.RequireNotOfHandler();
+        var request = commit.ToRequest(values);
+        return isTyped ? $"\"{request.ToByteString().ToBase64()}\"" : Encoding.UTF8.GetString(CommitBodies.Of(request).Span);
+    }
 
     private sealed class Converter : JsonConverter<CommitInput>
     {
@@ -23,6 +31,6 @@ internal sealed class CommitInput(AtomicCommit commit)
             throw new NotSupportedException("only the cluster reads a workflow's commit");
 
         public override void Write(Utf8JsonWriter writer, CommitInput value, JsonSerializerOptions options) =>
-            writer.WriteRawValue(value.ToJson(ValueSerializer.Default), skipInputValidation: true);
+            writer.WriteRawValue(value.ToJson(ValueSerializer.Default, isTyped: false), skipInputValidation: true);
     }
 }

@@ -70,7 +70,7 @@ public static class WorkflowExtensions
         ArgumentNullException.ThrowIfNull(commit);
         try
         {
-            var result = await context.CallActivityAsync<JsonElement>(activity, new CommitInput(commit));
+            var result = await context.CallActivityAsync<JsonElement>(activity, new CommitInput(commit), CommitChecks.OptionsFor(commit));
             return result.Read<CommitResult>() with { SagaIds = [] };
         }
         catch (TaskFailedException failure)

@@ -1,7 +1,5 @@
 using ActorCluster.Client.Legacy.Wire;
-using ActorCluster.Client.Messages;
 using ActorCluster.Client.Topics;
-using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;
@@ -34,17 +32,23 @@ public static class ReceivedEventCommits
         // A node's own members are wrapped in types that cannot commit.
         var group = (GroupCalls)received.Batch.Calls;
         var calls = group.Cluster;
-        var delivery = received.Batch.WireOf(received.Offset).Delivery;
-        var acknowledge = new AcknowledgeBody(
-            received.Topic, received.Group, group.Member, received.Batch.Generation, received.Offset, delivery);
-        var request = new ApiRequest(HttpMethod.Post, "/v1/commit", commit.ToBody(calls.Values, acknowledge));
+        var request = commit.ToRequest(calls.Values);
+        request.Acknowledge = new()
+        {
+            Topic = received.Topic,
+            Group = received.Group,
+            Member = group.Member,
+            Generation = received.Batch.Generation,
+            Offset = received.Offset,
+            Delivery = received.Batch.WireOf(received.Offset).Delivery,
+        };
         await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
-        var attempts = new Attempts(calls, Repetition.Idempotent) { Call = request.Path };
+        var attempts = new Attempts(calls, Repetition.Idempotent) { Call = CommitCall.Route };
         try
         {
-            var response = await calls.SendAsync(request, attempts, cancellation).ConfigureAwait(false);
+            var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellation), cancellation).ConfigureAwait(false);
             received.EndByCommit(isApplied: true);
-            return response.Read<CommitResult>();
+            return CommitResult.Of(request, response);
         }
         catch (ActorClusterException ended)
             when (ended.Code == ErrorCodes.Conflict && attempts.FinalFailure is { IsDeliveryEnded: true })

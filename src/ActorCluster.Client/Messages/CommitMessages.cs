@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace ActorCluster.Client.Messages;
 
-// The bodies of POST /v1/commit. The OpenAPI document is made from them, and CommitRequest accepts exactly their fields.
+// The bodies of POST /v1/commit. The OpenAPI document is made from them, and CommitJson accepts exactly their fields.
 internal sealed record CommitBody(
     ConditionBody[]? Conditions = null, KeyPutBody[]? Put = null, KeyDeleteBody[]? Delete = null, BatchBody[]? Publish = null,
     CommitSagaBody[]? Start = null, CommitWorkflowBody[]? StartWorkflows = null,

@@ -8,17 +8,17 @@ internal sealed class SettlementRecorder(Action<EventSettlement>? settled) : Htt
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (request.RequestUri!.AbsolutePath == Wire.TopicMethods.Acknowledge)
+        if (request.RequestUri!.AbsolutePath is Wire.TopicMethods.Acknowledge or Topics.CommitCall.Method)
         {
             settled?.Invoke(new EventSettlement(EventSettlementKind.Acknowledged));
-            var frame = Wire.GrpcClient.Frame(new Wire.Topics.AcknowledgeResponse());
+            var frame = Wire.GrpcClient.Frame(new Wire.Topics.AcknowledgeResponse()); // An empty message fits both methods.
             return new HttpResponseMessage { Content = new ByteArrayContent(frame), Headers = { { "grpc-status", "0" } } };
         }
 
         var body = JsonNode.Parse(await request.Content!.ReadAsStringAsync(cancellationToken).ConfigureAwait(false))!;
         var kind = request.RequestUri.Segments[^1] switch
         {
-            "ack" or "commit" => EventSettlementKind.Acknowledged,
+            "ack" => EventSettlementKind.Acknowledged,
             "refuse" => EventSettlementKind.Refused,
             "dead-letter" => EventSettlementKind.DeadLettered,
             "extend" => EventSettlementKind.Extended,
@@ -26,6 +26,6 @@ internal sealed class SettlementRecorder(Action<EventSettlement>? settled) : Htt
         };
         TimeSpan? delay = (long?)body["delayMs"] is { } delayMs ? TimeSpan.FromMilliseconds(delayMs) : null;
         settled?.Invoke(new EventSettlement(kind, (string?)body["reason"], delay));
-        return new HttpResponseMessage { Content = new StringContent("""{"position":0,"notHeld":[],"batches":[],"sagaIds":[]}""") };
+        return new HttpResponseMessage { Content = new StringContent("""{"position":0,"notHeld":[]}""") };
     }
 }

@@ -26,6 +26,8 @@ internal sealed class WriteSlots(string endpoint, TimeProvider time)
     {
         PutRequest => true,
         TxnRequest txn => txn.Success.Any(operation => operation.Put is not null),
+        Commits.CommitRequest { Acknowledge: null } commit =>
+            commit.Put.Count + commit.Publish.Count + commit.Start.Count + commit.StartWorkflows.Count + commit.RaiseEvents.Count > 0,
         _ => method == TopicMethods.Publish,
     };
 

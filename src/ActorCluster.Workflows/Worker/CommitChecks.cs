@@ -3,6 +3,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
+using Microsoft.DurableTask;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;
@@ -13,10 +14,16 @@ namespace ActorCluster.Workflows.Worker;
 /// </summary>
 internal static class CommitChecks
 {
+    /// <summary>Marks the action of a commit that has checks, so that they cannot be left out silently.</summary>
+    public const string Tag = "actorcluster.unchecked";
+
     private const int MaxMessageLength = 2000;
 
-    /// <summary>Compares keys by reference, as <see cref="ScopeTags"/> does.</summary>
+    /// <summary>Compares keys by reference. The SDK passes no object from a call to its action, only the input's string.</summary>
     private static readonly ConditionalWeakTable<string, AtomicCommit> ByInput = [];
+
+    public static TaskOptions? OptionsFor(AtomicCommit commit) =>
+        commit.HasChecks ? new TaskOptions(null, new Dictionary<string, string> { [Tag] = "" }) : null;
 
     /// <summary>Remembers the commit, if any, from which the converter has made an activity's input.</summary>
     public static void Note(object? value, string? input)
@@ -28,15 +35,28 @@ internal static class CommitChecks
     }
 
     /// <exception cref="RpcException">A stream cannot be read now. The turn must run again.</exception>
+    /// <exception cref="InvalidOperationException">The input of a marked action is not the converter's string.</exception>
     public static async Task RunAsync(P.OrchestratorResponse? response, ClusterCalls calls, CancellationToken cancellation)
     {
         foreach (var action in response?.Actions ?? [])
         {
-            if (action.ScheduleTask is { Input: { } input } activity && ByInput.TryGetValue(input, out var commit)
-                && await ProblemOfAsync(commit, calls, cancellation).ConfigureAwait(false) is { } problem)
+            if (action.ScheduleTask is not { } activity || !activity.Tags.ContainsKey(Tag))
+            {
+                continue;
+            }
+
+            if (!ByInput.TryGetValue(activity.Input ?? "", out var commit))
+            {
+                throw new InvalidOperationException(
+                    $"the commit cannot be checked: an interceptor or a converter has replaced the input of '{activity.Name}'");
+            }
+
+            if (await ProblemOfAsync(commit, calls, cancellation).ConfigureAwait(false) is { } problem)
             {
                 activity.Input = JsonSerializer.Serialize(new { refusal = problem[..Math.Min(problem.Length, MaxMessageLength)] });
             }
+
+            activity.Tags.Remove(Tag);
         }
     }
 

@@ -17,6 +17,7 @@ internal static class LastCommit
 {
     /// <summary>No valid ID. On a worker without this class, the instance fails instead of losing its commit.</summary>
     private const string Target = "\u0001CommitLastAsync needs a worker of AddWorkflows";
+    private const string TargetWithChecks = Target + ".";
     private const string CompletesTag = "actorcluster.completes";
 
     /// <summary>The history has the output twice, in the tag and in the end.</summary>
@@ -33,7 +34,8 @@ internal static class LastCommit
             return false;
         }
 
-        context.SendEvent(Target, activity, new object[] { input }); // The SDK wraps an activity's input in such an array.
+        var target = input.Commit.HasChecks ? TargetWithChecks : Target;
+        context.SendEvent(target, activity, new object[] { input }); // The SDK wraps an activity's input in such an array.
         return true;
     }
 
@@ -41,7 +43,7 @@ internal static class LastCommit
     public static void ReplaceEvent(P.OrchestratorResponse response)
     {
         var actions = response.Actions;
-        if (actions.FirstOrDefault(each => each.SendEvent?.Instance.InstanceId == Target) is not { } action)
+        if (actions.FirstOrDefault(each => each.SendEvent?.Instance.InstanceId is Target or TargetWithChecks) is not { } action)
         {
             return;
         }
@@ -49,7 +51,13 @@ internal static class LastCommit
 #pragma warning disable CS0612 // The node refuses the further chunks of a response that is complete.
         response.IsPartial = false;
 #pragma warning restore CS0612
+        var hasChecks = action.SendEvent.Instance.InstanceId == TargetWithChecks;
         action.ScheduleTask = new() { Name = action.SendEvent.Name, Input = action.SendEvent.Data };
+        if (hasChecks)
+        {
+            action.ScheduleTask.Tags[CommitChecks.Tag] = "";
+        }
+
         var kept = actions.IndexOf(action) + 1;
         if (actions.Count == kept + 1 && actions[kept].CompleteOrchestration?.OrchestrationStatus == P.OrchestrationStatus.Completed)
         {

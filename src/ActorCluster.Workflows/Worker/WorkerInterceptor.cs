@@ -54,7 +54,7 @@ internal sealed class WorkerInterceptor(
         var stream = (IAsyncStreamReader<P.WorkItem>)call.ResponseStream;
         var feed = new TurnFeed(stream, limits.MaxConcurrentOrchestrationWorkItems, TimeProvider.System);
         _early = feed.Early;
-        object items = new ItemReader(feed, work, canceled, GiveBackAsync);
+        object items = new ItemReader(feed, work, canceled, GiveBackAsync) { Values = channel.Values as ClusterDataConverter };
         return new((IAsyncStreamReader<TResponse>)items, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, () =>
         {
             work.Stream = "";
@@ -176,6 +176,9 @@ internal sealed class WorkerInterceptor(
         IAsyncStreamReader<P.WorkItem> items, HeldWork work, CanceledTurns canceled, Func<P.WorkItem, Task> giveBack)
         : IAsyncStreamReader<P.WorkItem>
     {
+        /// <summary>Null if the application has its own converter.</summary>
+        public ClusterDataConverter? Values { get; init; }
+
         public P.WorkItem Current => items.Current;
 
         public async Task<bool> MoveNext(CancellationToken cancellationToken)
@@ -204,6 +207,7 @@ internal sealed class WorkerInterceptor(
 
                 if (Current.OrchestratorRequest is { } turn)
                 {
+                    Values?.WritesTypedCommits = turn.Properties.ContainsKey(WorkerProtocol.TypedCommits);
                     canceled.Redirect(turn);
                 }
 

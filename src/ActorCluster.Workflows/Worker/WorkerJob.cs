@@ -28,7 +28,7 @@ internal sealed class WorkerJob(IDurableTaskWorkerBuilder builder, ServedSpace s
 
     public async Task RunAsync(CancellationToken stop, CancellationToken abort)
     {
-        using var channel = new ClusterChannel(services, space.Cluster);
+        using var channel = new ClusterChannel(services, space.Cluster) { Values = services.GetRequiredService<ClusterChannel>().Values };
         var options = services.GetRequiredService<IOptionsFactory<GrpcDurableTaskWorkerOptions>>().Create(builder.Name);
         options.CallInvoker = WorkflowServices.InvokerOf(services, builder.Name, channel, _work);
         using var worker = (BackgroundService)builder.Build(new WithOptions(services, options));

@@ -65,6 +65,7 @@ public sealed partial class HistoryTests
             "Format7Workflows: WorkflowStore",
             "Format8Workflows: WorkflowStore",
             "HandlerMethods: ActorClusterConsumerServices ProjectionReader",
+            "HttpCommits: CommitCall",
             "HttpFallback: NodeCalls",
             "LeaselessLog: KvStore",
             "RetiredEventKinds: KafkaKinds TopicKinds",

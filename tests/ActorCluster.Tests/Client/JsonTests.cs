@@ -35,7 +35,7 @@ public sealed class JsonTests(EventNode node) : IClassFixture<EventNode>
         Assert.Equal(
             """{"conditions":[{"key":"a","exists":false}],"put":[{"key":"a","valueBase64":"/w=="}],"start":"""
                 + """[{"definition":"d","id":"s","input":{ "a": "\ud83d" }}]}""",
-            new Bytes(commit.ToBody(ValueSerializer.Default)).ToString());
+            new Bytes(ActorCluster.Client.Topics.CommitBodies.Of(commit.ToRequest(ValueSerializer.Default))).ToString());
     }
 
     [Fact]

@@ -94,7 +94,8 @@ internal sealed class ScriptedNode : IAsyncDisposable
 
     private async Task AnswerAsync(HttpContext context)
     {
-        if (context.Request.Path.StartsWithSegments($"/{TopicMethods.Service}") || context.Request.Path == CallProtocol.Method)
+        if (context.Request.Path.StartsWithSegments($"/{TopicMethods.Service}")
+            || context.Request.Path.Value is CallProtocol.Method or ActorCluster.Client.Topics.CommitCall.Method)
         {
             // As an earlier release does. The client then takes the HTTP routes, with a request for each call.
             await Refuse(12, "unknown service")(context);

@@ -9,9 +9,13 @@ internal sealed class HttpFallback
 
     private long _missingUntilMs;
     private HttpFallback? _streams;
+    private HttpFallback? _commits;
 
     /// <summary>The same for <see cref="TopicMethods.ReadStreams"/>, which is the only method that release 0.7 lacks.</summary>
     public HttpFallback Streams => LazyInitializer.EnsureInitialized(ref _streams);
+
+    /// <summary>The same for commits.proto, which release 0.8 lacks.</summary>
+    public HttpFallback Commits => LazyInitializer.EnsureInitialized(ref _commits);
 
     /// <summary>Makes a call over gRPC, or else over HTTP.</summary>
     /// <exception cref="CallFailedException">It has failed.</exception>

@@ -1,5 +1,6 @@
 using ActorCluster.Access;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Events.Routes;
 using ActorCluster.Http;
 using ActorCluster.Keys;
@@ -14,10 +15,17 @@ namespace ActorCluster.Commits;
 /// <summary>The routes of commits and commands. A caller needs the permission for each part.</summary>
 internal static class CommitRoutes
 {
+    public static void Declare(GrpcRoutes<CommitApi> commits)
+    {
+        // This parser keeps unknown fields, so that they are refused.
+        var access = Call<CommitRequest>((caller, request) => CheckCommitAsync(caller, CommitMessage.Read(request)));
+        commits.Direct("Commit", api => api.CommitAsync, access with { Parser = CommitRequest.Parser }, Audited.ByOperations);
+    }
+
     public static void Declare(HttpRoutes<CommitApi> commits, HttpRoutes<CommandsApi> commands)
     {
         commits.Strict(
-            "POST", "/v1/commit", api => api.CommitAsync, Request(CheckCommitAsync), Audited.ByOperations,
+            "POST", "/v1/commit", api => api.PostAsync, Request(CheckBodyAsync), Audited.ByOperations,
             new("commit", "Writes keys, publishes and starts sagas: all or nothing", typeof(CommitReply), typeof(CommitBody))
             {
                 Headers = [EventRoutes.IdempotencyKey],
@@ -35,9 +43,11 @@ internal static class CommitRoutes
         }
     }
 
-    private static async ValueTask CheckCommitAsync(Caller caller, HttpContext context)
+    private static async ValueTask CheckBodyAsync(Caller caller, HttpContext context) =>
+        await CheckCommitAsync(caller, await PeekAsync(context, CommitJson.ReadAsync));
+
+    private static async ValueTask CheckCommitAsync(Caller caller, ParsedCommit commit)
     {
-        var commit = await PeekAsync(context, CommitRequest.ReadAsync);
         await KeyPermissions.CheckTxnAsync(caller, new() { Compare = { commit.Conditions }, Success = { commit.Writes } });
         if (commit.Delivery is { } delivery)
         {

@@ -1,4 +1,6 @@
 using ActorCluster.ActorStores;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Events;
 using ActorCluster.Http;
 using ActorCluster.Routing;
@@ -13,12 +15,17 @@ internal sealed class CommitsFeature : ServedFeature
 {
     public override void Start(Replica replica) => replica.Services.Add<CommitReader>(WorkflowCommits.Read);
 
-    public override void Declare(RouteTable routes) =>
+    public override void Declare(RouteTable routes)
+    {
+        CommitRoutes.Declare(routes.Grpc(RouteScope.Space, CommitCall.Service, CommitsOf, () => CommitsReflection.Descriptor.Services[0]));
         CommitRoutes.Declare(routes.Http(RouteScope.Space, CommitsOf), routes.Http(RouteScope.Space, CommandsOf));
+    }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 
-    private static CommitApi CommitsOf(Replica replica) =>
+    private static CommitApi CommitsOf(Replica replica) => new(ServiceOf(replica), replica.Settings.Requests);
+
+    private static CommitService ServiceOf(Replica replica) =>
         new(replica.SagaService, replica.WorkflowService, replica.TopicService.Calls.Waiting, replica.Settings.Requests);
 
     private static CommandsApi CommandsOf(Replica replica) =>

@@ -1,25 +1,30 @@
+using System.Text;
 using System.Text.Json;
-using ActorCluster.Core.Events;
-using ActorCluster.Core.Events.Streams;
+using ActorCluster.Client.Topics;
 using ActorCluster.Http;
-using ActorCluster.Kv.Wire;
 using ActorCluster.Workflows.Protocol;
+using Google.Protobuf;
 
 namespace ActorCluster.Commits;
 
-/// <summary>A workflow's commit has the JSON of <c>POST /v1/commit</c>.</summary>
+/// <summary>A workflow's commit is the message of commits.proto in a base64 string, or the JSON of <c>POST /v1/commit</c>.</summary>
 internal static class WorkflowCommits
 {
     private static readonly string[] Fields = ["conditions", "streamConditions", "put", "delete", "publish"];
 
     /// <inheritdoc cref="CommitReader"/>
-    public static (TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches) Read(string json)
+    public static TurnCommit Read(string json)
     {
         try
         {
             // The .NET SDK puts an activity's input into an array.
             var body = JsonElement.Parse(json);
             body = body.ValueKind == JsonValueKind.Array && body.GetArrayLength() == 1 ? body[0] : body;
+            if (body.ValueKind == JsonValueKind.String && body.TryGetBytesFromBase64(out var message))
+            {
+                return ReadMessage(message);
+            }
+
             if (body.ValueKind == JsonValueKind.Object && JsonBodies.Optional(body, "refusal") is not null)
             {
                 // The .NET worker has found that an aggregate rejects the commit's events.
@@ -32,14 +37,28 @@ internal static class WorkflowCommits
                 throw new FormatException($"a workflow's commit has \"{PlainText.OneLine(other)}\"; there are {string.Join(", ", Fields)}");
             }
 
-            var commit = CommitRequest.Read(body, idempotencyKey: "");
-            return (new() { Compare = { commit.Conditions }, Success = { commit.Writes } }, commit.StreamConditions, commit.Batches);
+            return PartsOf(CommitJson.Read(body, idempotencyKey: ""), json);
         }
-        catch (Exception wrong) when (wrong is BadRequestException or JsonException)
+        catch (Exception wrong) when (wrong is BadRequestException or JsonException or InvalidProtocolBufferException or ArgumentException)
         {
             throw new FormatException(wrong is JsonException ? $"the commit is not JSON: {wrong.Message}" : wrong.Message, wrong);
         }
     }
+
+    private static TurnCommit ReadMessage(byte[] message)
+    {
+        var request = CommitMessage.Parse(message);
+        var commit = CommitMessage.Read(request);
+        var json = $"[{Encoding.UTF8.GetString(CommitBodies.Of(request).Span)}]";
+
+        // Reading the JSON refuses any other part, and names it.
+        return commit is { Starts: [], WorkflowStarts: [], Raises: [], Cancellations: [], Delivery: null }
+            ? PartsOf(commit, json)
+            : Read(json);
+    }
+
+    private static TurnCommit PartsOf(ParsedCommit commit, string json) =>
+        new(new() { Compare = { commit.Conditions }, Success = { commit.Writes } }, commit.StreamConditions, commit.Batches, json);
 
     private static bool IsGiven(JsonProperty field) =>
         field.Value.ValueKind != JsonValueKind.Null && !(field.Value.ValueKind == JsonValueKind.Array && field.Value.GetArrayLength() == 0);

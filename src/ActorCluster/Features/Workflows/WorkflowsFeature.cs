@@ -23,6 +23,7 @@ internal sealed class WorkflowsFeature : ServedFeature
             {
                 IsPaused = () => replica.Pause.IsPaused,
                 KeepsDeclarations = () => replica.Formats.IsUpToDate,
+                TakesTypedCommits = () => replica.Formats.IsUpToDate,
             });
         var health = replica.Services.Add(new WorkflowHealth(
             workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));

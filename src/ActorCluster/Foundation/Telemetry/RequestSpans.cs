@@ -70,6 +70,15 @@ internal static class RequestSpans
             .SetTag("rpc.method", path[(slash + 1)..]);
     }
 
+    /// <summary>Enters a gRPC call's trace also if it has no span, for a method that stores the trace.</summary>
+    public static void Continue(IHeaderDictionary headers)
+    {
+        if (Traces.Current is null && TraceOf(headers) is { } given)
+        {
+            Traces.Enter(given);
+        }
+    }
+
     /// <summary>Says how a gRPC call was answered.</summary>
     /// <param name="span">Its span; null where there is none.</param>
     /// <param name="outcome">How it ended.</param>

@@ -49,9 +49,10 @@ internal static class JsonBodies
 
     /// <summary>The text under <paramref name="name"/>, which must be there.</summary>
     public static string Text(JsonElement body, string name) =>
-        Optional(body, name) is { ValueKind: JsonValueKind.String } value && TextOf(value, name) is { Length: > 0 } text
-            ? text
-            : throw new BadRequestException($"the body needs \"{name}\", a string that is not empty");
+        NotEmpty(Optional(body, name) is { ValueKind: JsonValueKind.String } value ? TextOf(value, name) : "", name);
+
+    public static string NotEmpty(string text, string name) =>
+        text.Length > 0 ? text : throw new BadRequestException($"the body needs \"{name}\", a string that is not empty");
 
     /// <summary>The text of a string, which stands under <paramref name="name"/>.</summary>
     public static string TextOf(JsonElement value, string name)
@@ -77,8 +78,10 @@ internal static class JsonBodies
     }
 
     /// <summary>The whole number under <paramref name="name"/>, which must be there and within bounds.</summary>
-    public static long Number(JsonElement body, string name, long min, long max) =>
-        Number(body, name, null) is var number && number >= min && number <= max
+    public static long Number(JsonElement body, string name, long min, long max) => Within(Number(body, name, null), name, min, max);
+
+    public static long Within(long number, string name, long min = 0, long max = long.MaxValue) =>
+        number >= min && number <= max
             ? number
             : throw new BadRequestException($"\"{name}\" is {number}; it must be from {min} to {max}");
 

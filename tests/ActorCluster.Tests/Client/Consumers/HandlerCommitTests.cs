@@ -139,14 +139,19 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         Assert.Contains(cause, runs.Obstacle);
     }
 
-    /// <summary>Refuses commits, and accepts settlements.</summary>
+    /// <summary>A node of an earlier release that refuses commits, and accepts settlements.</summary>
     private sealed class RefusingNode(int status, string code, string error) : HttpMessageHandler
     {
         public List<string> Calls { get; } = [];
 
         protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
         {
-            Calls.Add(request.RequestUri!.Segments[^1]);
+            if (request.RequestUri!.AbsolutePath == CommitCall.Method)
+            {
+                return Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound));
+            }
+
+            Calls.Add(request.RequestUri.Segments[^1]);
             return Task.FromResult(Calls[^1] == "commit"
                 ? new HttpResponseMessage((HttpStatusCode)status) { Content = JsonContent.Create(new { code, error }) }
                 : new HttpResponseMessage { Content = new StringContent("{}") });

@@ -32,7 +32,7 @@ public sealed class StreamRequestsTests(StreamsHost fixture) : StreamsSuite(fixt
         await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => client.CommitAsync(new AtomicCommit().Append(shelf, new Stocked(-3))));
         await client.CommitAsync(new AtomicCommit().Append(shelf, new Stocked(-2)));
 
-        Assert.Equal(["ReadStreams", "commit"], requests.Names);
+        Assert.Equal(["ReadStreams", "Commit"], requests.Names);
     }
 
     [Fact]

@@ -17,6 +17,7 @@ internal static class EventBodies
 {
     public const string Expected = "expectedLastOffset";
     public const string Envelope = "envelope";
+    public const string NoEvents = "\"events\" must be an array with at least one event";
 
     private static readonly string[] PlainFields = ["type", "key", "data"];
     private static readonly string[] PlainListFields = ["events"];
@@ -97,7 +98,7 @@ internal static class EventBodies
     private static Publish List(string topic, JsonElement body, bool isEnvelope) =>
         body.GetProperty("events") is { ValueKind: JsonValueKind.Array } events && events.GetArrayLength() > 0
             ? PublishOptions.Read(body, new Publish(topic, [.. events.EnumerateArray().Select(each => One(each, isEnvelope))]))
-            : throw new BadRequestException("\"events\" must be an array with at least one event");
+            : throw new BadRequestException(NoEvents);
 
     private static NewEvent One(JsonElement json, bool isEnvelope) =>
         Is(json, "data", isEnvelope ? EventFields : PlainFields, isEnvelope) ? Described(json) : new NewEvent("", "", Raw(json));

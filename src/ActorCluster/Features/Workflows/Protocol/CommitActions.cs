@@ -14,9 +14,13 @@ using WireOperation = ActorCluster.Machine.Wire.Operation;
 
 namespace ActorCluster.Workflows.Protocol;
 
-/// <summary>Reads the JSON of a commit. The transaction's comparisons are its conditions.</summary>
+/// <summary>Reads the input of a commit's activity.</summary>
 /// <exception cref="FormatException">The text is not a commit. The message names the place.</exception>
-internal delegate (TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches) CommitReader(string json);
+internal delegate TurnCommit CommitReader(string json);
+
+/// <summary>The comparisons of <paramref name="Keys"/> are the conditions. The history keeps <paramref name="Json"/>.</summary>
+internal sealed record TurnCommit(
+    TxnRequest Keys, IReadOnlyList<RequireStreamVersion> Streams, IReadOnlyList<Publish> Batches, string Json);
 
 /// <summary>Does for an <see cref="WorkflowNames.Commit"/> what admission does for a command: syntax, permissions and capacity.</summary>
 internal sealed class CommitActions(
@@ -29,7 +33,8 @@ internal sealed class CommitActions(
     {
         try
         {
-            var (keys, streams, batches) = read(action.Data ?? "");
+            var (keys, streams, batches, json) = read(action.Data ?? "");
+            action = action with { Data = json };
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
             await gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));

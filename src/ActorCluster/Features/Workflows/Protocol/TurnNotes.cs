@@ -48,6 +48,11 @@ internal sealed class TurnNotes(WorkflowService service)
 
         var wire = HistoryEvents.ToWire(turn);
         wire.OrchestratorRequest.Properties[WorkerProtocol.TurnNote] = Value.ForString(note.ToByteString().ToBase64());
+        if (service.TakesTypedCommits())
+        {
+            wire.OrchestratorRequest.Properties[WorkerProtocol.TypedCommits] = Value.ForBool(true);
+        }
+
         return wire;
     }
 }

@@ -2,11 +2,13 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Workflows;
+using ActorCluster.Workflows.Worker;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Converters;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
+using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Tests.Workflows.Package;
 
@@ -112,6 +114,33 @@ public sealed class CommitTests(WorkflowHost host)
     }
 
     [Fact]
+    public async Task A_worker_sends_the_message_and_the_history_keeps_JSON()
+    {
+        var id = await host.StartAsync(async context =>
+        {
+            await context.CommitAsync(new AtomicCommit().Delete("a"));
+            return true;
+        });
+        await host.Clock.SettleAsync();
+        var converter = host.Services.GetRequiredService<ClusterChannel>().Values;
+        var input = converter.Serialize(new object[] { new CommitInput(new AtomicCommit().Delete("a")) });
+
+        Assert.True((await host.GetAsync(id)).ReadOutputAs<bool>());
+        Assert.Equal("""["IgFh"]""", input);
+        Assert.Equal("""[{"delete":[{"key":"a"}]}]""", ActorCluster.Commits.WorkflowCommits.Read(input!).Json);
+    }
+
+    [Fact]
+    public async Task A_commit_whose_checks_cannot_be_found_is_not_sent()
+    {
+        var commit = new AtomicCommit().IfUnchanged(new LoadedStream<Ledger>("ledgers", "k", 0, new()));
+        var activity = new P.ScheduleTaskAction { Input = "replaced", Tags = { CommitChecks.OptionsFor(commit)!.Tags } };
+        var turn = new P.OrchestratorResponse { Actions = { new P.OrchestratorAction { ScheduleTask = activity } } };
+
+        await Assert.ThrowsAsync<InvalidOperationException>(() => CommitChecks.RunAsync(turn, calls: null!, default));
+    }
+
+    [Fact]
     public void The_SDKs_own_converter_writes_a_commit_too()
     {
         object[] input = [new CommitInput(new AtomicCommit().Delete("a"))];
@@ -131,10 +160,10 @@ public sealed class CommitTests(WorkflowHost host)
     [Fact]
     public void The_plain_SDK_reads_the_inputs_of_commits_schedules_and_this_package()
     {
-        using var commit = JsonDocument.Parse(new AtomicCommit().StartWorkflow("w", new Invoice(7)).ToBody(ValueSerializer.Default));
+        var commit = new AtomicCommit().StartWorkflow("w", new Invoice(7)).ToRequest(ValueSerializer.Default);
         string?[] inputs =
         [
-            commit.RootElement.GetProperty("startWorkflows")[0].GetProperty("input").GetRawText(),
+            commit.StartWorkflows[0].Input.ToStringUtf8(),
             ScheduleTarget.Workflow("w", new Invoice(7)).Input.ToString(),
             new ClusterDataConverter(ValueSerializer.Default).Serialize(new Invoice(7)),
         ];
@@ -175,5 +204,12 @@ public sealed class CommitTests(WorkflowHost host)
 
         public void Apply(SeatsChanged changed) =>
             Free += Free + changed.By >= 0 ? changed.By : throw new InvalidOperationException("overbooked");
+    }
+
+    private sealed class Ledger
+    {
+        public int Month { get; private set; }
+
+        public void Apply(Invoice invoice) => Month = invoice.MonthNumber;
     }
 }

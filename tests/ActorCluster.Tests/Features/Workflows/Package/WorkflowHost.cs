@@ -27,6 +27,8 @@ public sealed class WorkflowHost : IAsyncLifetime
 
     public IActorCluster Cluster => _host.Cluster;
 
+    public IServiceProvider Services => _host.Services;
+
     public ClusterTestClock Clock => _host.Clock;
 
     public DurableTaskClient Client => _host.Services.GetRequiredService<DurableTaskClient>();

@@ -7,7 +7,6 @@ using ActorCluster.Client.Messages;
 using ActorCluster.Events.Routes;
 using ActorCluster.Http;
 using ActorCluster.Kv.Wire;
-using ActorCluster.Workflows.Routes;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Http;
 using CancelDelayed = ActorCluster.Core.Events.Topics.CancelDelayed;
@@ -21,30 +20,18 @@ using Target = ActorCluster.Kv.Wire.Compare.Types.CompareTarget;
 
 namespace ActorCluster.Commits;
 
-/// <summary>A <see cref="CommitBody"/> that was read. Unknown and repeated fields are refused: they could drop a condition.</summary>
-internal sealed record CommitRequest(
-    IReadOnlyList<Compare> Conditions, IReadOnlyList<RequestOp> Writes, IReadOnlyList<Publish> Batches, IReadOnlyList<StartSaga> Starts)
+/// <summary>Reads a <see cref="CommitBody"/>. Unknown and repeated fields are refused: they could drop a condition.</summary>
+internal static class CommitJson
 {
-    public IReadOnlyList<StartWorkflow> WorkflowStarts { get; private init; } = [];
-
-    public IReadOnlyList<RequireStreamVersion> StreamConditions { get; private init; } = [];
-
-    public IReadOnlyList<RaiseWorkflowEvent> Raises { get; private init; } = [];
-
-    public IReadOnlyList<CancelDelayed> Cancellations { get; private init; } = [];
-
-    /// <summary>The delivery whose event the commit acknowledges; null for none.</summary>
-    public RequireDelivery? Delivery { get; private init; }
-
     /// <exception cref="BadRequestException">The body is not a commit. The message names the place.</exception>
-    public static async Task<CommitRequest> ReadAsync(HttpContext context) =>
+    public static async Task<ParsedCommit> ReadAsync(HttpContext context) =>
         Read(await JsonBodies.ReadAsync(context), context.Request.Headers["Idempotency-Key"].ToString());
 
     /// <inheritdoc cref="ReadAsync"/>
-    public static CommitRequest Read(JsonElement body, string idempotencyKey)
+    public static ParsedCommit Read(JsonElement body, string idempotencyKey)
     {
         Fields<CommitBody>.Require(body, "the body");
-        var request = new CommitRequest(
+        var request = new ParsedCommit(
             Items<ConditionBody, Compare>(body, "conditions", (item, _) => ConditionOf(item)),
             [
                 .. Items<KeyPutBody, RequestOp>(body, "put", (item, _) => new() { RequestPut = PutOf(item) }),
@@ -67,15 +54,7 @@ internal sealed record CommitRequest(
             throw new BadRequestException("an Idempotency-Key is remembered with the commit's events: publish one, or use a condition");
         }
 
-        var keys = request.Writes.CountBy(write => write.RequestPut?.Key ?? write.RequestDeleteRange.Key);
-        if (keys.FirstOrDefault(key => key.Value > 1).Key is { } twice)
-        {
-            throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
-        }
-
-        return request is ([], [], [], []) { WorkflowStarts: [], StreamConditions: [], Raises: [], Cancellations: [], Delivery: null }
-            ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish, start or startWorkflows")
-            : request;
+        return request.Validated();
     }
 
     private static List<T> Items<TBody, T>(JsonElement body, string name, Func<JsonElement, int, T> read)
@@ -155,13 +134,9 @@ internal sealed record CommitRequest(
         Tracestate = TraceOf(item)?.State ?? "",
     };
 
-    private static StartWorkflow WorkflowStartOf(CommitWorkflowBody body, string fallbackId)
-    {
-        var start = WorkflowsApi.StartOf(new(body.Name, body.Id, body.Input, body.Version), fallbackId);
-        return Core.TraceContext.Parse(body.Traceparent, body.Tracestate) is { } own
-            ? start with { Trace = new(own.Parent, own.State) }
-            : start;
-    }
+    private static StartWorkflow WorkflowStartOf(CommitWorkflowBody body, string fallbackId) => ParsedCommit.StartOf(
+        body.Id ?? fallbackId, body.Name, body.Input?.GetRawText(), body.Version,
+        Core.TraceContext.Parse(body.Traceparent, body.Tracestate));
 
     /// <summary>A malformed trace is ignored, as it is in a header.</summary>
     private static Core.TraceContext? TraceOf(JsonElement item)

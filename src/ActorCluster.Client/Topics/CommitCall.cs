@@ -1,0 +1,21 @@
+using ActorCluster.Client.Legacy.Topics;
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Commits;
+
+namespace ActorCluster.Client.Topics;
+
+/// <summary>The call of commits.proto.</summary>
+internal static class CommitCall
+{
+    public const string Service = "actorcluster.commits.Commits";
+    public const string Method = $"/{Service}/Commit";
+
+    /// <summary>The HTTP route. A test's fault mode reports a commit by this name too.</summary>
+    public const string Route = "/v1/commit";
+
+    /// <exception cref="CallFailedException">It has failed.</exception>
+    public static Task<CommitResponse> CommitAsync(this NodeCalls node, CommitRequest request, CancellationToken cancellation) =>
+        node.Topics.Commits.CallAsync(
+            () => node.CallAsync(Method, request, CommitResponse.Parser, level: null, cancellation),
+            () => HttpCommits.SendAsync(node, request, cancellation));
+}

@@ -1,0 +1,75 @@
+using ActorCluster.Core.Formats;
+using ActorCluster.Events;
+using ActorCluster.Http;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Machine.Wire;
+using ActorCluster.Sagas;
+using ActorCluster.Settings;
+using ActorCluster.Workflows;
+using CommitResponse = ActorCluster.Client.Wire.Commits.CommitResponse;
+using PublishResponse = ActorCluster.Client.Wire.Topics.PublishResponse;
+
+namespace ActorCluster.Commits;
+
+/// <summary>Applies conditions, key writes, events and starts as one entry of the log.</summary>
+internal sealed class CommitService(SagaService sagas, WorkflowService workflowService, WaitingMembers waiting, RequestSettings limits)
+{
+    /// <exception cref="BadRequestException">The commit exceeds a limit.</exception>
+    /// <exception cref="CommandFailedException">It has failed.</exception>
+    public async Task<CommitResponse> CommitAsync(ParsedCommit commit, CancellationToken cancellation)
+    {
+        RequireWithinLimits(commit);
+        var answer = (await ExecuteAsync(commit, OperationsOf(commit), cancellation)).EnsureSuccess();
+        var batches = answer.Results.TakeLast(commit.Batches.Count).Select(each => new PublishResponse
+        {
+            FirstOffset = each.Published.FirstOffset,
+            LastOffset = each.Published.LastOffset,
+            Duplicates = each.Published.Duplicates,
+            Offsets = { each.Published.Offsets },
+        });
+        return new() { Revision = answer.Revision, IsRepeat = !answer.Results[0].Txn.Succeeded, Batches = { batches } };
+    }
+
+    private void RequireWithinLimits(ParsedCommit commit)
+    {
+        var most = limits.MaxOperations;
+        if (commit.Conditions.Count + commit.StreamConditions.Count > most || commit.Writes.Count + commit.Cancellations.Count > most
+            || commit.Starts.Count + commit.WorkflowStarts.Count + commit.Raises.Count > most)
+        {
+            throw new BadRequestException(
+                $"a commit has at most {most} each of conditions, key writes and starts: see actorcluster.requests.max-operations");
+        }
+
+        var oversized = commit.WorkflowStarts.Select(start => workflowService.CheckPayload("input", start.Input))
+            .Concat(commit.Raises.Select(raise => workflowService.CheckPayload("event", raise.Input)));
+        if (oversized.FirstOrDefault(each => each is not null) is { } large)
+        {
+            throw new BadRequestException(large.Message);
+        }
+    }
+
+    private static Operation[] OperationsOf(ParsedCommit commit)
+    {
+        Operation[] keyWrites = commit.Writes.Count == 0 ? [] : [new() { Txn = new() { Success = { commit.Writes } } }];
+
+        // An ended delivery is the first thing to be reported. Sagas start early, so that they can hear the events of their own commit.
+        return
+        [
+            WireOperations.Of(LogKind.RequireKeys, new TxnRequest { Compare = { commit.Conditions } }),
+            .. commit.Delivery is { } delivery ? TopicKinds.Acknowledging(delivery) : [],
+            .. keyWrites,
+            .. commit.StreamConditions.Select(each => WireOperations.Of(LogKind.RequireStreamVersion, each.Encode().Span)),
+            .. commit.Starts.Select(start => new Operation { StartSaga = start }),
+            .. commit.WorkflowStarts.Select(WorkflowCommands.ToWire),
+            .. commit.Raises.Select(each => WireOperations.Of(LogKind.RaiseInCommit, Core.Workflows.WorkflowCoding.Encode(each).Span)),
+            .. commit.Cancellations.Select(each => WireOperations.Of(LogKind.CancelDelayed, each.Encode().Span)),
+            .. commit.Batches.Select(TopicService.OperationOf),
+        ];
+    }
+
+    /// <summary>The start of a saga may need several commands.</summary>
+    private Task<Answer> ExecuteAsync(ParsedCommit commit, Operation[] operations, CancellationToken cancellation) =>
+        commit is { Starts: [], Batches: [var only] }
+            ? waiting.CommitAsync(only.Topic, operations, cancellation)
+            : sagas.ExecuteAsync(operations, cancellation);
+}

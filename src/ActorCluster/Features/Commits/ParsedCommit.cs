@@ -1,0 +1,49 @@
+using ActorCluster.Http;
+using ActorCluster.Kv.Wire;
+using ActorCluster.Workflows.Routes;
+using CancelDelayed = ActorCluster.Core.Events.Topics.CancelDelayed;
+using Publish = ActorCluster.Core.Events.Publish;
+using RaiseWorkflowEvent = ActorCluster.Core.Workflows.RaiseWorkflowEvent;
+using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
+using RequireStreamVersion = ActorCluster.Core.Events.Streams.RequireStreamVersion;
+using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
+using StartWorkflow = ActorCluster.Core.Workflows.StartWorkflow;
+
+namespace ActorCluster.Commits;
+
+/// <summary>A commit that <see cref="CommitMessage"/> or <see cref="CommitJson"/> has read.</summary>
+internal sealed record ParsedCommit(
+    IReadOnlyList<Compare> Conditions, IReadOnlyList<RequestOp> Writes, IReadOnlyList<Publish> Batches, IReadOnlyList<StartSaga> Starts)
+{
+    public required IReadOnlyList<StartWorkflow> WorkflowStarts { get; init; }
+
+    public required IReadOnlyList<RequireStreamVersion> StreamConditions { get; init; }
+
+    public required IReadOnlyList<RaiseWorkflowEvent> Raises { get; init; }
+
+    public required IReadOnlyList<CancelDelayed> Cancellations { get; init; }
+
+    /// <summary>The delivery whose event the commit acknowledges; null for none.</summary>
+    public required RequireDelivery? Delivery { get; init; }
+
+    /// <summary>Without a trace of its own, the workflow continues the request's.</summary>
+    public static StartWorkflow StartOf(string id, string name, string? input, string? version, Core.TraceContext? trace)
+    {
+        var start = WorkflowsApi.StartOf(new(name, id, null, version), id) with { Input = input };
+        return trace is { } own ? start with { Trace = new(own.Parent, own.State) } : start;
+    }
+
+    /// <exception cref="BadRequestException">The commit is empty, or writes a key twice.</exception>
+    public ParsedCommit Validated()
+    {
+        var keys = Writes.CountBy(write => write.RequestPut?.Key ?? write.RequestDeleteRange.Key);
+        if (keys.FirstOrDefault(key => key.Value > 1).Key is { } twice)
+        {
+            throw new BadRequestException($"key '{PlainText.OneLine(twice.ToStringUtf8())}' is written twice: put or delete it once");
+        }
+
+        return this is ([], [], [], []) { WorkflowStarts: [], StreamConditions: [], Raises: [], Cancellations: [], Delivery: null }
+            ? throw new BadRequestException("the commit is empty: give conditions, put, delete, publish, start or startWorkflows")
+            : this;
+    }
+}
