@@ -27,10 +27,14 @@ internal sealed class ConsumerFilter(ConsumerDefinition definition, TopicsClient
     {
         try
         {
-            var declaration = new MemberDeclaration(member, Own, definition.Methods.HandledTypes.Take(MaxHandledTypes), mayCreate);
+            var ignored = (definition.Methods as DeclaredMethods)?.IgnoredTypes.Take(MaxHandledTypes).ToArray();
+            var declaration = new MemberDeclaration(member, Own, definition.Methods.HandledTypes.Take(MaxHandledTypes), mayCreate)
+            {
+                IgnoredTypes = ignored is [] ? null : ignored,
+            };
             _mayHaveExpired = false;
-            _isDeclared = client is not null
-                && await client.DeclareAsync(definition.Topic, definition.Group, declaration, cancellation).ConfigureAwait(false);
+            _isDeclared = client is not null && await EarlierDeclarations.SendAsync(
+                declaration, sent => client.DeclareAsync(definition.Topic, definition.Group, sent, cancellation)).ConfigureAwait(false);
         }
         catch (ActorClusterException refused)
             when (refused.Code is not (ErrorCodes.Unavailable or ErrorCodes.OutcomeUnknown or ErrorCodes.TooManyRequests))

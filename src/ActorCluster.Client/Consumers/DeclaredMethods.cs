@@ -31,6 +31,9 @@ internal sealed class DeclaredMethods : IHandlerMethods
 
     public IReadOnlyCollection<string> ExpectedTypes => HandledTypes;
 
+    /// <summary>The types of the declared classes for which the handler has no method.</summary>
+    public IEnumerable<string> IgnoredTypes => (Topic?.Classes ?? []).SelectMany(each => each.StoredTypes).Except(HandledTypes);
+
     public static List<DeclaredTopic> TopicsOf(Type handler) =>
         EventReader.TopicsOf(HandlerMethod.AllOf(handler).Select(method => method.DataType));
 

@@ -24,11 +24,11 @@ internal sealed class EventDispatcher(
 
     public ConsumerProgress Progress { get; } = new(time, definition.Options.StallTimeout);
 
-    public async Task DispatchAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken abort)
+    public async Task DispatchAsync(ReceivedEvent received, Task earlierOfKey, NextEvent? next, CancellationToken abort)
     {
         var handling = Task.CompletedTask;
         var loop = new HandlerLoop(
-            token => handling = HandleAsync(received, earlierOfKey, token, abort), cause => log.AttemptFailed(received, cause))
+            token => handling = HandleAsync(received, earlierOfKey, next, token, abort), cause => log.AttemptFailed(received, cause))
         {
             ExtendFor = definition.Options.HandlerTimeout,
             Time = time,
@@ -52,7 +52,8 @@ internal sealed class EventDispatcher(
         }
     }
 
-    private async Task HandleAsync(ReceivedEvent received, Task earlierOfKey, CancellationToken cancellation, CancellationToken abort)
+    private async Task HandleAsync(
+        ReceivedEvent received, Task earlierOfKey, NextEvent? next, CancellationToken cancellation, CancellationToken abort)
     {
         await earlierOfKey.WaitAsync(cancellation).ConfigureAwait(false);
         using var call = skipping?.BeginCall(Member);
@@ -61,7 +62,7 @@ internal sealed class EventDispatcher(
         {
             if (definition.Methods.Choose(received, log.OtherType) is { } method)
             {
-                await _runs.RunAsync(received, commit => RunAsync(method, commit), cancellation).ConfigureAwait(false);
+                await _runs.RunAsync(received, commit => RunAsync(method, commit), next, cancellation).ConfigureAwait(false);
             }
         }
         catch (Exception cause)

@@ -17,8 +17,9 @@ internal sealed class HandlerRuns(ConsumerLog log)
 
     /// <param name="received">The event.</param>
     /// <param name="run">Calls a new handler, which adds its effects to the commit.</param>
+    /// <param name="next">Takes the event that the commit brings; null asks for none.</param>
     /// <param name="cancellation">The handler's token.</param>
-    public async Task RunAsync(ReceivedEvent received, Func<AtomicCommit, Task> run, CancellationToken cancellation)
+    public async Task RunAsync(ReceivedEvent received, Func<AtomicCommit, Task> run, NextEvent? next, CancellationToken cancellation)
     {
         var failedConditions = default(Bytes);
         for (var runs = 1; ; runs++)
@@ -26,7 +27,7 @@ internal sealed class HandlerRuns(ConsumerLog log)
             var commit = await CollectAsync(received, run, cancellation).ConfigureAwait(false);
             try
             {
-                await ApplyAsync(received, commit, cancellation).ConfigureAwait(false);
+                await ApplyAsync(received, commit, next, cancellation).ConfigureAwait(false);
                 return;
             }
             catch (ActorClusterException conflict) when (conflict.Code == ErrorCodes.Conflict && runs < MaxRuns)
@@ -73,13 +74,30 @@ internal sealed class HandlerRuns(ConsumerLog log)
         }
     }
 
-    private async Task ApplyAsync(ReceivedEvent received, AtomicCommit commit, CancellationToken cancellation)
+    /// <summary>After a failure, the handler's loop sends an ordinary acknowledgement, and reports if that fails too.</summary>
+    private static async Task TryAcknowledgeAsync(ReceivedEvent received, AtomicCommit empty, NextEvent next, CancellationToken token)
+    {
+        try
+        {
+            await ReceivedEventCommits.SendAsync(received, empty, next, token).ConfigureAwait(false);
+        }
+        catch (Exception failure) when (failure is ActorClusterException or OperationCanceledException or ObjectDisposedException)
+        {
+            received.MarkUnsettled();
+        }
+    }
+
+    private async Task ApplyAsync(ReceivedEvent received, AtomicCommit commit, NextEvent? next, CancellationToken cancellation)
     {
         try
         {
             if (commit.Count > 0)
             {
-                await ReceivedEventCommits.SendAsync(received, commit, cancellation).ConfigureAwait(false);
+                await ReceivedEventCommits.SendAsync(received, commit, next, cancellation).ConfigureAwait(false);
+            }
+            else if (next is { IsWorthEmptyCommit: true } && !received.IsSettled)
+            {
+                await TryAcknowledgeAsync(received, commit, next, cancellation).ConfigureAwait(false);
             }
 
             _obstacle = null;

@@ -21,19 +21,20 @@ internal sealed class HandlerSlots(int limit)
     public int Free => limit - Count;
 
     /// <summary>Runs work on the thread pool, so that a handler that blocks delays no other.</summary>
-    /// <param name="key">The event's key.</param>
+    /// <param name="received">The event.</param>
     /// <param name="work">
     /// Gets a task for the earlier work on the key, and must wait for it. The group hands out one event of a key at a time, but the handler
-    /// of an event that the group has taken back may still be running.
+    /// of an event that the group has taken back may still be running. It returns the event that takes over its slot, if any.
     /// </param>
-    public void Start(string key, Func<Task, Task> work)
+    public void Start(ReceivedEvent received, Func<ReceivedEvent, Task, Task<ReceivedEvent?>> work)
     {
+        var key = received.Key;
         lock (_gate)
         {
             var earlier = Task.WhenAll(_running.Where(each => key.Length > 0 && each.Key == key).Select(each => each.Work));
             var slot = new Slot(key);
             _running.Add(slot);
-            slot.Work = Task.Run(() => RunAsync(slot, work, earlier));
+            slot.Work = Task.Run(() => RunAsync(slot, received, work, earlier));
         }
     }
 
@@ -51,7 +52,15 @@ internal sealed class HandlerSlots(int limit)
         }
     }
 
-    public Task WhenEmptyAsync()
+    public async Task WhenEmptyAsync()
+    {
+        while (Count > 0)
+        {
+            await WhenRunningEndAsync().ConfigureAwait(false);
+        }
+    }
+
+    private Task WhenRunningEndAsync()
     {
         lock (_gate)
         {
@@ -59,19 +68,27 @@ internal sealed class HandlerSlots(int limit)
         }
     }
 
-    private async Task RunAsync(Slot slot, Func<Task, Task> work, Task earlier)
+    private async Task RunAsync(Slot slot, ReceivedEvent received, Func<ReceivedEvent, Task, Task<ReceivedEvent?>> work, Task earlier)
     {
+        ReceivedEvent? next = null;
         try
         {
-            await work(earlier).ConfigureAwait(false);
+            next = await work(received, earlier).ConfigureAwait(false);
         }
         finally
         {
             lock (_gate)
             {
                 _running.Remove(slot);
-                _freed?.SetResult();
-                _freed = null;
+                if (next is not null)
+                {
+                    Start(next, work);
+                }
+                else
+                {
+                    _freed?.SetResult();
+                    _freed = null;
+                }
             }
         }
     }

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Topics;
 using ActorCluster.Client.Wire;
@@ -24,10 +25,11 @@ public static class ReceivedEventCommits
         ArgumentNullException.ThrowIfNull(received);
         ArgumentNullException.ThrowIfNull(commit);
         commit.RequireNotOfHandler();
-        return SendAsync(received, commit, cancellationToken);
+        return SendAsync(received, commit, next: null, cancellationToken);
     }
 
-    internal static async Task<CommitResult> SendAsync(ReceivedEvent received, AtomicCommit commit, CancellationToken cancellation)
+    internal static async Task<CommitResult> SendAsync(
+        ReceivedEvent received, AtomicCommit commit, NextEvent? next, CancellationToken cancellation)
     {
         // A node's own members are wrapped in types that cannot commit.
         var group = (GroupCalls)received.Batch.Calls;
@@ -41,6 +43,7 @@ public static class ReceivedEventCommits
             Generation = received.Batch.Generation,
             Offset = received.Offset,
             Delivery = received.Batch.WireOf(received.Offset).Delivery,
+            NextTicket = next?.Ticket ?? 0,
         };
         await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
         var attempts = new Attempts(calls, Repetition.Idempotent) { Call = CommitCall.Route };
@@ -48,6 +51,7 @@ public static class ReceivedEventCommits
         {
             var response = await attempts.RunAsync(node => node.CommitAsync(request, cancellation), cancellation).ConfigureAwait(false);
             received.EndByCommit(isApplied: true);
+            next?.Response = response.Next;
             return CommitResult.Of(request, response);
         }
         catch (ActorClusterException ended)
@@ -68,6 +72,10 @@ public static class ReceivedEventCommits
         catch (ActorClusterException unknown) when (ErrorTexts.IsUnknownField(unknown, "raiseEvents", "cancelDelayed"))
         {
             throw new ActorClusterException(ErrorCodes.Unavailable, "RaiseEvent and CancelDelayed need release 0.8: upgrade the nodes");
+        }
+        finally
+        {
+            next?.MayBeLost |= request.Acknowledge.NextTicket != 0 && (attempts.MayBeDone || cancellation.IsCancellationRequested);
         }
     }
 }

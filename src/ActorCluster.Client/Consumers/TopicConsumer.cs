@@ -6,7 +6,7 @@ namespace ActorCluster.Client.Consumers;
 
 /// <summary>
 /// One member of a group, which rejoins after any failure. It asks only for as many events as it can start at once, so no event waits here
-/// while another process is idle, and a stop has no prefetched events to drain.
+/// while another process is idle, and a stop has no prefetched events to drain. A commit brings its slot's <see cref="NextEvent"/>.
 /// </summary>
 internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient topics, IServiceProvider services, ConsumerLog log)
 {
@@ -190,7 +190,8 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         var events = (await JoinAsync().ConfigureAwait(false)).GetAsyncEnumerator(leave.Token);
         var next = Task.FromResult(true);
         using var declared = CancellationTokenSource.CreateLinkedTokenSource(_stopping.Token);
-        var declaring = Filter.KeepDeclaredAsync(declared.Token);
+        var ended = declared.Token;
+        var declaring = Filter.KeepDeclaredAsync(ended);
         try
         {
             while (true)
@@ -203,15 +204,9 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
                     return;
                 }
 
-                var received = events.Current;
-                Interlocked.Increment(ref _deliveries);
-                if (definition.Methods is DeclaredMethods declaredMethods && declaredMethods.PassesOver(received))
+                if (Admit(events.Current))
                 {
-                    received.Acknowledge();
-                }
-                else
-                {
-                    Slots.Start(received.Key, earlier => DispatchAsync(received, earlier));
+                    Slots.Start(events.Current, (received, earlier) => HandleAsync(received, earlier, ended));
                 }
             }
         }
@@ -230,12 +225,49 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         }
     }
 
+    /// <returns>False if the event needs no handler, and is acknowledged.</returns>
+    private bool Admit(ReceivedEvent received)
+    {
+        Interlocked.Increment(ref _deliveries);
+        if (definition.Methods is DeclaredMethods declared && declared.PassesOver(received))
+        {
+            received.Acknowledge();
+            return false;
+        }
+
+        return true;
+    }
+
+    /// <returns>The event that the handler's commit has brought. A decorator must see each event, so it gets none that way.</returns>
+    private async Task<ReceivedEvent?> HandleAsync(ReceivedEvent received, Task earlier, CancellationToken ended)
+    {
+        var next = topics is TopicsClient ? new NextEvent(definition.Options.Concurrency, HasEnded) : null;
+        await DispatchAsync(received, earlier, next).ConfigureAwait(false);
+        try
+        {
+            var brought = next is null ? null : await next.TakeAsync(received, _aborting.Token).ConfigureAwait(false);
+            return brought is not null && Admit(brought) ? brought : null;
+        }
+        catch (OperationCanceledException) when (_aborting.IsCancellationRequested)
+        {
+            return null; // Leaving the group gives the event back.
+        }
+        catch (Exception cause) when (cause is ActorClusterException or ObjectDisposedException)
+        {
+            log.CannotReceive(cause.Message, cause);
+            return null;
+        }
+
+        // A linked token learns of a stop a moment later.
+        bool HasEnded() => _stopping.IsCancellationRequested || ended.IsCancellationRequested;
+    }
+
     /// <summary>Binds the handler's requests to the incarnation of the space that has delivered the event.</summary>
-    private Task DispatchAsync(ReceivedEvent received, Task earlier)
+    private Task DispatchAsync(ReceivedEvent received, Task earlier, NextEvent? next)
     {
         var binding = (received.Batch.Calls as GroupCalls)?.Cluster.Binding;
         using var scope = binding?.Incarnation is null ? null : SpaceScope.Activate(new(SpaceScope.Current, binding));
-        return Dispatcher.DispatchAsync(received, earlier, _aborting.Token);
+        return Dispatcher.DispatchAsync(received, earlier, next, _aborting.Token);
     }
 
     /// <summary>A group that was deleted under this consumer stays deleted: a new one would handle the whole topic again.</summary>

@@ -56,6 +56,13 @@ internal sealed class GroupCalls(ClusterCalls calls, string topic, string group,
                 () => PostAsync(node, request, cancellation));
     }
 
+    /// <summary>Asks again for the event that a commit with this ticket may have brought.</summary>
+    public Task<P.ReceiveResponse> ReceiveAgainAsync(long ticket, CancellationToken cancellation)
+    {
+        var request = new P.ReceiveRequest { Topic = topic, Group = group, Member = member, Credit = 1, Ticket = ticket };
+        return calls.CallAsync(TopicMethods.Receive, request, P.ReceiveResponse.Parser, Repetition.Idempotent, cancellation);
+    }
+
     public async Task<IReadOnlyList<long>> SettleAsync(SettleRequest settle, CancellationToken cancellation)
     {
         if (settle.Verb == SettleVerb.Complete)

@@ -123,6 +123,9 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
             return Rules.Offer(_events, each => (each.Offset, each.Key, each.IsAcknowledged));
         }
 
+        /// <summary>Another response for the same member.</summary>
+        public Batch With(P.ReceiveResponse later) => new(receiver, later);
+
         public P.Event WireOf(long offset) => answer.Events.First(each => each.Offset == offset);
 
         public async Task ExtendAsync(long offset, TimeSpan? hold, CancellationToken cancellation)

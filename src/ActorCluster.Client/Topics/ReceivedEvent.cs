@@ -83,6 +83,8 @@ public sealed class ReceivedEvent : Event
         }
     }
 
+    internal void MarkUnsettled() => _outcome = null;
+
     /// <summary>Calls the event's handler. A test's fault mode may deliver the event again, unless the handler has settled it.</summary>
     internal Task RunHandlerAsync(Func<Task> handle, CancellationToken cancellationToken) =>
         _batch.Calls.Faults is { } faults ? RunWithFaultsAsync(faults, handle, cancellationToken) : handle();

@@ -193,4 +193,7 @@ public sealed record FailingEventSummary(long Offset, int Failures, string Reaso
 public sealed record GroupMemberSummary(string Member, long Generation, int Held);
 
 /// <summary>Which events a member wants, and whether a missing group is created for it.</summary>
-internal sealed record MemberDeclaration(string Member, TopicFilter? Filter, IEnumerable<string> HandledTypes, bool Create);
+internal sealed record MemberDeclaration(string Member, TopicFilter? Filter, IEnumerable<string> HandledTypes, bool Create)
+{
+    public string[]? IgnoredTypes { get; init; }
+}

@@ -83,4 +83,6 @@ internal static class LogKind
     // Format 9
     public const int AgreeOnRunningWork = 1970;
     public const int WorkerLimits = 1971; // a worker with its declared limits, or the expiry of declarations and slots
+    public const int ReceiveNext = 1980;
+    public const int DeclareIgnoredTypes = 1981; // an interest that also names the types that its member only acknowledges
 }

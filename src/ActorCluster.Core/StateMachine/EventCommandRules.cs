@@ -77,6 +77,7 @@ internal struct EventCommandRules
         (Publish or FetchGroup or AcknowledgeGroup, FetchGroup or AcknowledgeGroup) => false,
         (Publish or SettleEvents, SettleEvents) => false,
         (AcknowledgeGroup or SettleEvents { Outcome: Settlement.Acknowledge }, Publish) => false,
+        (Publish or SettleEvents { Outcome: Settlement.Acknowledge }, ReceiveEvents { Ticket: not 0 }) => false,
 
         // These can publish dead letters to any topic.
         (FetchGroup or ReceiveEvents or MaintainTopic or SettleEvents { Outcome: not Settlement.Acknowledge }, _) => true,

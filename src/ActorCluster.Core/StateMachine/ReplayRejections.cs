@@ -43,7 +43,7 @@ internal static class ReplayRejections
 
     /// <summary>Such a rejection is usually that of a late acknowledgement. At worst, the group gets events again.</summary>
     private static bool OnlyDelivers(Operation operation) =>
-        operation is SettleEvents or AcknowledgeGroup or RequireDelivery or ReceiveEvents or FetchGroup or LeaveGroup;
+        operation is SettleEvents or AcknowledgeGroup or RequireDelivery or ReceiveEvents or FetchGroup or LeaveGroup or RequireKeys;
 
     /// <summary>The damaged topics, those that redrive lost dead letters, and those that may lack dead letters of either kind.</summary>
     private static HashSet<string> AffectedTopics(EventStore events)

@@ -55,6 +55,7 @@ public sealed partial class HistoryTests
             "ClassHeader: EventClass Events ProjectionHarness",
             "DynamicCalls: ApplyMethod",
             "EarlierCanceledRun: CancelOrchestrator CanceledTurns HistoryReplay",
+            "EarlierDeclarations: ConsumerFilter",
             "EarlierRules: EventStore RuleContext",
             "ErrorTexts: CallFailedException Failover GrpcClient MembersClient ReceivedEventCommits",
             "EventClasses: DeclaredTopic EventClass",

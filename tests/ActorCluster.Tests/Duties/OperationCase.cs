@@ -82,6 +82,8 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
         new(Nothing, Of(new ConfigureTopic("t", new()) { Only = ChangedOptions.Compact })),
         new(Nothing, Of(new ConfigureGroup("t", "g", GroupOptions.Default))),
         new(Nothing, Of(new DeclareInterest("t", "g", "m", null, []))),
+        new(Nothing, Of(new DeclareInterest("t", "g", "m", null, []) { IgnoredTypes = ["e"] })),
+        new(Nothing, Of(ReceiveNext.Of("t", "g", "m", ticket: 1, 0))),
         new(Nothing, Of(new ReceiveEvents("t", "g", "m", 1))),
         new(Nothing, As(LogKind.Format4Receive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),
         new(Nothing, As(LogKind.Receive, Of(new ReceiveEvents("t", "g", "m", 1)).TopicChange)),

@@ -45,6 +45,7 @@ internal static class CommitMessage
         Cancellations = Items("cancelDelayed", request.CancelDelayed, delayed =>
             new CancelDelayed(NotEmpty(delayed.Topic, "topic"), NotEmpty(delayed.Key, "key"), delayed.Type)),
         Delivery = request.Acknowledge is { } held ? DeliveryOf(held) : null,
+        NextTicket = request.Acknowledge?.NextTicket ?? 0,
         WorkflowStarts = Items("startWorkflows", request.StartWorkflows, start => ParsedCommit.StartOf(
             start.Id, start.Name, Given(start.Input, "input")?.ToStringUtf8(), start.HasVersion ? start.Version : null,
             Core.TraceContext.Parse(start.Traceparent, start.Tracestate))),

@@ -12,22 +12,40 @@ using PublishResponse = ActorCluster.Client.Wire.Topics.PublishResponse;
 namespace ActorCluster.Commits;
 
 /// <summary>Applies conditions, key writes, events and starts as one entry of the log.</summary>
-internal sealed class CommitService(SagaService sagas, WorkflowService workflowService, WaitingMembers waiting, RequestSettings limits)
+internal sealed class CommitService(
+    SagaService sagas, WorkflowService workflowService, WaitingMembers waiting, ConsumerOperations consumers, RequestSettings limits)
 {
     /// <exception cref="BadRequestException">The commit exceeds a limit.</exception>
     /// <exception cref="CommandFailedException">It has failed.</exception>
     public async Task<CommitResponse> CommitAsync(ParsedCommit commit, CancellationToken cancellation)
     {
         RequireWithinLimits(commit);
-        var answer = (await ExecuteAsync(commit, OperationsOf(commit), cancellation)).EnsureSuccess();
-        var batches = answer.Results.TakeLast(commit.Batches.Count).Select(each => new PublishResponse
+        var operations = OperationsOf(commit);
+        if (commit.Delivery is { } held
+            && await consumers.NextAsync(held.Topic, held.Group, held.Member, commit.NextTicket, cancellation) is { } next)
+        {
+            // A heap without room for more unsettled events must still take the acknowledgement.
+            var answer = await ExecuteAsync(commit, [.. operations, TopicChangeTranslation.OperationOf(next)], cancellation);
+            if (answer.Failure?.Code is not (Failure.Types.Code.NoSpace or Failure.Types.Code.TooLarge))
+            {
+                return ResponseOf(commit, answer.EnsureSuccess());
+            }
+        }
+
+        return ResponseOf(commit, (await ExecuteAsync(commit, operations, cancellation)).EnsureSuccess());
+    }
+
+    private static CommitResponse ResponseOf(ParsedCommit commit, Answer answer)
+    {
+        var next = answer.Results[^1].Received is { } received ? ClientMessages.Of(TopicChangeTranslation.ToCore(received)) : null;
+        var batches = answer.Results.SkipLast(next is null ? 0 : 1).TakeLast(commit.Batches.Count).Select(each => new PublishResponse
         {
             FirstOffset = each.Published.FirstOffset,
             LastOffset = each.Published.LastOffset,
             Duplicates = each.Published.Duplicates,
             Offsets = { each.Published.Offsets },
         });
-        return new() { Revision = answer.Revision, IsRepeat = !answer.Results[0].Txn.Succeeded, Batches = { batches } };
+        return new() { Revision = answer.Revision, IsRepeat = !answer.Results[0].Txn.Succeeded, Batches = { batches }, Next = next };
     }
 
     private void RequireWithinLimits(ParsedCommit commit)

@@ -25,8 +25,9 @@ internal sealed class CommitsFeature : ServedFeature
 
     private static CommitApi CommitsOf(Replica replica) => new(ServiceOf(replica), replica.Settings.Requests);
 
-    private static CommitService ServiceOf(Replica replica) =>
-        new(replica.SagaService, replica.WorkflowService, replica.TopicService.Calls.Waiting, replica.Settings.Requests);
+    private static CommitService ServiceOf(Replica replica) => new(
+        replica.SagaService, replica.WorkflowService, replica.TopicService.Calls.Waiting, replica.ConsumerOperations,
+        replica.Settings.Requests);
 
     private static CommandsApi CommandsOf(Replica replica) =>
         new(replica.SagaService, replica.TopicService.Calls, replica.ActorCalls, replica.Settings.Events, replica.Settings.Memory);

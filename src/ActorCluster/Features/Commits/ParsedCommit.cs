@@ -26,6 +26,9 @@ internal sealed record ParsedCommit(
     /// <summary>The delivery whose event the commit acknowledges; null for none.</summary>
     public required RequireDelivery? Delivery { get; init; }
 
+    /// <summary>If not 0, the member of that delivery asks for its next event.</summary>
+    public long NextTicket { get; init; }
+
     /// <summary>Without a trace of its own, the workflow continues the request's.</summary>
     public static StartWorkflow StartOf(string id, string name, string? input, string? version, Core.TraceContext? trace)
     {

@@ -69,10 +69,11 @@ internal sealed class EventsFeature : ServedFeature
     private static SearchApi SearchOf(Replica replica) => new(replica, replica.TopicService, replica.PollingTime);
 
     private static GroupsApi GroupsOf(Replica replica) =>
-        new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time);
+        new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time, replica.ConsumerOperations);
 
-    private static TopicsService ServiceOf(Replica replica) =>
-        new(replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers, replica.Settings.Events);
+    private static TopicsService ServiceOf(Replica replica) => new(
+        replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers, replica.Settings.Events,
+        replica.ConsumerOperations);
 
     private static StreamsApi StreamsOf(Replica replica) => new(replica, replica.TopicService, replica.Settings.Events);
 }
@@ -82,6 +83,8 @@ internal static class EventServices
     extension(Replica replica)
     {
         public TopicService TopicService => replica.Services.Get<TopicService>();
+
+        public ConsumerOperations ConsumerOperations => new(replica.Formats.CanUseAsync, replica.Settings.Events);
 
         public GroupSurvey GroupSurvey => new(replica.TopicService.Calls, replica.View, replica.Services.Get<KafkaUpkeep>());
 

@@ -65,7 +65,9 @@ internal static class TopicChangeTranslation
         ConfigureTopic or ConfigureGroup when ChangeCoding.LaterOptionsOf(change) is { } later =>
             EventKinds.Qualified(ToWire(change), [], later),
         IHandCoded coded => WireOperations.Of(coded),
-        DeclareInterest declare => WireOperations.Of(LogKind.DeclareInterest, ChangeCoding.Encode(declare).Span),
+        DeclareInterest declare => WireOperations.Of(
+            declare.IgnoredTypes is [] ? LogKind.DeclareInterest : LogKind.DeclareIgnoredTypes, ChangeCoding.Encode(declare).Span),
+        ReceiveEvents { Ticket: not 0 } next => WireOperations.Of(LogKind.ReceiveNext, ReceiveNext.Encode(next).Span),
         ReceiveEvents { IsAscending: true } => EventKinds.Qualified(ToWire(change), []),
         SettleEvents { Deliveries: { } deliveries } => EventKinds.Qualified(ToWire(change), deliveries),
         _ => new() { TopicChange = ToWire(change) },

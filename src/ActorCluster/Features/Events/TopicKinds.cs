@@ -54,6 +54,8 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<CancelDelayed>(LogKind.CancelDelayed, CancelDelayed.Decode, _ => FreesSpace),
         new HandCodedKind<RequireDelivery>(LogKind.RequireDelivery, ChangeCoding.DecodeDelivery, _ => StoresNothing),
         new HandCodedKind<DeclareInterest>(LogKind.DeclareInterest, ChangeCoding.DecodeInterest, CostOf),
+        new HandCodedKind<DeclareInterest>(LogKind.DeclareIgnoredTypes, ChangeCoding.DecodeIgnoredTypes, CostOf),
+        new HandCodedKind<ReceiveEvents>(LogKind.ReceiveNext, ReceiveNext.Decode, CostOf),
     ];
 
     public AuditedChange? Describe(Operation operation) => operation switch
@@ -106,7 +108,11 @@ internal sealed class TopicKinds : IOperationSet
         DeclareInterest declare => ContinuesWork with
         {
             Group = declare.MayCreate ? (change.Topic, declare.Group) : null,
-            Heap = new(HeapKind.GroupMembers, EventWeights.Of(declare.Filter, declare.HandledTypes)),
+            Heap = new(HeapKind.GroupMembers, EventWeights.Of(declare.Filter, declare.HandledTypes.Concat(declare.IgnoredTypes))),
+        },
+        ReceiveEvents { Ticket: not 0 } => ContinuesWork with
+        {
+            Heap = new(HeapKind.GroupMembers, EventWeights.Member + (EventWeights.Unsettled * ReceiveNext.MaxScanned)),
         },
         ReceiveEvents receive => ContinuesWork with
         {

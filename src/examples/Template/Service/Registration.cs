@@ -9,7 +9,7 @@ public static class Registration
     public static void AddOrders(this IServiceCollection services, string connectionString)
     {
         services.AddAggregate<Order>();
-        services.AddConsumer<StartPayment>("payments");
+        services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order
         services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>());
         services.AddDbContext<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
         services.AddAggregateTables<OrderDb>();

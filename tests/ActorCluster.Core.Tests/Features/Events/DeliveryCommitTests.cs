@@ -66,6 +66,25 @@ public sealed class DeliveryCommitTests
         Assert.Null(Commit(delivery, expectedVersion: 0).Rejection);
     }
 
+    [Fact]
+    public void A_commit_brings_the_next_event_and_its_ticket_brings_that_delivery_again()
+    {
+        var delivery = Deliver("a");
+        var next = ReceiveNext.Decode(ReceiveNext.Encode(ReceiveNext.Of("t", "g", "a", ticket: long.MaxValue, 0)));
+        var publish = new Publish("t", [EventBus.EventOf("k"), EventBus.EventOf("other")]);
+
+        Assert.Equal((2, 1), Only(_bus.Do(new RequireKeys([]), delivery, delivery.Acknowledgement, publish, next)));
+        _bus.Reload();
+        _bus.Now += 900;
+        Assert.Equal((2, 1), Only(_bus.Do(next)));
+        _bus.Now += 900;
+        Assert.Equal((3, 1), Only(_bus.Do(next with { Ticket = 8 })));
+        Assert.Null(_bus.Group.Failing);
+
+        static (long, int) Only(OperationResult result) =>
+            ((Received)result).Events.Select(each => (each.Event.Offset.Value, each.Delivery)).Single();
+    }
+
     private static void AssertEnded(ApplyResult result) => Assert.StartsWith(RequireDelivery.Ended, result.Rejection?.Message);
 
     private RequireDelivery Deliver(string member)

@@ -133,7 +133,7 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         var received = new GroupReceiver.Batch(receiver, answer).Events().Single();
         var runs = new HandlerRuns(new(Log, "t", "g"));
 
-        await runs.RunAsync(received, commit => Task.FromResult(commit.Put("k", "v")), CancellationToken.None);
+        await runs.RunAsync(received, commit => Task.FromResult(commit.Put("k", "v")), next: null, CancellationToken.None);
 
         Assert.Equal(["commit", "release"], node.Calls);
         Assert.Contains(cause, runs.Obstacle);

@@ -16,14 +16,17 @@ internal sealed class RecordedRequests(ActorClusterTestHost host)
     /// <summary>A gRPC method that the node seems to lack.</summary>
     public string? Missing { get; init; }
 
+    /// <summary>Gets a request's name when the node has responded. It can delay the response, or throw to lose it.</summary>
+    public Func<string, Task> Responding { get; init; } = _ => Task.CompletedTask;
+
     public ActorClusterClient NewClient() => new(new ClusterCalls(this, LocalCluster.Patience));
 
-    protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         var name = request.RequestUri!.Segments[^1];
         Names.Enqueue(name);
-        return name == Missing
-            ? Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound))
-            : base.SendAsync(request, cancellationToken);
+        var response = name == Missing ? new(HttpStatusCode.NotFound) : await base.SendAsync(request, cancellationToken);
+        await Responding(name);
+        return response;
     }
 }

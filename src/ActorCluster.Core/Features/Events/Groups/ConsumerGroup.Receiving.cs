@@ -39,11 +39,14 @@ internal sealed partial class ConsumerGroup
     public Received Receive(ReceiveEvents receive, long nowUnixMs)
     {
         Members.Find(receive.Member)?.HeardUnixMs = nowUnixMs;
+        if (receive.Ticket != 0 && Repeat(receive, nowUnixMs) is { } repeated)
+        {
+            return repeated;
+        }
+
         Expire(nowUnixMs);
         var member = Join(receive, nowUnixMs);
-        var holdMs = receive.RedeliverAfterMs > 0 ? receive.RedeliverAfterMs
-            : receive.FallbackRedeliverAfterMs > 0 && Options == GroupOptions.Default ? receive.FallbackRedeliverAfterMs
-            : Options.RedeliverAfterMs;
+        var holdMs = HoldMsOf(receive);
         if (IsPaused || nowUnixMs < Exclusive?.UntilUnixMs)
         {
             return new Received(member.Generation, [], holdMs);
@@ -65,6 +68,7 @@ internal sealed partial class ConsumerGroup
             return;
         }
 
+        PassIgnoredBy(member);
         Interests.Remove(leave.Member);
         Dismiss(member is null ? [] : [member]);
         InterestsChanged();
@@ -103,6 +107,25 @@ internal sealed partial class ConsumerGroup
         };
     }
 
+    private long HoldMsOf(ReceiveEvents receive) => receive.RedeliverAfterMs > 0 ? receive.RedeliverAfterMs
+        : receive.FallbackRedeliverAfterMs > 0 && Options == GroupOptions.Default ? receive.FallbackRedeliverAfterMs
+        : Options.RedeliverAfterMs;
+
+    /// <summary>Null unless the member still holds an event that this ticket has brought.</summary>
+    private Received? Repeat(ReceiveEvents receive, long nowUnixMs)
+    {
+        var open = Members.Find(receive.Member)?.Held.Select(offset => Backlog[offset])
+            .FirstOrDefault(held => held.Ticket == receive.Ticket);
+        if (open is not { Holder: { } member } || EventOf(open.Offset, open.Copy) is not { IsGap: false, IsLost: false } found)
+        {
+            return null;
+        }
+
+        var holdMs = HoldMsOf(receive);
+        Backlog.Set(open, member, Math.Max(open.DueUnixMs, nowUnixMs + holdMs));
+        return new Received(member.Generation, [new(found, open.Deliveries)], holdMs);
+    }
+
     private bool MayHaveOwnEvents(GroupMember member, out int withoutKey)
     {
         withoutKey = Backlog.ReadyWithoutKey;
@@ -113,7 +136,13 @@ internal sealed partial class ConsumerGroup
 
         for (var offset = Backlog.Scanned + 1; CanScan && offset <= topic.Log.Stable; offset++)
         {
-            var key = GroupMembers.HashOf(topic.Log[offset].Key);
+            var next = topic.Log[offset];
+            if (IsIgnored(next))
+            {
+                continue;
+            }
+
+            var key = GroupMembers.HashOf(next.Key);
             if (key == GroupMembers.NoKey)
             {
                 withoutKey++;
@@ -186,7 +215,7 @@ internal sealed partial class ConsumerGroup
         List<DeliveredEvent> events = [];
         HashSet<OpenEvent> followed = [];
         PriorityQueue<OpenEvent, long> followers = new();
-        var (bytes, scanEnd) = (0L, Backlog.Scanned + MaxScannedAtOnce);
+        var (bytes, scanEnd) = (0L, Backlog.Scanned + (receive.Ticket == 0 ? MaxScannedAtOnce : ReceiveNext.MaxScanned));
         var scanBytesLeft = receive.IsScanShort ? ShortScanBytes : long.MaxValue;
         while (events.Count < receive.MaxEvents && Next() is { } open)
         {
@@ -212,6 +241,12 @@ internal sealed partial class ConsumerGroup
                 continue;
             }
 
+            if (open.Previous is null && Interests.AllIgnore(found))
+            {
+                Backlog.Remove(open);
+                continue;
+            }
+
             bytes += EventChunk.SizeOf(found);
             if (events.Count > 0 && (bytes > EventStore.MaxDeliveryBytes || IsSuspect(open)))
             {
@@ -219,6 +254,7 @@ internal sealed partial class ConsumerGroup
             }
 
             Backlog.Set(open, member, untilUnixMs);
+            open.Ticket = receive.Ticket;
             events.Add(new DeliveredEvent(found, ++open.Deliveries));
             if (IsSuspect(open))
             {
@@ -258,7 +294,7 @@ internal sealed partial class ConsumerGroup
                 }
 
                 scanBytesLeft -= EventChunk.SizeOf(scanned);
-                if (!Matches(scanned))
+                if (!Matches(scanned) || IsIgnored(scanned))
                 {
                     Backlog.SkipNext();
                     continue;

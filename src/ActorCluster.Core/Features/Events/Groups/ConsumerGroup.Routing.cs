@@ -36,7 +36,7 @@ internal sealed partial class ConsumerGroup
     public void Declare(DeclareInterest declare, long nowUnixMs)
     {
         var untilUnixMs = Members.Find(declare.Member) is null ? nowUnixMs + MemberInterests.KeptWhileAbsentMs : 0;
-        Interests.Set(declare.Member, new(declare.Filter, declare.HandledTypes) { UntilUnixMs = untilUnixMs });
+        Interests.Set(declare.Member, new(declare.Filter, declare.HandledTypes, declare.IgnoredTypes) { UntilUnixMs = untilUnixMs });
         Interests.OwnsGroupFilter |= Interests.Declares(Options.Filter);
         InterestsChanged();
     }
@@ -78,6 +78,34 @@ internal sealed partial class ConsumerGroup
         }
 
         EndExclusiveIfPassed();
+    }
+
+    /// <summary>
+    /// Whether every member would only acknowledge an unscanned event. Unlike a filtered event, it is passed only in an entry of a member,
+    /// which shows that this code still runs. So it waits for the next version after a crash, in a pause, and behind a failing event.
+    /// </summary>
+    private bool IsIgnored(Event each) =>
+        Interests.AllIgnore(each) && (each.Key.Length == 0 || !Backlog.HasOpen(GroupMembers.HashOf(each.Key)));
+
+    /// <summary>The ignored events that come next. They wake no member, and wait for a receive or a heartbeat.</summary>
+    private IEnumerable<Event> NextIgnored()
+    {
+        var isReceiving = Interests.HasIgnoredTypes && Members.All.Count > 0 && !IsPaused && Exclusive is null;
+        var count = isReceiving ? (int)Math.Clamp(topic.Log.Stable - Backlog.Scanned, 0, MaxPeeked) : 0;
+        return Enumerable.Range(1, count).Select(ahead => topic.Log[Backlog.Scanned + ahead]).TakeWhile(IsIgnored);
+    }
+
+    /// <summary>A status shows these events as done, because no member has work. It reads no file.</summary>
+    private int CountNextIgnored() => Interests.HasIgnoredTypes && CanScan && !IsTooMuchToPeek ? NextIgnored().Count() : 0;
+
+    /// <summary>A member that leaves passes the events that came while it was idle, and none that came during its last handlers.</summary>
+    private void PassIgnoredBy(GroupMember? leaving)
+    {
+        var passed = leaving is { Held.Count: 0 } ? NextIgnored().TakeWhile(each => each.AtUnixMs >= leaving.HeardUnixMs).Count() : 0;
+        for (; passed > 0; passed--)
+        {
+            Backlog.SkipNext();
+        }
     }
 
     /// <summary>Follows each change of the members, their interests or the group's filter.</summary>

@@ -183,7 +183,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
     }
 
     public GroupStatus Status() => new(
-        name, Position.Value, Lag, DeadLetters.Count, Missed,
+        name, Position.Value + (Backlog.Count == 0 ? CountNextIgnored() : 0), Lag - CountNextIgnored(), DeadLetters.Count, Missed,
         [.. Members.All.Select(member => new GroupMemberStatus(member.Name, member.Generation, member.Held.Count))],
         Delivery,
         Options with { DeadLetterTopic = DeadLetterTopic, Webhook = Options.Webhook?.WithoutSecret() })
@@ -194,7 +194,7 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
         HasDeclaredFilter = Interests.OwnsGroupFilter,
     };
 
-    public GroupProgress Progress() => new(topic.Name, name, Lag)
+    public GroupProgress Progress() => new(topic.Name, name, Lag - CountNextIgnored())
     {
         DeadLetters = DeadLetters.Count,
         DeadLetterTopic = DeadLetters.Count > 0 ? DeadLetterTopic : null,

@@ -51,6 +51,9 @@ internal sealed record DeclareInterest(string Topic, string Group, string Member
     /// <summary>Whether a missing group begins at the first event. Otherwise it must exist.</summary>
     public bool MayCreate { get; init; }
 
+    /// <summary>The types that its code knows, and would only acknowledge.</summary>
+    public string[] IgnoredTypes { get; init; } = [];
+
     internal override void ApplyTo(ConsumerGroup group, long nowUnixMs) => group.Declare(this, nowUnixMs);
 }
 

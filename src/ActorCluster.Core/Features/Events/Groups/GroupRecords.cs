@@ -3,14 +3,14 @@ using ActorCluster.Core.Records;
 namespace ActorCluster.Core.Events.Groups;
 
 /// <summary>
-/// A consumer group in a snapshot. Lists stand after their length; an empty text stands for none.
+/// A consumer group in a snapshot. Lists stand after their length; an empty text stands for none. Braces repeat to the end.
 /// <code>
 /// group   := topic name position (0 | 1 member last until)
-/// sharing := length options scanned missed (member generation heard)… open… (offset copy)…
+/// sharing := length options scanned missed (member generation heard)… open… (offset copy)… {offset ticket}
 /// open    := offset key due blocking deliveries failures holder copy (at member reason silent)…
 /// copy    := "" | topic offset key
 /// routing := topic name is-paused expired filter
-/// interests := topic name length owns-filter (member until (0 | 1 filter) type…)… (offset assignee)…
+/// interests := topic name length owns-filter (member until (0 | 1 filter) type…)… (offset assignee)… {member ignored-type…}
 /// </code>
 /// </summary>
 internal static class GroupRecords
@@ -71,13 +71,20 @@ internal static class GroupRecords
             var member = reader.Text();
             var untilUnixMs = reader.Number();
             var filter = GroupFilter.ReadOptional(ref reader);
-            group.Interests.Set(member, new(filter, reader.Texts()) { UntilUnixMs = untilUnixMs });
+            group.Interests.Set(member, new(filter, reader.Texts(), ignoredTypes: []) { UntilUnixMs = untilUnixMs });
         }
 
         for (var left = reader.Count(); left > 0; left--)
         {
             var open = group.Backlog.Find(reader.Number()) ?? throw new FormatException("an assigned event is not open");
             group.Backlog.Assign(open, reader.Text());
+        }
+
+        while (!reader.IsAtEnd)
+        {
+            var member = reader.Text();
+            var read = group.Interests.ByMember.GetValueOrDefault(member) ?? throw new FormatException("ignored types have no member");
+            group.Interests.Set(member, new(read.Filter, read.HandledTypes, reader.Texts()) { UntilUnixMs = read.UntilUnixMs });
         }
     }
 
@@ -117,6 +124,12 @@ internal static class GroupRecords
             writer.Text(member);
         }
 
+        foreach (var (member, interest) in group.Interests.ByMember.Where(each => each.Value.IgnoredTypes.Count > 0))
+        {
+            writer.Text(member);
+            writer.Texts([.. interest.IgnoredTypes]);
+        }
+
         return writer.Take();
     }
 
@@ -144,6 +157,11 @@ internal static class GroupRecords
             Write(writer, copy);
         }
 
+        foreach (var open in backlog.InOrder().Where(open => open.Ticket != 0))
+        {
+            writer.Numbers(open.Offset, open.Ticket);
+        }
+
         return writer.Take();
     }
 
@@ -165,6 +183,12 @@ internal static class GroupRecords
         for (var left = reader.Count(); left > 0; left--)
         {
             group.DeadLetters[reader.Number()] = ReadCopy(ref reader) ?? throw new FormatException("a dead letter has no topic");
+        }
+
+        while (!reader.IsAtEnd)
+        {
+            var open = backlog.Find(reader.Number()) ?? throw new FormatException("a ticket's event is not open");
+            open.Ticket = reader.Number();
         }
     }
 

@@ -3,7 +3,8 @@ namespace ActorCluster.Core.Events.Groups;
 /// <summary>The events that one member's code wants.</summary>
 /// <param name="filter">Empty: all events. Null: the code leaves the choice to the group.</param>
 /// <param name="handledTypes">The types for which the code has a method.</param>
-internal sealed class MemberInterest(GroupFilter? filter, IEnumerable<string> handledTypes)
+/// <param name="ignoredTypes">The types that the code knows, and would only acknowledge.</param>
+internal sealed class MemberInterest(GroupFilter? filter, IEnumerable<string> handledTypes, IEnumerable<string> ignoredTypes)
 {
     public GroupFilter? Filter => filter;
 
@@ -12,7 +13,9 @@ internal sealed class MemberInterest(GroupFilter? filter, IEnumerable<string> ha
 
     public SortedSet<string> HandledTypes { get; } = new(handledTypes, StringComparer.Ordinal);
 
-    public long HeapBytes { get; } = EventWeights.Of(filter, handledTypes);
+    public SortedSet<string> IgnoredTypes { get; } = new(ignoredTypes, StringComparer.Ordinal);
+
+    public long HeapBytes { get; } = EventWeights.Of(filter, handledTypes.Concat(ignoredTypes));
 
     /// <summary>When it is forgotten unless its member joins; 0 while the member is in the group.</summary>
     public long UntilUnixMs { get; set; }
@@ -55,6 +58,9 @@ internal sealed class MemberInterests(ConsumerGroup group)
     /// <summary>Whether some event may be wanted by no member.</summary>
     public bool AreSelective =>
         _byMember.Count == 0 ? group.OwnFilter is not null : Array.TrueForAll(Current.Filters, each => each is not null);
+
+    /// <summary>Whether there is a type that all members ignore.</summary>
+    public bool HasIgnoredTypes => _byMember.Count > 0 && Current.IgnoredTypes.Count > 0;
 
     /// <summary>When <see cref="Expire"/> has something to do; <see cref="long.MaxValue"/>: never.</summary>
     public long DueUnixMs => _byMember.Count == 0
@@ -127,6 +133,10 @@ internal sealed class MemberInterests(ConsumerGroup group)
         return false;
     }
 
+    /// <summary>An event without data may be a tombstone, which a handler takes whatever its type.</summary>
+    public bool AllIgnore(Event each) =>
+        HasIgnoredTypes && Current.IgnoredTypes.Contains(each.Type) && !each.Data.IsEmpty && !each.Data.Span.SequenceEqual("null"u8);
+
     /// <summary>The members whose filter lets an event pass. If some of them have a method for its type, only those.</summary>
     public List<string> SuitedTo(Event each)
     {
@@ -157,10 +167,17 @@ internal sealed class MemberInterests(ConsumerGroup group)
     {
         FilterRules?[] filters = [.. Candidates.Select(FilterOf).DistinctBy(rules => rules?.Filter)];
         var types = _byMember.Values.First().HandledTypes;
-        return new(filters, IsMixed: filters.Length > 1 || _byMember.Values.Any(each => !each.HandledTypes.SetEquals(types)));
+        var ignored = _byMember.Values.First().IgnoredTypes.ToHashSet();
+        foreach (var member in Candidates)
+        {
+            ignored.IntersectWith(_byMember.GetValueOrDefault(member)?.IgnoredTypes ?? []);
+        }
+
+        return new(filters, ignored, IsMixed: filters.Length > 1 || _byMember.Values.Any(each => !each.HandledTypes.SetEquals(types)));
     }
 
     /// <param name="Filters">The distinct filters in force. Null lets every event pass.</param>
+    /// <param name="IgnoredTypes">Those of all members. An undeclared member ignores none.</param>
     /// <param name="IsMixed">Whether the members differ in their filters or methods.</param>
-    private sealed record Summary(FilterRules?[] Filters, bool IsMixed);
+    private sealed record Summary(FilterRules?[] Filters, HashSet<string> IgnoredTypes, bool IsMixed);
 }

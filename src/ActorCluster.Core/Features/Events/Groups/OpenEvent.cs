@@ -22,6 +22,9 @@ internal sealed class OpenEvent(long offset, ulong key)
 
     public int Deliveries { get; set; }
 
+    /// <summary>Of the <see cref="ReceiveNext"/> that has made its last delivery; otherwise 0.</summary>
+    public long Ticket { get; set; }
+
     public int Failures { get; set; }
 
     /// <summary>Its last failures, oldest first.</summary>

@@ -11,7 +11,7 @@ namespace ActorCluster.Core.Events.Topics;
 /// later-options := index-by-key [cleanup-options] | filter
 /// stream        := topic key (0 | 1 offset name version tag data)    an erasure, or a snapshot
 /// delivery      := topic group member generation offset delivery
-/// interest      := topic group member (0 | 1 filter) type… may-create
+/// interest      := topic group member (0 | 1 filter) type… may-create [ignored-type…]
 /// </code>
 /// </summary>
 internal static class ChangeCoding
@@ -63,11 +63,21 @@ internal static class ChangeCoding
         writer.Optional(declare.Filter, GroupFilter.Write);
         writer.Texts(declare.HandledTypes);
         writer.Flag(declare.MayCreate);
+        if (declare.IgnoredTypes.Length > 0)
+        {
+            writer.Texts(declare.IgnoredTypes);
+        }
+
         return writer.Written;
     }
 
-    public static DeclareInterest DecodeInterest(ReadOnlyMemory<byte> bytes) => Whole<DeclareInterest>(bytes, (ref from) =>
-        new(from.Text(), from.Text(), from.Text(), GroupFilter.ReadOptional(ref from), from.Texts()) { MayCreate = from.Flag() });
+    public static DeclareInterest DecodeInterest(ReadOnlyMemory<byte> bytes) => Whole(bytes, ReadInterest);
+
+    public static DeclareInterest DecodeIgnoredTypes(ReadOnlyMemory<byte> bytes) =>
+        Whole(bytes, (ref from) => ReadInterest(ref from) with { IgnoredTypes = from.Texts() });
+
+    private static DeclareInterest ReadInterest(ref CompactReader from) =>
+        new(from.Text(), from.Text(), from.Text(), GroupFilter.ReadOptional(ref from), from.Texts()) { MayCreate = from.Flag() };
 
     public static ReadOnlyMemory<byte> Encode(StreamOperation operation)
     {

@@ -31,6 +31,9 @@ public static class TopicChangeRules
             DeclareInterest declare => Range("the length of the member's name", declare.Member.Length, 1, Names.MaxLength)
                 ?? Range("the number of handled types", declare.HandledTypes.Length, 0, MemberInterests.MaxHandledTypes)
                 ?? (Array.Exists(declare.HandledTypes, type => type is null) ? Invalid("a handled type is null") : null)
+                ?? Range("the number of ignored types", declare.IgnoredTypes.Length, 0, MemberInterests.MaxHandledTypes)
+                ?? (Array.Exists(declare.IgnoredTypes, type => type is null) ? Invalid("an ignored type is null") : null)
+                ?? (declare.IgnoredTypes.Intersect(declare.HandledTypes).Any() ? Invalid("a type is both handled and ignored") : null)
                 ?? FilterRules.Check(declare.Filter ?? GroupFilter.Empty),
             _ => null,
         };

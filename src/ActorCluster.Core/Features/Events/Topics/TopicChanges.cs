@@ -79,6 +79,9 @@ public sealed record ReceiveEvents(string Topic, string Group, string Member, in
 
     /// <summary>The search for free events ends while the group has so many unsettled ones.</summary>
     internal int MaxOpen { get; init; } = GroupBacklog.MaxOpen;
+
+    /// <summary>Not 0 only for a <see cref="ReceiveNext"/>.</summary>
+    internal long Ticket { get; init; }
 }
 
 /// <summary>Says what became of events that a member holds.</summary>

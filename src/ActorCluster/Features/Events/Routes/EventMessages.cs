@@ -21,7 +21,8 @@ internal sealed record SettleBody(
 
 internal sealed record LeaveBody(string Member, long Generation = 0);
 
-internal sealed record DeclareBody(string Member, GroupFilter? Filter = null, string[]? HandledTypes = null, bool Create = false);
+internal sealed record DeclareBody(
+    string Member, GroupFilter? Filter = null, string[]? HandledTypes = null, bool Create = false, string[]? IgnoredTypes = null);
 
 internal sealed record DeclaredReply(bool IsDeclared);
 

@@ -12,7 +12,8 @@ namespace ActorCluster.Events.Routes;
 
 /// <summary>Consumer groups over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
 internal sealed class GroupsApi(
-    IReplica replica, TopicService topics, ReplicaGroup replicas, AccessGate gate, EventSettings settings, TimeProvider time)
+    IReplica replica, TopicService topics, ReplicaGroup replicas, AccessGate gate, EventSettings settings, TimeProvider time,
+    ConsumerOperations consumers)
 {
     public async Task ListAsync(HttpContext context)
     {
@@ -98,7 +99,7 @@ internal sealed class GroupsApi(
         {
             MayCreate = body.Create,
         };
-        await ChangeAsync(context, declare);
+        await ChangeAsync(context, await consumers.IgnoringAsync(declare, body.IgnoredTypes, context.RequestAborted));
         await HttpReplies.WriteAsync(context, new DeclaredReply(IsDeclared: true));
     }
 

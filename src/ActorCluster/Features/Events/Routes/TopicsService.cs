@@ -17,7 +17,8 @@ namespace ActorCluster.Events.Routes;
 /// </summary>
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
 internal class TopicsService(
-    TopicService topics, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits)
+    TopicService topics, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits,
+    ConsumerOperations consumers)
 {
     /// <summary>The methods that <see cref="GrpcEndpoint"/> serves are missing here.</summary>
     public static void Bind(ServiceBinderBase binder, TopicsService? service)
@@ -84,6 +85,12 @@ internal class TopicsService(
     public async ValueTask<IMessage?> ReceiveAsync(UnaryRequest message, UnaryCall call)
     {
         var request = message.Read(P.ReceiveRequest.Parser);
+        if (await consumers.NextAsync(request.Topic, request.Group, request.Member, request.Ticket, call.RequestAborted) is { } next)
+        {
+            var result = await topics.Calls.ExecuteAsync([next], call.RequestAborted);
+            return ClientMessages.Of(TopicChangeTranslation.ToCore(result.Received));
+        }
+
         var receive = new ReceiveEvents(request.Topic, request.Group, request.Member, request.Credit)
         {
             OnePerKey = request.OnePerKey,
