@@ -62,16 +62,19 @@ public sealed partial class TopicsClient : ITopicsClient
     }
 
     /// <summary>From 0: from the first event that the topic still has.</summary>
-    private IAsyncEnumerable<Event> FollowAsync(string topic, long from, CancellationToken cancellation)
+    /// <remarks>With <paramref name="takesVersions"/>, an event whose version the node tells is a <see cref="StreamEvent"/>.</remarks>
+    internal IAsyncEnumerable<Event> FollowAsync(string topic, long from, CancellationToken cancellation, bool takesVersions = false)
     {
         var path = PathOf(topic);
         return TopicStream<Event>.FollowAsync(_calls.Pinned(), from, OpenAsync, cancellation);
 
         Task<TopicStream<Event>> OpenAsync(NodeCalls node, long first) => node.Topics.CallAsync(
-            () => TopicStream<Event>.OpenAsync(node, new() { Topic = topic, FromOffset = first }, EventOf, cancellation),
+            () => TopicStream<Event>.OpenAsync(
+                node, new() { Topic = topic, FromOffset = first, TakesVersions = takesVersions }, EventOf, cancellation),
             () => TopicRoutes.SubscribeAsync(node, path, first, EventOf, cancellation));
 
-        Event EventOf(Wire.Topics.Event wire) => new(wire) { Values = _calls.Values };
+        Event EventOf(Wire.Topics.Event wire) =>
+            wire.Version > 0 ? new StreamEvent(wire, wire.Version) { Values = _calls.Values } : new Event(wire) { Values = _calls.Values };
     }
 
     /// <inheritdoc />

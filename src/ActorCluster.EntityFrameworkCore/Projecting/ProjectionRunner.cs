@@ -137,7 +137,7 @@ internal sealed class ProjectionRunner(
     {
         try
         {
-            await foreach (var each in cluster.Topics.SubscribeAsync(table.Topic, from, cancellation))
+            await foreach (var each in table.SubscribeAsync(from, cancellation))
             {
                 await events.WriteAsync(table.Reduce(each), cancellation);
             }

@@ -25,6 +25,9 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     protected IActorCluster Cluster => site.Cluster;
 
+    public virtual IAsyncEnumerable<Event> SubscribeAsync(long from, CancellationToken cancellation) =>
+        Cluster.Topics.SubscribeAsync(Topic, from, cancellation);
+
     /// <summary>The part of an event that <see cref="ApplyAsync"/> needs.</summary>
     public virtual Event Reduce(Event received) => received;
 

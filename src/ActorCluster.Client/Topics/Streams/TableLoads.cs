@@ -31,7 +31,7 @@ internal sealed class TableLoads<T>(ClusterCalls calls, string topic)
         return (streams, offset);
     }
 
-    private async Task<LoadedStream<T?>> FoldAsync(string key, StreamResponse first, CancellationToken cancellation)
+    public async Task<LoadedStream<T?>> FoldAsync(string key, StreamResponse first, CancellationToken cancellation)
     {
         try
         {

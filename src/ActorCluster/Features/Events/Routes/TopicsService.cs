@@ -169,13 +169,18 @@ internal class TopicsService(
             request.TakesBatches ? ClientMessages.MaySendAsStored : null);
         await foreach (var page in read)
         {
+            var places = request.TakesVersions && page.Count <= VersionsQuery.MaxEvents
+                ? await calls.AskAsync<EventVersions>(new VersionsQuery(request.Topic, [.. page]), Consistency.Local, cancellation)
+                : null;
+
             // In pieces, so that a slow client is not taken for one that stands still.
             var (piece, bytes) = (new P.EventPage(), 0);
-            foreach (var each in page)
+            foreach (var (index, each) in page.Index())
             {
                 if (!each.IsErased)
                 {
                     piece.Events.Add(ClientMessages.Of(each, delivery: 0));
+                    piece.Events[^1].Version = places?.Versions[index] ?? 0;
                 }
 
                 if ((bytes += each.Data.Length) >= MemoryBudget.SmallBytes || ReferenceEquals(each, page[^1]))

@@ -134,7 +134,7 @@ public sealed class CommitTests(WorkflowHost host)
     public async Task A_commit_whose_checks_cannot_be_found_is_not_sent()
     {
         var commit = new AtomicCommit().IfUnchanged(new LoadedStream<Ledger>("ledgers", "k", 0, new()));
-        var activity = new P.ScheduleTaskAction { Input = "replaced", Tags = { CommitChecks.OptionsFor(commit)!.Tags } };
+        var activity = new P.ScheduleTaskAction { Input = "replaced", Tags = { CommitChecks.OptionsFor(commit)!.Tags! } };
         var turn = new P.OrchestratorResponse { Actions = { new P.OrchestratorAction { ScheduleTask = activity } } };
 
         await Assert.ThrowsAsync<InvalidOperationException>(() => CommitChecks.RunAsync(turn, calls: null!, default));
