@@ -38,20 +38,18 @@ public sealed class OrderCostTests : IAsyncLifetime
 
     [Fact]
     public Task An_order_takes_this_work_from_its_command_to_its_paid_row() => AssertCostAsync(PayOrderAsync, """
-        10 calls
+        6 calls
           1 /TaskHubSidecarService/CompleteOrchestratorTask
-          1 /actorcluster.topics.Topics/Acknowledge
+          1 /actorcluster.commits.Commits/Commit
           1 /actorcluster.topics.Topics/Publish
-          3 /actorcluster.topics.Topics/ReadStreams
-          2 /actorcluster.topics.Topics/Receive
+          1 /actorcluster.topics.Topics/ReadStreams
+          1 /actorcluster.topics.Topics/Receive
           1 /actorcluster.workflows.Workers/CompleteWork
-          1 /v1/commit
-        7 log entries
+        5 log entries
           2 CompleteWork
           1 Publish
-          2 ReceiveEvents
-          1 RequireKeys + RequireDelivery + SettleEvents + StartWorkflow
-          1 SettleEvents
+          1 ReceiveEvents
+          1 RequireKeys + RequireDelivery + SettleEvents + StartWorkflow + ReceiveEvents
         12 SQL statements
           2 BEGIN
           2 COMMIT
