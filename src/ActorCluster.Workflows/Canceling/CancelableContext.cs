@@ -9,6 +9,8 @@ namespace ActorCluster.Workflows.Canceling;
 internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRun run, CanceledTurn turn, object? startInput)
     : TaskOrchestrationContext
 {
+    private readonly AbandonedLocks _locks = new();
+
     public override TaskName Name => turn.Workflow;
 
     public override string InstanceId => sdk.InstanceId;
@@ -23,7 +25,7 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
 
     public override IReadOnlyDictionary<string, object?> Properties => sdk.Properties;
 
-    public override TaskOrchestrationEntityFeature Entities => field ??= new CancelableEntities(sdk.Entities, run);
+    public override TaskOrchestrationEntityFeature Entities => field ??= new CancelableEntities(sdk.Entities, run, _locks);
 
     protected override ILoggerFactory LoggerFactory => sdk.ReplaySafeLoggerFactory;
 
@@ -42,7 +44,7 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
         run.Begin(WaitKind.Task, () => sdk.CallActivityAsync<T>(name, input, options), name.Name);
 
     public override Task<T> CallSubOrchestratorAsync<T>(TaskName orchestratorName, object? input = null, TaskOptions? options = null) =>
-        run.Begin(WaitKind.Task, () => sdk.CallSubOrchestratorAsync<T>(orchestratorName, input, options), orchestratorName.Name);
+        run.Begin(WaitKind.Task, _locks.After(() => sdk.CallSubOrchestratorAsync<T>(orchestratorName, input, options)), orchestratorName);
 
     /// <summary>The SDK splits a long timer into several. An interrupted one must not set its next part.</summary>
     public override Task CreateTimer(DateTime fireAt, CancellationToken cancellationToken) => run.Begin(WaitKind.Timer, async () =>
@@ -91,17 +93,19 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
         }
     }
 
-    private sealed class CancelableEntities(TaskOrchestrationEntityFeature sdk, CanceledRun run) : TaskOrchestrationEntityFeature
+    private sealed class CancelableEntities(TaskOrchestrationEntityFeature sdk, CanceledRun run, AbandonedLocks locks)
+        : TaskOrchestrationEntityFeature
     {
-        private WaitKind KindOfCall => sdk.InCriticalSection() ? WaitKind.LockedCall : WaitKind.Entity;
+        private WaitKind KindOfCall => InCriticalSection() ? WaitKind.LockedCall : WaitKind.Entity;
 
         public override Task<T> CallEntityAsync<T>(
             EntityInstanceId id, string operationName, object? input = null, CallEntityOptions? options = null) =>
-            run.Begin(KindOfCall, () => sdk.CallEntityAsync<T>(id, operationName, input, options), operationName);
+            run.Begin(KindOfCall, locks.After(() => sdk.CallEntityAsync<T>(id, operationName, input, options)), operationName);
 
         public override Task CallEntityAsync(
             EntityInstanceId id, string operationName, object? input = null, CallEntityOptions? options = null) =>
-            run.Begin(KindOfCall, () => WithDefault<bool>(sdk.CallEntityAsync(id, operationName, input, options)), operationName);
+            run.Begin(
+                KindOfCall, locks.After(() => WithDefault<bool>(sdk.CallEntityAsync(id, operationName, input, options))), operationName);
 
         public override Task SignalEntityAsync(
             EntityInstanceId id, string operationName, object? input = null, SignalEntityOptions? options = null)
@@ -112,9 +116,12 @@ internal sealed class CancelableContext(TaskOrchestrationContext sdk, CanceledRu
         }
 
         public override Task<IAsyncDisposable> LockEntitiesAsync(IEnumerable<EntityInstanceId> entityIds) =>
-            run.Begin(WaitKind.Entity, () => sdk.LockEntitiesAsync(entityIds), name: "lock");
+            run.Begin(WaitKind.Entity, locks.After(() => locks.WatchAsync(sdk.LockEntitiesAsync(entityIds))), name: "lock");
 
-        public override bool InCriticalSection([NotNullWhen(true)] out IReadOnlyList<EntityInstanceId>? entityIds) =>
-            sdk.InCriticalSection(out entityIds);
+        public override bool InCriticalSection([NotNullWhen(true)] out IReadOnlyList<EntityInstanceId>? entityIds)
+        {
+            entityIds = [];
+            return !locks.IsPending && sdk.InCriticalSection(out entityIds);
+        }
     }
 }

@@ -89,6 +89,7 @@ internal class CanceledRun(TaskOrchestrationContext sdk, CancelExceptions except
         }
         else if (!isAdmitted || (_interruptsNewWaits && !wait.IsOfCompensation))
         {
+            _refused.Add(name);
             _open.Add(++_waits, wait);
             wait.Interrupt();
         }

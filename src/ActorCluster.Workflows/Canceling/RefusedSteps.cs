@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Workflows.Canceling;
 
-/// <summary>Names the steps that canceled scopes have refused, in the history and the log. They may have been meant as cleanup.</summary>
+/// <summary>Names the steps that a cancel has refused, in the history and the log. They may have been meant as cleanup.</summary>
 internal sealed partial class RefusedSteps(TaskOrchestrationContext sdk)
 {
     private const string EventPrefix = "actorcluster.refused:";
@@ -23,7 +23,7 @@ internal sealed partial class RefusedSteps(TaskOrchestrationContext sdk)
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Workflow instance {InstanceId} is canceled, so its step {Step} inside WithCompensationAsync does not run. "
-        + "If the step is cleanup, make it a compensation or move it out of the scope")]
+        "Workflow instance {InstanceId} is canceled, so its step {Step} does not run. "
+        + "If the step is cleanup, add it as a compensation in WithCompensationAsync")]
     private static partial void LogRefused(ILogger logger, string instanceId, string step);
 }

@@ -58,7 +58,7 @@ public sealed class StuckWorkflowTests : IAsyncLifetime
         await OutputAsync("cancel", "event");
         await _workflows.Client.ReachesAsync("event", OrchestrationRuntimeStatus.Terminated);
         Assert.Contains("event Undo", _workflows.Calls);
-        Assert.Matches("after cancel +activity 'Undo' completed", await OutputAsync("show", "event"));
+        Assert.Matches("canceled +activity 'Undo' completed", await OutputAsync("show", "event"));
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal static class WorkflowTags
     /// <summary>The activity is a step of this compensation scope. Scope "1/2" is inside scope "1".</summary>
     public const string Scope = "actorcluster.scope";
 
-    /// <summary>The activity compensates the steps of this scope.</summary>
+    /// <summary>The activity or child compensates the steps of this scope.</summary>
     public const string Undoes = "actorcluster.undoes";
 
     /// <summary>The activity is a step of a scope whose compensation has begun, such as a further attempt of a retry policy.</summary>
@@ -23,6 +23,9 @@ internal static class WorkflowTags
 
     /// <summary>If this commit is its turn's last action and succeeds, the instance completes. The value is its output.</summary>
     public const string Completes = "actorcluster.completes";
+
+    /// <summary>The node puts this one on a commit that has a name.</summary>
+    public const string CommitName = "actorcluster.commit-name";
 
     /// <summary>The rules put this one on a message to an entity.</summary>
     private const string Hub = "actorcluster.hub";

@@ -51,7 +51,7 @@ internal static class WorkflowViews
             [
                 ("id", found.Id), ("workflow", found.Name), ("version", found.Version), ("task hub", found.TaskHub),
                 ("status", StatusOf(found)), ("problem", ProblemOf(found)), .. FieldsOf(waits), ("", More(found, waits.Count)),
-                .. (found.AfterCancel ?? []).Select((step, place) => (place == 0 ? "after cancel" : "", (string?)step)),
+                .. (found.AfterCancel ?? []).Select((step, place) => (place == 0 ? "canceled" : "", (string?)step)),
                 ("custom", found.CustomStatus), ("parent", found.Parent),
                 ("tags", found.Tags is { } tags ? string.Join(", ", tags.Select(tag => $"{tag.Key}={tag.Value}")) : null),
                 ("created", $"{found.CreatedAt:u}"), ("updated", $"{found.UpdatedAt:u}"),

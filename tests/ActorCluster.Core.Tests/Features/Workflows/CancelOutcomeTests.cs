@@ -50,6 +50,37 @@ public sealed class CancelOutcomeTests
     }
 
     [Fact]
+    public void A_debit_that_completes_after_the_refund_of_its_parent_is_a_problem()
+    {
+        _rig.Agree();
+        _rig.Connect();
+        _rig.Start("a");
+        _rig.Turn("a", Child(0, "c"));
+        _rig.Turn("c", Tagged(0, "debit", WorkflowTags.Scope, "1"));
+        var debit = Assert.Single(_rig.Held());
+        _rig.Do(new CancelWorkflow("a", null));
+        _rig.Turn("a");
+        _rig.Pass(Compensations.WaitMs);
+        _rig.Turn("c");
+        _rig.Turn("a", Tagged(1, "refund", WorkflowTags.Undoes, "1"));
+
+        _rig.Complete(debit, Result());
+
+        Assert.Equal("c", Assert.Single(_rig.Parked()).Id);
+    }
+
+    [Fact]
+    public void Another_commit_is_no_retry_of_a_refused_one()
+    {
+        CancelDuring([]);
+        _rig.Turn("a", Tagged(0, WorkflowNames.Commit, WorkflowTags.CommitName, "refund"));
+        _rig.Turn("a", CommitTests.Commit(1, 1));
+        _rig.Turn("a");
+
+        Assert.Contains("commit 'refund' failed", Assert.Single(_rig.Parked()).Reason);
+    }
+
+    [Fact]
     public void A_failed_cleanup_stays_a_problem_until_it_is_skipped()
     {
         CancelDuring([]);

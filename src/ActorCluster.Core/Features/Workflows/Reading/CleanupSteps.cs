@@ -22,32 +22,38 @@ internal sealed class CleanupSteps
         _instance = instance;
         var history = instance.History.Page(rows).Events;
         var cancel = history.FindIndex(each => each is { Kind: Kind.EventRaised, Name: WorkflowNames.Canceling or WorkflowNames.Cancel });
-        HashSet<int> endedBefore = [.. history.Take(cancel < 0 ? history.Count : cancel).Where(IsResult).Select(each => each.TaskId)];
+        var before = cancel < 0 ? history : history[..cancel];
+        HashSet<string> endedBefore = [.. before.Where(IsResult).Select(IdOf)];
+        var retries = new OpenSteps(before);
         var results = history.Where(IsResult).ToLookup(IdOf);
         Dictionary<(string?, string?, string?), Step> failed = [];
         foreach (var action in history.Where(each => each.IsAction))
         {
             var step = new Step(action, results[IdOf(action)].LastOrDefault());
             var isLater = instance.Cancel >= CancelStage.Interrupted && action.TaskId >= instance.FirstTaskAfterCancel;
+            var wasOpen = !isLater && !endedBefore.Contains(IdOf(action));
             IsMarked |= action is { Kind: Kind.EventSent, Name: WorkflowNames.Cleanup };
             if (action.Kind == Kind.EventSent && WorkflowNames.IsRefusal(action.Name))
             {
                 _refused.Add(action.Name![WorkflowNames.RefusedPrefix.Length..]);
             }
-            else if (HasEffect(action) && (isLater || (step.IsCompensation && !endedBefore.Contains(action.TaskId))))
+            else if (HasEffect(action) && (isLater || (step.IsCompensation && wasOpen)))
             {
                 Take(step, failed);
             }
-            else if (step.IsCanceled)
+            else if (step.IsCanceled || (wasOpen && action.Kind is Kind.ChildStarted or Kind.EntityCalled))
             {
                 _interrupted.Add(step);
+            }
+            else if (wasOpen && action.Kind == Kind.TimerCreated && retries.FailuresBefore(action.TaskId) is { } attempts
+                && new Step(attempts.Action, Result: null) is { IsCompensation: false } paused)
+            {
+                _interrupted.Add(paused);
             }
         }
 
         _taken.RemoveAll(step => step.IsRetried);
     }
-
-    public bool Exist => _taken.Count > 0;
 
     /// <summary>Whether the worker has sent <see cref="WorkflowNames.Cleanup"/>.</summary>
     public bool IsMarked { get; }
@@ -56,6 +62,11 @@ internal sealed class CleanupSteps
     public string? FirstFailure =>
         _taken.Find(step => step is { Result.Failure: not null, IsCompensation: false, IsCanceled: false }) is { } step ? Text(step) : null;
 
+    /// <summary>Whether any step was taken, other than the activities that compensate this scope.</summary>
+    public bool ExistBeyond(string scope) => _taken.Exists(step =>
+        step.Action is not { Kind: Kind.ActivityScheduled, Name: not WorkflowNames.Commit }
+        || !WorkflowTags.IsWithin(scope, step.Action.Tag(WorkflowTags.Undoes)));
+
     /// <summary>One sentence for each step.</summary>
     public List<string> Describe()
     {
@@ -63,12 +74,12 @@ internal sealed class CleanupSteps
         List<string> lines =
         [
             .. Shown([.. _interrupted.OrderByDescending(HasCompleted)], MaxInterruptedShown, TextOfInterrupted),
-            .. _refused.Take(MaxInterruptedShown).Select(name => $"'{name}' did not run, because its scope was canceled"),
+            .. _refused.Take(MaxInterruptedShown).Select(name => $"'{name}' was refused, and did not run"),
             .. Shown(_taken, MaxStepsShown, Text),
         ];
-        return Exist ? lines : [.. lines, _instance.Status.IsEnded() ? "no cleanup ran" : "no cleanup has run yet"];
+        return _taken.Count > 0 ? lines : [.. lines, _instance.Status.IsEnded() ? "no cleanup ran" : "no cleanup has run yet"];
 
-        bool HasCompleted(Step step) => late?.ContainsKey($"{step.Action.TaskId}") == true;
+        bool HasCompleted(Step step) => step.Result is { Failure: null } || late?.ContainsKey($"{step.Action.TaskId}") == true;
 
         string TextOfInterrupted(Step step) => $"{NameOf(step.Action)} was interrupted{(HasCompleted(step) ? ", but completed" : "")}";
     }
@@ -77,7 +88,7 @@ internal sealed class CleanupSteps
         steps.Take(most).Select(textOf).Concat(steps.Count > most ? [$"and {steps.Count - most} more"] : []);
 
     private static bool IsResult(WorkflowEvent item) => item.Kind is Kind.ActivityCompleted or Kind.ActivityFailed
-        or Kind.ChildCompleted or Kind.ChildFailed or Kind.EntityCompleted or Kind.EntityFailed;
+        or Kind.ChildCompleted or Kind.ChildFailed or Kind.EntityCompleted or Kind.EntityFailed or Kind.TimerFired;
 
     private static string IdOf(WorkflowEvent item) => item.RequestId ?? $"{item.TaskId}";
 
@@ -91,26 +102,28 @@ internal sealed class CleanupSteps
 
     private static string NameOf(WorkflowEvent action) => action switch
     {
-        { Kind: Kind.ActivityScheduled, Name: WorkflowNames.Commit } => "a commit",
+        { Kind: Kind.ActivityScheduled, Name: WorkflowNames.Commit } => CommitNameOf(action) is { } name ? $"commit '{name}'" : "a commit",
         { Kind: Kind.ActivityScheduled } => $"activity '{action.Name}'",
         { Kind: Kind.ChildStarted } => $"child workflow '{action.Name}'",
         { Kind: Kind.EventSent } => $"event '{action.Name}'",
         _ => $"operation '{action.Name}' of entity '{action.Target}'",
     };
 
+    private static string? CommitNameOf(WorkflowEvent action) => action.Tags?.GetValueOrDefault(WorkflowTags.CommitName);
+
     private static string Text(Step step) => NameOf(step.Action) + step switch
     {
         { Action.Kind: Kind.EventSent or Kind.EntitySignaled } => " was sent",
-        { Result: null } => " was called, and has no result",
+        { Result: null } => " was called, and its result was not read",
         { Result.Failure: { } failure } => $" failed with {WaitText.Error(failure)}",
         _ => " completed",
     };
 
-    /// <summary>A call with the name and input of a failed one is its retry. After a conflict, a commit's input may differ.</summary>
+    /// <summary>A call with the name and input of a failed one is its retry. A named commit's input may differ.</summary>
     private void Take(Step step, Dictionary<(string?, string?, string?), Step> failed)
     {
         var action = step.Action;
-        var input = action.Name == WorkflowNames.Commit ? null : action.Data;
+        var input = CommitNameOf(action) ?? action.Data;
         var call = (action.Name, action.Kind == Kind.EntityCalled ? action.Target : null, input);
         if (failed.Remove(call, out var earlier))
         {

@@ -49,11 +49,24 @@ internal class CanceledAttempts(WorkflowStore workflows)
             workflows.Store.SetPayload(instance.Id, PayloadSlot.LateResults, new(WorkflowEventKind.ActivityCompleted) { Tags = tasks });
         }
 
-        // The compensations of a scope run again instead.
-        var isOverdue = activity.Scope == "" && activity.UndoAtUnixMs <= workflows.NowUnixMs;
-        if (isOverdue && !workflows.CancelOutcome.HasProblem(instance) && new CleanupSteps(workflows.Store, instance).Exist)
+        if (activity.UndoAtUnixMs <= workflows.NowUnixMs && !workflows.CancelOutcome.HasProblem(instance) && HasCleanup(instance, activity))
         {
             workflows.CancelOutcome.ListProblem(instance, $"activity '{activity.Name}' has completed only after the cleanup had begun");
         }
+    }
+
+    /// <summary>Whether the instance or a canceled ancestor has cleanup that does not run again after a late activity.</summary>
+    private bool HasCleanup(Instance instance, WorkItem late)
+    {
+        var found = new CleanupSteps(workflows.Store, instance).ExistBeyond(late.Scope);
+        var link = instance.Parent;
+        while (!found && link is not null && workflows.Instances.Find(link.Id) is { Cancel: not CancelStage.None } parent
+            && parent.ExecutionId == link.ExecutionId)
+        {
+            found = new CleanupSteps(workflows.Store, parent).ExistBeyond(scope: "");
+            link = parent.Parent;
+        }
+
+        return found;
     }
 }

@@ -82,6 +82,8 @@ internal sealed class Cancellation(WorkflowStore workflows)
 
     private static bool IsNotice(WorkflowEvent item) => item is { Kind: WorkflowEventKind.EventRaised, Name: WorkflowNames.Canceling };
 
+    private static bool IsCancelableChild(WorkItem item) => item is { Kind: WorkKind.Child, Undoes: "" };
+
     private bool HasReadEarlierEvents(Instance instance) =>
         instance.Inbox.Count == 0 || (instance.GetsCancelNotice && IsNotice(instance.Inbox.Peek(workflows.Store).First()));
 
@@ -133,7 +135,7 @@ internal sealed class Cancellation(WorkflowStore workflows)
             {
                 workflows.Activities.Close(workflows.CanceledAttempts.Await(item), Activities.Failed(FailureOf(instance)));
             }
-            else if (item.Kind == WorkKind.Child)
+            else if (IsCancelableChild(item))
             {
                 _requests.Enqueue((item.Name, instance.CancelReason));
             }
@@ -146,7 +148,7 @@ internal sealed class Cancellation(WorkflowStore workflows)
     /// <summary>So a parent compensates after its children.</summary>
     private void RaiseAfterChildren(Instance instance)
     {
-        if (!OpenItemsOf(instance).Exists(item => item.Kind == WorkKind.Child && item.Key.TaskId < instance.FirstTaskAfterCancel))
+        if (!OpenItemsOf(instance).Exists(item => IsCancelableChild(item) && item.Key.TaskId < instance.FirstTaskAfterCancel))
         {
             Raise(instance);
         }

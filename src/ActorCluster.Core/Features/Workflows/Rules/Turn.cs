@@ -121,6 +121,8 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         sent.Name is WorkflowNames.Compensating or WorkflowNames.Compensated or WorkflowNames.Cleanup
         || WorkflowNames.IsRefusal(sent.Name);
 
+    protected virtual string ScopeUndoneBy(WorkflowEvent child) => child.Tag(WorkflowTags.Undoes);
+
     /// <summary>Null unless the response ends with a commit that has the tag <see cref="WorkflowTags.Completes"/>.</summary>
     protected virtual string? OutputAfterCommit(TurnResponse response) =>
         response is { End: null, Actions: [.., { Kind: WorkflowEventKind.ActivityScheduled, Name: WorkflowNames.Commit } last] }
@@ -271,7 +273,7 @@ internal class Turn(WorkflowStore workflows, Instance instance)
         (instance.OpenTasks, instance.HasWaits) = (instance.OpenTasks + 1, true);
         if (action.Failure is null && workflows.Lifecycle.Start(action.Target!, action with { Sender = parent }, instance.Hub))
         {
-            workflows.Work.AwaitChild(new(KeyOf(action), WorkKind.Child, action.Target!));
+            workflows.Work.AwaitChild(new(KeyOf(action), WorkKind.Child, action.Target!) { Undoes = ScopeUndoneBy(action) });
             workflows.Descendants.Add(instance, workflows.Instances.Find(action.Target!)!);
         }
         else

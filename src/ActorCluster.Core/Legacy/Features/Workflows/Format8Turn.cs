@@ -10,4 +10,6 @@ internal class Format8Turn(WorkflowStore workflows, Instance instance) : Turn(wo
     protected override bool IsCompensationMark(WorkflowEvent sent) => sent.Name is WorkflowNames.Compensating or WorkflowNames.Compensated;
 
     protected override string? OutputAfterCommit(TurnResponse response) => null;
+
+    protected override string ScopeUndoneBy(WorkflowEvent child) => "";
 }

@@ -9,7 +9,7 @@ namespace ActorCluster.Workflows.Protocol;
 internal static class NamedCommits
 {
     private const string Prefix = WorkflowNames.Commit + ":";
-    private const string Tag = "actorcluster.commit-name";
+    private const string Tag = WorkflowTags.CommitName;
 
     public static WorkflowEvent ToCore(WorkflowEvent action)
     {

@@ -92,7 +92,9 @@ public sealed class CancellationTests : Deployments
 
         Assert.All(await Task.WhenAll(ids.Select(EndAsync)), end => Assert.Equal(OrchestrationRuntimeStatus.Terminated, end.RuntimeStatus));
         Assert.Equal(ids.Select(id => $"{id}: report").Concat(waits.Keys.Select(id => $"{id}: release")).Order(), Done.Order());
-        Assert.Contains("'step' did not run, because its scope was canceled", (await InfoAsync("timer/scoped")).AfterCancel!);
+        Assert.Contains("'step' was refused, and did not run", (await InfoAsync("timer/scoped")).AfterCancel!);
+        Assert.Contains("activity 'broken' was interrupted", (await InfoAsync("activity's retry")).AfterCancel!);
+        Assert.Contains("operation 'take' of entity '@stock@1' was interrupted", (await InfoAsync("entity")).AfterCancel!);
         Assert.Equal(6, attempts);
         var histories = Cluster.ExportWorkflowHistoriesAsync("flow");
         Assert.Equal(ids.Length, await WorkflowReplay.VerifyAsync(histories, tasks => tasks.AddOrchestratorFunc("flow", FlowAsync)));
@@ -283,8 +285,63 @@ public sealed class CancellationTests : Deployments
         Assert.Equal((OrchestrationRuntimeStatus.Completed, "returned"), ((await EndAsync()).RuntimeStatus, Steps));
     }
 
+    [Theory]
+    [InlineData(null)]
+    [InlineData("order 7")]
+    public async Task A_child_that_compensates_is_not_canceled(string? input)
+    {
+        var account = new EntityInstanceId(nameof(Account), "1");
+        await DeployAsync(tasks => tasks
+            .AddEntity<Account>(nameof(Account))
+            .AddOrchestratorFunc<string?>("refund", async (context, order) =>
+            {
+                await context.CallActivityAsync("step", $"refund {order}");
+                await context.CreateTimer(TimeSpan.FromHours(1), default);
+            })
+            .AddOrchestratorFunc("flow", context => context.WithCompensationAsync(undo =>
+            {
+                undo.Add("count", () => context.Entities.CallEntityAsync(account, nameof(Account.Add)));
+                undo.Add("refund", () => context.CallSubOrchestratorAsync("refund", input));
+                return Task.FromException(new IOException("sold out"));
+            })));
+        await StartAsync();
+        await Clock.SettleAsync();
+
+        await CancelAsync();
+        await Clock.AdvanceAsync(TimeSpan.FromHours(3));
+
+        Assert.Equal((OrchestrationRuntimeStatus.Terminated, $"refund {input}"), ((await EndAsync()).RuntimeStatus, Steps));
+        Assert.Equal(1, (await Client.Entities.GetEntityAsync<int>(account))!.State);
+    }
+
+    [Fact]
+    public async Task Cleanup_calls_an_entity_after_an_interrupted_wait_for_a_lock()
+    {
+        var account = new EntityInstanceId(nameof(Account), "1");
+        await DeployAsync(tasks => tasks.AddEntity<Account>(nameof(Account)).AddOrchestratorFunc("flow", async context =>
+        {
+            try
+            {
+                await using var locked = await context.Entities.LockEntitiesAsync(account);
+                await context.CreateTimer(TimeSpan.FromHours(1), default);
+            }
+            catch (WorkflowCanceledException)
+            {
+                await context.Entities.CallEntityAsync(account, nameof(Account.Add), 5);
+            }
+        }));
+        await Client.WaitForInstanceStartAsync(await StartAsync("holder"));
+        await Client.WaitForInstanceStartAsync(await StartAsync());
+
+        await CancelAsync();
+        await Clock.AdvanceAsync(TimeSpan.FromHours(2));
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
+        Assert.Equal(5, (await Client.Entities.GetEntityAsync<int>(account))!.State);
+    }
+
     private sealed class Account : TaskEntity<int>
     {
-        public void Add(int amount) => State += amount;
+        public void Add(int amount = 1) => State += amount;
     }
 }
