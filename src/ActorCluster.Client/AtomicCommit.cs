@@ -167,6 +167,7 @@ public sealed class AtomicCommit
         var (topic, key, version, _) = loaded;
         Append(topic, key, version, events);
         _origins.Add(loaded.Origin, "stream", key);
+        _origins.AddLog(loaded.Source.Value?.Stream.LogId ?? 0, key);
         _appendChecks[(topic, key, typeof(T))] = (calls, cancellation) =>
             new AggregateLoader<T>(calls, topic, key).VerifyAsync(version, loaded.Source.Value, EventsOfStream(topic, key), cancellation);
 #pragma warning restore CS8634

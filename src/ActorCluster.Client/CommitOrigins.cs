@@ -12,8 +12,18 @@ namespace ActorCluster.Client;
 internal sealed class CommitOrigins
 {
     private Dictionary<(string? Space, Incarnation? Incarnation), (string Kind, Bytes Name)>? _firstBySpace;
+    private Dictionary<ulong, string>? _firstStreamByLog;
 
     public bool IsEmpty => _firstBySpace is null;
+
+    /// <summary>A restored cluster has the default space too, but not the same log.</summary>
+    public void AddLog(ulong logId, string key)
+    {
+        if (logId != 0)
+        {
+            (_firstStreamByLog ??= []).TryAdd(logId, key);
+        }
+    }
 
     /// <summary>A value that the application has constructed or deserialized has no origin.</summary>
     public void Add(Attached<SpaceBinding>? origin, string kind, Bytes name)
@@ -43,7 +53,13 @@ internal sealed class CommitOrigins
             calls = incarnation is null ? calls : calls.BoundTo(new(calls.Space, incarnation));
         }
 
-        return calls;
+        if (_firstStreamByLog is { Count: > 1 })
+        {
+            var keys = string.Join("' or '", _firstStreamByLog.Values);
+            throw new ActorClusterException(ErrorCodes.Invalid, $"the space of stream '{keys}' {Incarnation.Replaced}");
+        }
+
+        return _firstStreamByLog is null ? calls : calls with { RequiredLogId = _firstStreamByLog.Keys.Single() };
     }
 
     private static async Task RequireSameAsync(string? origin, string subject, ClusterCalls calls, CancellationToken cancellation)

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Topics.Streams.Caching;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
@@ -74,9 +75,14 @@ public static class ActorClusterClientServices
     {
         services.AddSingleton(provider =>
         {
-            var (cluster, log) = (create(provider), provider.GetService<ILogger<ActorClusterClient>>());
-            (cluster.Streams as StreamsClient)?.Warn =
-                (type, cause) => log?.LogWarning("No snapshot of {Type} is stored: {Cause}", type, cause);
+            var cluster = create(provider);
+            if ((cluster as ActorClusterClient)?.Calls.State is { } state)
+            {
+                state.Get<AggregateWarnings>().Log = provider.GetService<ILogger<ActorClusterClient>>();
+                var cache = state.Get<AggregateCache>();
+                cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
+            }
+
             return cluster;
         });
         foreach (var part in typeof(IActorCluster).GetProperties())

@@ -30,4 +30,13 @@ public static class ActorClusterEventServices
         services.TryAddSingleton(provider => provider.GetRequiredService<IActorCluster>().Streams.Of<T>());
         return services;
     }
+
+    /// <summary>Sets how much memory the host's recently used aggregates may take, by an estimate. The default is 32 MiB.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="maxBytes">With 0, each load reads its stream or snapshot anew.</param>
+    public static IServiceCollection SetAggregateCacheSize(this IServiceCollection services, long maxBytes)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(maxBytes);
+        return services.AddSingleton(new AggregateCacheSize(maxBytes));
+    }
 }

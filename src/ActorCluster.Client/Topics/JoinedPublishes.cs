@@ -92,9 +92,7 @@ internal sealed class JoinedPublishes(ClusterCalls cluster, SendEvents send)
             return;
         }
 
-        using var abandoned = new CancellationTokenSource();
-        var callers = calls.Count;
-        var registrations = calls.ConvertAll(call => call.Cancellation.Register(GiveUp));
+        using var abandoned = new SharedCancellation(calls.ConvertAll(call => call.Cancellation));
         try
         {
             var request = calls is [var only]
@@ -110,18 +108,6 @@ internal sealed class JoinedPublishes(ClusterCalls cluster, SendEvents send)
         catch (Exception failure)
         {
             calls.ForEach(call => call.Fail(failure));
-        }
-        finally
-        {
-            registrations.ForEach(registration => registration.Dispose());
-        }
-
-        void GiveUp()
-        {
-            if (Interlocked.Decrement(ref callers) == 0)
-            {
-                abandoned.Cancel();
-            }
         }
     }
 

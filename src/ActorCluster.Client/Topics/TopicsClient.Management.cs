@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Legacy.Topics;
@@ -163,25 +162,15 @@ public sealed partial class TopicsClient
     private async Task<PublishedBatch> PublishBatchAsync(EventBatch batch, CancellationToken cancellationToken)
     {
         var request = EventWire.RequestOf(batch);
-        if (Activity.Current is { } activity && ActivityHeaders.IsInTrace(activity))
-        {
-            (request.Traceparent, request.Tracestate) = (activity.Id, activity.TraceStateString ?? "");
-        }
-
+        PublishCall.AddTrace(request);
         var answer = await SendAsync(_calls, request, PublishBodies.RepetitionOf([batch]), cancellationToken).ConfigureAwait(false);
         return new(answer.FirstOffset, answer.LastOffset, answer.Duplicates);
     }
 
     private static Task<P.PublishResponse> SendAsync(
-        ClusterCalls calls, P.PublishRequest request, Repetition repetition, CancellationToken token)
-    {
-        var path = $"{PathOf(request.Topic)}/events?envelope=true";
-        return new Attempts(calls, repetition) { Call = path }.RunAsync(
-            node => node.Topics.CallAsync(
-                () => node.CallAsync(TopicMethods.Publish, request, P.PublishResponse.Parser, level: null, token),
-                () => TopicRoutes.PublishAsync(node, path, request, token)),
-            token);
-    }
+        ClusterCalls calls, P.PublishRequest request, Repetition repetition, CancellationToken token) =>
+        new Attempts(calls, repetition) { Call = PublishCall.RouteOf(request.Topic) }
+            .RunAsync(node => node.PublishAsync(request, token), token);
 
     private Task<JsonElement> SendAsync(
         HttpMethod method, string path, object body, Repetition repetition, CancellationToken cancellation) =>

@@ -100,7 +100,7 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>Measures how long an endpoint takes to respond. Unlike <see cref="Time"/>, it does not skip in a test host.</summary>
     public TimeProvider Clock { get; } = TimeProvider.System;
 
-    public SnapshotWarnings SnapshotWarnings { get; } = new();
+    public ClientState State { get; } = new();
 
     /// <summary>How many endpoints there are.</summary>
     public int Count => Nodes.Length;
@@ -143,6 +143,9 @@ internal sealed record ClusterCalls : IDisposable
 
     /// <summary>The incarnation that a request needs now; null for any.</summary>
     public Incarnation? Required => Binding?.Incarnation ?? Tenant;
+
+    /// <summary>The log from which a stream was loaded. A node with another log refuses publishes and commits. 0 for any.</summary>
+    public ulong RequiredLogId { get; init; }
 
     /// <summary>Marks a value that was read through a result of <see cref="Bound"/>.</summary>
     public Attached<SpaceBinding> Origin => new(Binding ?? OfDefaultSpace);
@@ -258,7 +261,7 @@ internal sealed record ClusterCalls : IDisposable
     public NodeCalls NodeAt(int turn)
     {
         var node = Nodes[turn % Nodes.Length];
-        return Space is null && OwnBinding is null ? node : node.InSpace(Space, Required, Binding);
+        return Space is null && OwnBinding is null && RequiredLogId == 0 ? node : node.InSpace(Space, Required, Binding, RequiredLogId);
     }
 
     /// <summary>Leaves the endpoint of a failed attempt: the leader's for the current one, the current one for the next.</summary>

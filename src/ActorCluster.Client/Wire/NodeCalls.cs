@@ -47,9 +47,9 @@ internal sealed class NodeCalls(string endpoint, HttpMessageInvoker http, TimeSp
     public NodeCalls WithTimeout(TimeSpan? timeout) => Copy(http, timeout, Space);
 
     /// <summary>A copy for one attempt, whose requests have the headers of a <see cref="SpaceHeader"/>.</summary>
-    public NodeCalls InSpace(string? space, Incarnation? required, SpaceBinding? binding)
+    public NodeCalls InSpace(string? space, Incarnation? required, SpaceBinding? binding, ulong logId = 0)
     {
-        var headers = new SpaceHeader(http, space) { Required = required, Binding = binding };
+        var headers = new SpaceHeader(http, space) { Required = required, Binding = binding, RequiredLogId = logId };
         return Copy(new(headers), Timeout, headers);
     }
 

@@ -16,6 +16,9 @@ internal sealed class SpaceHeader(HttpMessageInvoker inner, string? space) : Htt
     /// <summary>Learns which incarnation has responded.</summary>
     public SpaceBinding? Binding { get; init; }
 
+    /// <inheritdoc cref="ClusterCalls.RequiredLogId"/>
+    public ulong RequiredLogId { get; init; }
+
     public string? Space => space;
 
     public IEnumerable<(string Name, string Value)> Headers()
@@ -28,6 +31,11 @@ internal sealed class SpaceHeader(HttpMessageInvoker inner, string? space) : Htt
         if (Required is not null || Binding is not null)
         {
             yield return (Incarnation.Header, Required?.ToString() ?? Incarnation.Any);
+        }
+
+        if (RequiredLogId != 0)
+        {
+            yield return (FollowedCluster.Header, $"{RequiredLogId:x16}");
         }
     }
 

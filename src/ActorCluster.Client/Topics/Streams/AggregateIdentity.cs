@@ -25,6 +25,9 @@ internal sealed class AggregateIdentity
         _copyRecord = IsInitOnly(_id) || IsInitOnly(_version) ? CloneOf(aggregate) : null;
     }
 
+    /// <summary>Whether <see cref="Unshared"/> protects an immutable object from <see cref="Set"/>.</summary>
+    public bool CanUnshare => _copyRecord is not null || (_id is null && _version is null);
+
     /// <summary>An object that <see cref="Set"/> may change. Streams can share an immutable record, such as a static Empty.</summary>
     public T Unshared<T>(T state) => _copyRecord is null ? state : (T)_copyRecord.Invoke(state, null)!;
 

@@ -1,12 +1,15 @@
+using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Wire;
+using P = ActorCluster.Client.Wire.Topics;
 
 namespace ActorCluster.Client.Topics.Streams;
 
-/// <summary>Folds one stream into an aggregate, from its snapshot if it has a usable one.</summary>
+/// <summary>Folds one stream into an aggregate: from its cached state if the node confirms that, or else from its snapshot.</summary>
 internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, string key)
     where T : class
 {
-    private readonly AggregateType<T> _type = AggregateType<T>.Instance;
+    private readonly AggregateCache _cache = calls.State.Get<AggregateCache>();
+    private readonly AggregateKey _key = AggregateKey.Of<T>(calls, topic, key);
     private readonly StreamPages _pages = new(calls);
     private readonly StreamSnapshots<T> _snapshots = new(calls);
 
@@ -18,107 +21,158 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     /// <summary>The latest time to fold; null for all.</summary>
     public DateTimeOffset? ThroughTime { get; init; }
 
-    public async Task<LoadedStream<T?>> LoadAsync(CancellationToken cancellation) =>
-        ResultOf(await FoldAsync(hasTwin: false, cancellation).ConfigureAwait(false));
-
-    /// <summary>Continues a load whose first page was read with those of other streams.</summary>
-    public async Task<LoadedStream<T?>> LoadAsync(StreamResponse first, CancellationToken cancellation)
+    /// <summary>Whether the result enters the cache. An earlier state never does.</summary>
+    public bool IsCached
     {
-        var fold = await FoldAsync(first, hasTwin: false, cancellation).ConfigureAwait(false);
-        return new(topic, key, fold.Version, fold.State);
+        get => field && ThroughVersion is null && ThroughTime is null;
+        init;
+    } = true;
+
+    /// <summary>The cached state, unless it is later than the wanted one.</summary>
+    public FoldedStream<T>? FindCached() => _cache.Find<T>(_key) is { } found && !IsBeyond(found.Version, found.LatestAt) ? found : null;
+
+    public async Task<LoadedStream<T?>> LoadAsync(CancellationToken cancellation)
+    {
+        var (stream, state) = await ReadAsync(cancellation).ConfigureAwait(false);
+        return ResultOf(stream, stream.Version, state);
     }
 
     /// <summary>An application's load of the latest state. A handler's load stores snapshots, and protects the handler's commit.</summary>
     public async Task<LoadedStream<T?>> LoadCurrentAsync(CancellationToken cancellation)
     {
-        if (HandlerLoads.In(calls.Space) is not { } loads)
+        var (stream, state) = await ReadAsync(cancellation).ConfigureAwait(false);
+        if (HandlerLoads.In(calls.Space) is { } loads)
         {
-            return await LoadAsync(cancellation).ConfigureAwait(false);
+            stream = await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false);
+            loads.Loaded(topic, key, stream.Version);
         }
 
-        var fold = await FoldAndSnapshotAsync(first: null, cancellation).ConfigureAwait(false);
-        loads.Loaded(topic, key, fold.Version);
-        return ResultOf(fold);
+        return ResultOf(stream, stream.Version, state);
     }
 
-    /// <summary>Folds the state and its twin, and stores a snapshot if one is due.</summary>
-    public async Task<Fold<T>> LoadForUpdateAsync(CancellationToken cancellation)
+    /// <summary>Loads the latest state, and stores a snapshot if one is due.</summary>
+    public async Task<FoldedStream<T>> LoadForUpdateAsync(CancellationToken cancellation)
     {
-        var fold = await FoldAsync(hasTwin: true, cancellation).ConfigureAwait(false);
-        if (!IsSnapshotDue(fold))
+        var (stream, _) = await ReadAsync(cancellation).ConfigureAwait(false);
+        return await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Continues a load from its first page.</summary>
+    /// <param name="cached">The state that the request has named.</param>
+    /// <param name="first">The response.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async ValueTask<(FoldedStream<T> Stream, T? State)> ContinueAsync(
+        FoldedStream<T>? cached, StreamResponse first, CancellationToken cancellation)
+    {
+        if (first.Version > 0 && IsCached)
         {
-            return fold;
+            AggregateMetrics.Loaded(typeof(T), isHit: first.IsContinuation);
         }
 
-        // A commit that folded this page again would store the snapshot again.
-        fold.OnlyPage = null;
-        var isIntact = await _snapshots.SaveAsync(topic, key, fold, cancellation).ConfigureAwait(false);
-        return isIntact ? fold : await FoldAsync(hasTwin: true, cancellation).ConfigureAwait(false);
+        var fold = await FoldAsync(cached, first, IsCached ? FoldPurpose.Keep : FoldPurpose.Read, cancellation).ConfigureAwait(false);
+        return (Finish(fold, cached), fold.State);
+    }
+
+    /// <summary>Ends a fold of stored events, and caches its result.</summary>
+    public FoldedStream<T> Finish(Fold<T> fold, FoldedStream<T>? replaced)
+    {
+        var stream = fold.Finish();
+        if (IsCached)
+        {
+            _cache.Put(_key, stream, replaced);
+        }
+
+        return stream;
+    }
+
+    /// <summary>A fold with a state of its own. If the state was not kept, the stream is read again.</summary>
+    public async ValueTask<Fold<T>> BeginAfterAsync(FoldedStream<T> stream, FoldPurpose purpose, CancellationToken cancellation)
+    {
+        if (stream.Kept is not null)
+        {
+            return new(calls, stream, purpose);
+        }
+
+        var earlier = new AggregateLoader<T>(calls, topic, key) { ThroughVersion = stream.Version };
+        return await earlier.FoldAnewAsync(FoldPurpose.Read, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>
     /// Applies events before they are appended, read as later loads will read them. An event that fails here would make the stream
     /// unloadable. Their offsets are 0 and their times are estimates.
     /// </summary>
-    public T? ApplyNew(T? state, long version, IEnumerable<NewEvent> events)
+    public void ApplyNew(Fold<T> fold, IEnumerable<P.NewEvent> events)
     {
         foreach (var each in events)
         {
-            var sent = EventWire.WireOf(each.With(calls.Values), copies: false);
-            var stored = EventWire.StoredOf(sent, calls.Time.GetUtcNow());
-            state = _type.Apply(state, new StreamEvent(stored, ++version) { Values = calls.Values });
+            fold.Apply(new(EventWire.StoredOf(each, calls.Time.GetUtcNow()), fold.Version + 1) { Values = calls.Values });
         }
-
-        return state;
     }
 
     /// <summary>Throws what loading would throw after these events were appended at a version.</summary>
-    public async Task VerifyAsync(long version, LoadedPage? source, List<NewEvent> events, CancellationToken cancellation)
+    public async Task VerifyAsync(long version, LoadSource? source, List<NewEvent> events, CancellationToken cancellation)
     {
         if (events.Count == 0)
         {
             return;
         }
 
-        // The application can copy a loaded stream with another key or version.
-        var isOfStream = source?.Topic == topic && source.Key == key && source.Page.Version == version;
-        var page = isOfStream ? source!.Page : null;
-
         // The caller's own object cannot serve: it may have been changed, and must not be.
-        var fold = version == 0 ? Fold<T>.Empty(hasTwin: false) : await FoldAndSnapshotAsync(page, cancellation).ConfigureAwait(false);
+        var stream = version == 0 ? FoldedStream<T>.Empty : source?.Of<T>(topic, key, version);
+        stream = stream is null
+            ? await LoadForUpdateAsync(cancellation).ConfigureAwait(false)
+            : await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false);
 
         // At another version, the cluster refuses the append or recognizes it as a repeat.
-        if (fold.Version == version)
+        if (stream.Version == version)
         {
-            ApplyNew(fold.State, version, events);
+            var fold = await BeginAfterAsync(stream, FoldPurpose.Read, cancellation).ConfigureAwait(false);
+            ApplyNew(fold, events.Select(each => EventWire.WireOf(each.With(calls.Values), copies: false)));
         }
     }
 
-    private LoadedStream<T?> ResultOf(Fold<T> fold) => new(topic, key, fold.Version, fold.State)
+    /// <summary>The application's view of a state that was folded from a stream, or decided on it.</summary>
+    public LoadedStream<T?> ResultOf(FoldedStream<T> source, long version, T? state) => new(topic, key, version, state)
     {
         Origin = calls.Origin,
-        Source = new(fold.OnlyPage is { } page ? new(topic, key, page) : null),
+        Source = new(new(topic, key, source)),
     };
 
-    private bool IsSnapshotDue(Fold<T> fold) => _type.SnapshotEvery > 0 && fold.Count >= _type.SnapshotEvery && fold.State is not null;
-
-    /// <summary>Only a snapshot needs the twin, so most calls fold each event once.</summary>
-    private async Task<Fold<T>> FoldAndSnapshotAsync(StreamResponse? first, CancellationToken cancellation)
+    private async Task<(FoldedStream<T> Stream, T? State)> ReadAsync(CancellationToken cancellation)
     {
-        var fold = await FoldAsync(first, hasTwin: false, cancellation).ConfigureAwait(false);
-        return IsSnapshotDue(fold) ? await LoadForUpdateAsync(cancellation).ConfigureAwait(false) : fold;
+        var cached = FindCached();
+        var first = await _pages.ReadFirstAsync(topic, new(key, cached), _snapshots.Name, Level, cancellation).ConfigureAwait(false);
+        return await ContinueAsync(cached, first, cancellation).ConfigureAwait(false);
     }
 
-    private Task<Fold<T>> FoldAsync(bool hasTwin, CancellationToken cancellation) => FoldAsync(first: null, hasTwin, cancellation);
-
-    private async Task<Fold<T>> FoldAsync(StreamResponse? first, bool hasTwin, CancellationToken cancellation)
+    /// <summary>A shared state has no twin, so the events since the last snapshot are folded again.</summary>
+    private async ValueTask<FoldedStream<T>> SnapshotIfDueAsync(FoldedStream<T> stream, CancellationToken cancellation)
     {
-        var page = first ?? await _pages.ReadFirstAsync(topic, key, _snapshots.Name, Level, cancellation).ConfigureAwait(false);
-        var fold = page.Snapshot is { } snapshot ? _snapshots.Restore(snapshot, hasTwin) : Fold<T>.Empty(hasTwin);
-        if (fold is null || (page.Snapshot is not null && IsBeyond(fold.Version, fold.LatestAt)))
+        if (!StreamSnapshots<T>.IsDue(stream))
         {
-            fold = Fold<T>.Empty(hasTwin);
-            page = await _pages.ReadFirstAsync(topic, key, snapshot: null, Level, cancellation).ConfigureAwait(false);
+            return stream;
+        }
+
+        var fold = await FoldAnewAsync(FoldPurpose.Snapshot, cancellation).ConfigureAwait(false);
+        await _snapshots.SaveAsync(topic, key, fold, cancellation).ConfigureAwait(false);
+        var tried = stream with { EventsSinceSnapshot = 0 };
+        _cache.Put(_key, tried, replaced: stream);
+        return tried;
+    }
+
+    private async Task<Fold<T>> FoldAnewAsync(FoldPurpose purpose, CancellationToken cancellation)
+    {
+        var first = await _pages.ReadFirstAsync(topic, new(key), _snapshots.Name, Level, cancellation).ConfigureAwait(false);
+        return await FoldAsync(cached: null, first, purpose, cancellation).ConfigureAwait(false);
+    }
+
+    private async ValueTask<Fold<T>> FoldAsync(
+        FoldedStream<T>? cached, StreamResponse page, FoldPurpose purpose, CancellationToken cancellation)
+    {
+        if (StartOf(page, cached) is not { } start)
+        {
+            start = FoldedStream<T>.Empty;
+            page = await _pages.ReadFirstAsync(topic, new(key), snapshot: null, Level, cancellation).ConfigureAwait(false);
         }
 
         if (ThroughVersion > page.Version)
@@ -126,12 +180,23 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
             throw new ActorClusterException(ErrorCodes.NotFound, $"the stream has no version {ThroughVersion}: it is at {page.Version}");
         }
 
+        var fold = new Fold<T>(calls, start with { LogId = page.LogId }, purpose);
         var isWhole = page.Next is null ? Apply(fold, page.Events) : await ApplyPagesAsync(fold, page, cancellation).ConfigureAwait(false);
 
         // An erasure is a version without an event.
         fold.Version = ThroughVersion ?? (isWhole ? page.Version : fold.Version);
-        fold.OnlyPage = page.Next is null ? page : null;
         return fold;
+    }
+
+    /// <returns>Null if the page begins after a snapshot that cannot be used.</returns>
+    private FoldedStream<T>? StartOf(StreamResponse page, FoldedStream<T>? cached)
+    {
+        if (page.Snapshot is not { } snapshot)
+        {
+            return page.IsContinuation ? cached : FoldedStream<T>.Empty;
+        }
+
+        return _snapshots.Restore(snapshot) is { } restored && !IsBeyond(restored.Version, restored.LatestAt) ? restored : null;
     }
 
     /// <returns>Whether all events were applied.</returns>

@@ -1,3 +1,4 @@
+using ActorCluster.Client.Topics.Streams.Commands;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Streams;
@@ -25,7 +26,7 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
 
     public Task<LoadedStream<T?>> UpdateAsync(
         string key, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellationToken = default) =>
-        streams.Bound().DecideAsync(topic, key, requestId: null, decide, cancellationToken);
+        RunAsync(key, requestId: null, decide, cancellationToken);
 
     public Task<LoadedStream<T?>> UpdateAsync(
         string key, string requestId, Func<T?, IEnumerable<object>> decide, CancellationToken cancellationToken = default) =>
@@ -35,7 +36,7 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
         string key, string requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellationToken = default)
     {
         ArgumentException.ThrowIfNullOrEmpty(requestId);
-        return streams.Bound().DecideAsync(topic, key, requestId, decide, cancellationToken);
+        return RunAsync(key, requestId, decide, cancellationToken);
     }
 
     public Task<long> EraseAsync(string key, CancellationToken cancellationToken = default) =>
@@ -45,5 +46,12 @@ internal sealed class AggregateStore<T>(ClusterCalls calls, StreamsClient stream
     {
         ArgumentNullException.ThrowIfNull(decide);
         return state => Task.FromResult(decide(state));
+    }
+
+    private async Task<LoadedStream<T?>> RunAsync(
+        string key, string? requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(decide);
+        return await new StreamCommand<T>(calls.Pinned(), topic, key, requestId, decide, cancellation).RunAsync().ConfigureAwait(false);
     }
 }

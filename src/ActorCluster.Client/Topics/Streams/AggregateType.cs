@@ -74,6 +74,9 @@ internal sealed class AggregateType<T>
     /// <summary>Changes with any code that folding may run.</summary>
     public string CodeFingerprint => _codeFingerprint.Value;
 
+    /// <summary>False if folding would set <c>Id</c> or <c>Version</c> on an object that others have too.</summary>
+    public bool CanShareIdentity => _identity?.CanUnshare ?? true;
+
     /// <summary>
     /// Whether release 0.7 could load the class. Its results must not change, so an <c>Apply</c> goes before a <c>Create</c>, and
     /// <c>Id</c> and <c>Version</c> are the class's own.
@@ -100,6 +103,9 @@ internal sealed class AggregateType<T>
 
         return next;
     }
+
+    /// <summary>An object on which <see cref="Apply"/> may set <c>Id</c> and <c>Version</c>, in place of a shared one.</summary>
+    public T WithOwnIdentity(T shared) => _identity is null ? shared : _identity.Unshared(shared);
 
     /// <summary>Refuses an event that the aggregate could not fold, or would read as another class.</summary>
     public void RequireMethodsFor(IEnumerable<object> events)

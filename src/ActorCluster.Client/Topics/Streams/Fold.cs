@@ -1,43 +1,82 @@
+using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Wire;
+
 namespace ActorCluster.Client.Topics.Streams;
 
-/// <summary>An aggregate while its stream is folded into it.</summary>
-/// <param name="state">The state of a snapshot; null before the first event.</param>
-/// <param name="twin">A second such object, if the caller needs one.</param>
-internal sealed class Fold<T>(T? state, T? twin)
+internal enum FoldPurpose
+{
+    /// <summary>Only the state is needed.</summary>
+    Read,
+
+    /// <summary>Others will continue from the result.</summary>
+    Keep,
+
+    /// <summary>A snapshot needs a twin.</summary>
+    Snapshot,
+}
+
+/// <summary>An aggregate while events are folded into it.</summary>
+internal sealed class Fold<T>
     where T : class
 {
-    private bool _hasTwin = twin is not null;
+    private readonly FoldedStream<T> _start;
+    private readonly StateKeeper<T>? _keeper;
+    private readonly bool _hasTwin;
+    private RecentRequests _requests;
+    private DateTimeOffset _latestAt;
+    private long _offset;
+    private long _count;
 
-    public T? State { get; private set; } = state;
+    /// <param name="calls">The client.</param>
+    /// <param name="start">Must have its state.</param>
+    /// <param name="purpose">What the caller needs.</param>
+    public Fold(ClusterCalls calls, FoldedStream<T> start, FoldPurpose purpose)
+    {
+        var kept = start.Kept ?? throw new ArgumentException("the state was not kept", nameof(start));
+        _start = start;
+        _keeper = purpose == FoldPurpose.Keep ? new(calls, kept) : null;
+        _hasTwin = purpose == FoldPurpose.Snapshot;
+        _requests = start.Requests;
+        _latestAt = start.LatestAt;
+        _offset = start.Offset;
+        State = kept.Make();
+        Twin = _hasTwin ? kept.Make() : null;
+        Version = start.Version;
+    }
 
-    /// <summary>The same state, folded separately. A decision gets it, so that its changes cannot reach the result.</summary>
-    public T? Twin { get; private set; } = twin;
+    /// <summary>The caller's own object; null before the first event.</summary>
+    public T? State { get; private set; }
+
+    /// <summary>The same state, folded separately.</summary>
+    public T? Twin { get; private set; }
 
     public long Version { get; set; }
 
-    /// <summary>The latest time of the events so far, including those of the snapshot.</summary>
-    public DateTimeOffset LatestAt { get; set; }
-
-    public RecentRequests Requests { get; init; } = new();
-
-    /// <summary>How many events were folded, without those of the snapshot.</summary>
-    public long Count { get; private set; }
-
-    public StreamEvent? Last { get; private set; }
-
-    /// <summary>Null if the stream was read in several pages.</summary>
-    public StreamResponse? OnlyPage { get; set; }
-
-    public static Fold<T> Empty(bool hasTwin) => new(null, null) { _hasTwin = hasTwin };
-
     public void Apply(StreamEvent stored)
     {
-        State = AggregateType<T>.Instance.Apply(State, stored);
-        Twin = _hasTwin ? AggregateType<T>.Instance.Apply(Twin, stored) : null;
-        Requests.Note(stored);
-        LatestAt = stored.At > LatestAt ? stored.At : LatestAt;
+        var type = AggregateType<T>.Instance;
+        State = type.Apply(State, stored);
+        Twin = _hasTwin ? type.Apply(Twin, stored) : null;
         Version = stored.Version;
-        Last = stored;
-        Count++;
+        _requests = _requests.After(stored);
+        _latestAt = stored.At > _latestAt ? stored.At : _latestAt;
+        _offset = stored.Offset;
+        _count++;
+        _keeper?.Add(stored);
+        if (_keeper is { IsStepDue: true } && _keeper.Keep(State) is SharedState<T> shared)
+        {
+            State = shared.Make();
+        }
     }
+
+    /// <summary>Ends the fold. Call it before the application gets <see cref="State"/>.</summary>
+    public FoldedStream<T> Finish() => _start with
+    {
+        Kept = _keeper?.Keep(State),
+        Version = Version,
+        Offset = _offset,
+        LatestAt = _latestAt,
+        Requests = _requests,
+        EventsSinceSnapshot = _start.EventsSinceSnapshot + _count,
+    };
 }

@@ -26,6 +26,7 @@ public interface IAggregateStore<T>
     /// <summary>
     /// Loads an aggregate, and appends the events that <paramref name="decide"/> returns. If another writer came first, it loads and
     /// decides again, up to 100 times. An exception of <paramref name="decide"/> ends the call, and nothing is appended.
+    /// A client's concurrent updates of one stream decide in turn, and share an append.
     /// </summary>
     /// <returns>The aggregate with the new events.</returns>
     /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.Conflict"/>: other writers came first every time.</exception>

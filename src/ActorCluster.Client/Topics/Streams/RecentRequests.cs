@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -5,15 +6,28 @@ namespace ActorCluster.Client.Topics.Streams;
 
 /// <summary>
 /// The IDs of the last requests that appended to a stream. They are folded from the events' headers, so the stream's version protects them
-/// from races as it protects the state.
+/// from races as it protects the state. Immutable.
 /// </summary>
 internal sealed class RecentRequests
 {
     private const string Header = "actorcluster-request";
     private const int Capacity = 1000;
     private const int HashBytes = 16;
+    private const int BytesPerRequest = 48;
 
-    private readonly Queue<Guid> _hashes = [];
+    private readonly ImmutableQueue<Guid> _hashes;
+    private readonly int _count;
+
+    private RecentRequests(ImmutableQueue<Guid> hashes, int count)
+    {
+        _hashes = hashes;
+        _count = count;
+    }
+
+    public static RecentRequests None { get; } = new([], count: 0);
+
+    /// <summary>An estimate of the memory that it holds.</summary>
+    public long Bytes => _count * BytesPerRequest;
 
     public static NewEvent Marked(NewEvent first, string requestId)
     {
@@ -24,10 +38,10 @@ internal sealed class RecentRequests
 
     public static RecentRequests ReadFrom(BinaryReader reader)
     {
-        var requests = new RecentRequests();
+        var requests = None;
         for (var count = reader.ReadInt32(); count > 0; count--)
         {
-            requests._hashes.Enqueue(new(reader.ReadBytes(HashBytes)));
+            requests = requests.With(new(reader.ReadBytes(HashBytes)));
         }
 
         return requests;
@@ -35,22 +49,11 @@ internal sealed class RecentRequests
 
     public bool Contains(string requestId) => _hashes.Contains(HashOf(requestId));
 
-    public void Note(Event stored)
-    {
-        if (stored.Headers.TryGetValue(Header, out var requestId))
-        {
-            _hashes.Enqueue(HashOf(requestId));
-        }
-
-        if (_hashes.Count > Capacity)
-        {
-            _hashes.Dequeue();
-        }
-    }
+    public RecentRequests After(Event stored) => stored.Headers.TryGetValue(Header, out var requestId) ? With(HashOf(requestId)) : this;
 
     public void WriteTo(BinaryWriter writer)
     {
-        writer.Write(_hashes.Count);
+        writer.Write(_count);
         foreach (var hash in _hashes)
         {
             writer.Write(hash.ToByteArray());
@@ -58,4 +61,7 @@ internal sealed class RecentRequests
     }
 
     private static Guid HashOf(string requestId) => new(SHA256.HashData(Encoding.UTF8.GetBytes(requestId)).AsSpan(0, HashBytes));
+
+    private RecentRequests With(Guid hash) =>
+        _count < Capacity ? new(_hashes.Enqueue(hash), _count + 1) : new(_hashes.Dequeue().Enqueue(hash), _count);
 }

@@ -9,7 +9,7 @@ public sealed record LoadedStream<T>(string Topic, string Key, long Version, T S
 {
     internal Attached<SpaceBinding> Origin { get; init; }
 
-    internal Attached<LoadedPage> Source { get; init; }
+    internal Attached<LoadSource> Source { get; init; }
 }
 
 /// <summary>An event of a stream. An aggregate's <c>Apply</c> method can take it as a second parameter.</summary>

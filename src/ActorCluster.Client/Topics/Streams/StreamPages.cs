@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
@@ -11,7 +12,14 @@ namespace ActorCluster.Client.Topics.Streams;
 /// <param name="Events">The events of the page.</param>
 /// <param name="Next">The version at which the next page begins; null if this is the last.</param>
 /// <param name="Snapshot">The snapshot before the page, if one was asked for and exists.</param>
-internal sealed record StreamResponse(long Version, StreamEvent[] Events, long? Next, SnapshotReply? Snapshot);
+internal sealed record StreamResponse(long Version, StreamEvent[] Events, long? Next, SnapshotReply? Snapshot)
+{
+    /// <summary>Whether the page begins after the cached state that the request has named.</summary>
+    public bool IsContinuation { get; init; }
+
+    /// <inheritdoc cref="FoldedStream.LogId"/>
+    public ulong LogId { get; init; }
+}
 
 /// <summary>The snapshot that a read asks for.</summary>
 internal sealed record SnapshotName(string Name, string Tag)
@@ -19,8 +27,9 @@ internal sealed record SnapshotName(string Name, string Tag)
     public string Query => $"&snapshot={Uri.EscapeDataString(Name)}&tag={Tag}";
 }
 
-/// <summary>The only page of a loaded stream. A commit folds it again to try its new events, without another request.</summary>
-internal sealed record LoadedPage(string Topic, string Key, StreamResponse Page);
+/// <param name="Key">The stream's key.</param>
+/// <param name="Cached">The state after which the reader wants to continue; null if it has none.</param>
+internal readonly record struct WantedStream(string Key, FoldedStream? Cached = null);
 
 /// <summary>Reads streams page by page.</summary>
 internal sealed class StreamPages(ClusterCalls calls)
@@ -55,11 +64,11 @@ internal sealed class StreamPages(ClusterCalls calls)
     public async Task<StreamResponse> ReadAsync(string path, ReadLevel? level, CancellationToken cancellation) =>
         PageOf(await calls.GetAsync(path, cancellation, level).ConfigureAwait(false));
 
-    /// <summary>The first page of a stream, which begins after the snapshot if the stream has that.</summary>
+    /// <summary>The first page of a stream, which begins after the cached state or the snapshot if the stream has that.</summary>
     public Task<StreamResponse> ReadFirstAsync(
-        string topic, string key, SnapshotName? snapshot, ReadLevel? level, CancellationToken cancellation)
+        string topic, WantedStream wanted, SnapshotName? snapshot, ReadLevel? level, CancellationToken cancellation)
     {
-        var path = PathOf(topic, key) + snapshot?.Query;
+        var path = PathOf(topic, wanted.Key) + snapshot?.Query;
         if (path.Length > ApiRequest.MaxPathLength)
         {
             // This fails, as any later page would. So no aggregate begins under such a key.
@@ -71,10 +80,10 @@ internal sealed class StreamPages(ClusterCalls calls)
 
         async Task<StreamResponse> OverGrpcAsync(NodeCalls node)
         {
-            var request = RequestOf(topic, [key], snapshot);
+            var request = RequestOf(topic, [wanted], snapshot);
             var response = await node.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, level, cancellation)
                 .ConfigureAwait(false);
-            return PageOf(response.Streams[0]);
+            return PageOf(response.Streams[0], response.LogId);
         }
 
         async Task<StreamResponse> OverHttpAsync(NodeCalls node) =>
@@ -84,21 +93,26 @@ internal sealed class StreamPages(ClusterCalls calls)
     /// <summary>The first pages of as many of the leading keys as fit into one call, and at least one. It needs release 0.8.</summary>
     /// <returns>The pages, and the topic's last offset at that moment.</returns>
     public async Task<(List<StreamResponse> Pages, long LastOffset)> ReadManyAsync(
-        string topic, IEnumerable<string> keys, SnapshotName? snapshot, CancellationToken cancellation)
+        string topic, IEnumerable<WantedStream> streams, SnapshotName? snapshot, CancellationToken cancellation)
     {
-        var request = RequestOf(topic, keys, snapshot);
+        var request = RequestOf(topic, streams, snapshot);
         var response = await calls.CallAsync(TopicMethods.ReadStreams, request, P.ReadStreamsResponse.Parser, Repetition.Read, cancellation)
             .ConfigureAwait(false);
-        return ([.. response.Streams.Select(PageOf)], response.LastOffset);
+        return ([.. response.Streams.Select(page => PageOf(page, response.LogId))], response.LastOffset);
     }
 
-    private static P.ReadStreamsRequest RequestOf(string topic, IEnumerable<string> keys, SnapshotName? snapshot)
+    private static P.ReadStreamsRequest RequestOf(string topic, IEnumerable<WantedStream> streams, SnapshotName? snapshot)
     {
         var request = new P.ReadStreamsRequest { Topic = topic, Snapshot = snapshot?.Name ?? "", Tag = snapshot?.Tag ?? "" };
         var length = 0;
-        foreach (var key in keys)
+        foreach (var (key, cached) in streams)
         {
             request.Keys.Add(key);
+            if (cached is not null)
+            {
+                request.Known.Add(new P.KnownEvent { Key = key, LogId = cached.LogId, Version = cached.Version, Offset = cached.Offset });
+            }
+
             length += key.Length;
             if (request.Keys.Count == MaxKeys || length > MaxLengthOfKeys)
             {
@@ -109,11 +123,15 @@ internal sealed class StreamPages(ClusterCalls calls)
         return request;
     }
 
-    private StreamResponse PageOf(P.StreamPage page)
+    private StreamResponse PageOf(P.StreamPage page, ulong logId)
     {
         StreamEvent[] events = [.. page.Events.Select(each => new StreamEvent(each, each.Version) { Values = calls.Values })];
         var snapshot = page.SnapshotVersion > 0 ? new SnapshotReply(page.SnapshotVersion, page.Snapshot.ToByteArray()) : null;
-        return new(page.Version, events, page.NextVersion > 0 ? page.NextVersion : null, snapshot);
+        return new(page.Version, events, page.NextVersion > 0 ? page.NextVersion : null, snapshot)
+        {
+            IsContinuation = page.IsContinuation,
+            LogId = logId,
+        };
     }
 
     private StreamResponse PageOf(JsonElement json)

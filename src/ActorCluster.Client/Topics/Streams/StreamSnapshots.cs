@@ -1,8 +1,7 @@
 using System.Reflection;
-using System.Text.Json;
 using ActorCluster.Client.Messages;
+using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Values;
-using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Streams;
@@ -24,16 +23,22 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
     private string Tag =>
         ApplicationCode.HashOf([AggregateType<T>.Instance.CodeFingerprint, calls.Values.Fingerprint, TimeZoneInfo.Local.Id]);
 
+    public static bool IsDue(FoldedStream stream) =>
+        AggregateType<T>.Instance.SnapshotEvery is > 0 and var every && stream.EventsSinceSnapshot >= every;
+
     /// <returns>Null if the snapshot cannot be read.</returns>
-    public Fold<T>? Restore(SnapshotReply snapshot, bool hasTwin)
+    public FoldedStream<T>? Restore(SnapshotReply snapshot)
     {
         try
         {
             using var reader = new BinaryReader(new MemoryStream(snapshot.Data));
             var latestAt = DateTimeOffset.FromUnixTimeMilliseconds(reader.ReadInt64());
             var requests = RecentRequests.ReadFrom(reader);
-            var json = new Bytes(snapshot.Data.AsMemory((int)reader.BaseStream.Position));
-            return new(Read(json), hasTwin ? Read(json) : null) { Version = snapshot.Version, LatestAt = latestAt, Requests = requests };
+            var copied = new CopiedState<T>(new Bytes(snapshot.Data.AsMemory((int)reader.BaseStream.Position)), calls.Values);
+
+            // Only reading it shows that it can be read.
+            copied.Make();
+            return new(copied) { Version = snapshot.Version, LatestAt = latestAt, Requests = requests };
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
@@ -43,20 +48,24 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
         }
     }
 
-    /// <summary>Stores the state of a fold that has a twin and at least one event, if its copy is provably the same.</summary>
-    /// <returns>False if the twin now differs from the state. Writing it calls its getters, which may have changed it.</returns>
-    public async Task<bool> SaveAsync(string topic, string key, Fold<T> fold, CancellationToken cancellation)
+    /// <summary>Stores the state of a fold that has a twin, if a snapshot is due and its copy is provably the same.</summary>
+    public async Task SaveAsync(string topic, string key, Fold<T> fold, CancellationToken cancellation)
     {
-        var json = Serialize(fold, out var problem, out var isTwinIntact);
-        if (problem is not null)
+        var stream = fold.Finish();
+        if (fold.State is null || !IsDue(stream))
+        {
+            return;
+        }
+
+        if (StateCopies.TryWrite(calls.Values, fold.State, fold.Twin, out var problem) is not { } copied)
         {
             Warn("shape", problem);
-            return isTwinIntact;
+            return;
         }
 
         try
         {
-            var body = new SnapshotBody(s_name, fold.Last!.Version, fold.Last.Offset, DataOf(fold, json), Tag);
+            var body = new SnapshotBody(s_name, stream.Version, stream.Offset, DataOf(stream, copied.Json), Tag);
             var request = new ApiRequest(HttpMethod.Put, StreamPages.PathOf(topic, key, "/snapshot"), Json.Lenient(body));
             await calls.SendAsync(request, Repetition.Idempotent, cancellation).ConfigureAwait(false);
         }
@@ -64,55 +73,17 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
         {
             Warn(failure.Code, failure.Message);
         }
-
-        return true;
     }
 
-    private static byte[] DataOf(Fold<T> fold, Bytes json)
+    private static byte[] DataOf(FoldedStream stream, Bytes json)
     {
         using var data = new MemoryStream();
         using var writer = new BinaryWriter(data);
-        writer.Write(fold.LatestAt.ToUnixTimeMilliseconds());
-        fold.Requests.WriteTo(writer);
+        writer.Write(stream.LatestAt.ToUnixTimeMilliseconds());
+        stream.Requests.WriteTo(writer);
         writer.Write(json.Span);
         return data.ToArray();
     }
 
-    private static string? Describe(ValueLoss? loss) => loss is null ? null : $"${loss.Path}: {loss.Reason}";
-
-    private Bytes Serialize(Fold<T> fold, out string? problem, out bool isTwinIntact)
-    {
-        var comparison = new StateComparison();
-        Bytes json = default;
-        var writeProblem = ProblemOf(() =>
-        {
-            json = calls.Values.WriteUnverified(fold.Twin, typeof(T));
-            return null;
-        });
-        var twinProblem = ProblemOf(() => comparison.OfTwins(fold.State!, fold.Twin!));
-        isTwinIntact = twinProblem is null;
-        problem = writeProblem ?? twinProblem ?? ProblemOf(() =>
-        {
-            var copy = Read(json);
-            return comparison.OfTwins(copy, Read(json)) ?? comparison.OfCopy(fold.State!, copy);
-        });
-        return json;
-
-        static string? ProblemOf(Func<ValueLoss?> step)
-        {
-            try
-            {
-                return Describe(step());
-            }
-            catch (Exception cause) when (cause is not OutOfMemoryException)
-            {
-                // The step runs the application's getters, constructors and converters.
-                return cause.Message;
-            }
-        }
-    }
-
-    private T Read(Bytes json) => calls.Values.Read<T>(json) ?? throw new JsonException("it is null");
-
-    private void Warn(string kind, string cause) => calls.SnapshotWarnings.Once(typeof(T).ToString(), kind, cause);
+    private void Warn(string kind, string cause) => calls.State.Get<AggregateWarnings>().NoSnapshot(typeof(T), kind, cause);
 }

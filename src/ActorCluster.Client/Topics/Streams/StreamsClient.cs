@@ -7,27 +7,7 @@ namespace ActorCluster.Client.Topics.Streams;
 /// <inheritdoc cref="IStreamsClient" />
 internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : IStreamsClient
 {
-    private const int MaxDecisions = 100;
-    private const int LongestPauseMs = 200;
-
     private readonly StreamPages _pages = new(calls);
-
-    private enum AppendOutcome
-    {
-        Appended,
-
-        /// <summary>The stream has an event with one of the message IDs, from this call or from another.</summary>
-        Repeated,
-
-        /// <summary>Another writer came first.</summary>
-        Overtaken,
-    }
-
-    /// <inheritdoc cref="SnapshotWarnings.Report"/>
-    public Action<string, string> Warn
-    {
-        set => calls.SnapshotWarnings.Report = value;
-    }
 
     public async Task<PublishedBatch> AppendAsync(
         string topic, string key, long? expectedVersion, IEnumerable<object> events, CancellationToken cancellationToken = default)
@@ -105,93 +85,7 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         return response.GetProperty("erased").GetInt64();
     }
 
-    /// <summary>A client whose append cannot reach another incarnation of the space than its load.</summary>
-    public StreamsClient Bound()
-    {
-        if (calls.IsSurelyDefault)
-        {
-            return this;
-        }
-
-        var bound = calls.Bound();
-        return new(bound, new(bound));
-    }
-
-    public async Task<LoadedStream<T?>> DecideAsync<T>(
-        string topic, string key, string? requestId, Func<T?, Task<IEnumerable<object>>> decide, CancellationToken cancellation)
-        where T : class
-    {
-        ArgumentNullException.ThrowIfNull(decide);
-        var loader = new AggregateLoader<T>(calls, topic, key);
-        for (var decisions = 1; ; decisions++)
-        {
-            var fold = await loader.LoadForUpdateAsync(cancellation).ConfigureAwait(false);
-            var isRepeat = requestId is not null && fold.Requests.Contains(requestId);
-            object[] decided = isRepeat ? [] : [.. await decide(fold.Twin).ConfigureAwait(false)];
-            if (decided.Length == 0)
-            {
-                return new(topic, key, fold.Version, fold.State) { Origin = calls.Origin };
-            }
-
-            var batch = Written(StreamEvents.BatchOf(topic, key, fold.Version, decided), requestId);
-            AggregateType<T>.Instance.RequireMethodsFor(decided);
-            var state = loader.ApplyNew(fold.State, fold.Version, batch.Events);
-            var version = fold.Version + decided.Length;
-            switch (await TryAppendAsync(batch, key, fold.Version, decisions == MaxDecisions, cancellation).ConfigureAwait(false))
-            {
-                case AppendOutcome.Appended when AggregateType<T>.Instance.NeedsMetadata:
-                    return await Of<T>(topic).LoadAtAsync(key, version, cancellation).ConfigureAwait(false);
-                case AppendOutcome.Appended:
-                    return new(topic, key, version, state) { Origin = calls.Origin };
-                case AppendOutcome.Repeated:
-                    return await loader.LoadAsync(cancellation).ConfigureAwait(false);
-            }
-
-            var pauseMs = Random.Shared.Next(Math.Min(LongestPauseMs, 2 * decisions * decisions));
-            await Task.Delay(pauseMs, cancellation).ConfigureAwait(false);
-        }
-    }
-
     private static LoadedStream<T> OrNew<T>(LoadedStream<T?> loaded)
         where T : class, new() =>
         new(loaded.Topic, loaded.Key, loaded.Version, loaded.State ?? new()) { Origin = loaded.Origin, Source = loaded.Source };
-
-    private EventBatch Written(EventBatch batch, string? requestId)
-    {
-        NewEvent[] events = [.. batch.Events.Select(each => each.With(calls.Values))];
-        if (requestId is not null)
-        {
-            events[0] = RecentRequests.Marked(events[0], requestId);
-        }
-
-        return batch with { Events = events };
-    }
-
-    private async Task<AppendOutcome> TryAppendAsync(
-        EventBatch batch, string key, long version, bool isLast, CancellationToken cancellation)
-    {
-        try
-        {
-            var published = await topics.PublishAllAsync([batch], cancellation).ConfigureAwait(false);
-            return published[0].Duplicates == 0 ? AppendOutcome.Appended : AppendOutcome.Repeated;
-        }
-        catch (ActorClusterException conflict) when (conflict.Code == ErrorCodes.Conflict)
-        {
-            // A repeated request conflicts with its own first copy if the topic has forgotten the message IDs.
-            var path = $"{StreamPages.PathOf(batch.Topic, key)}&from={version + 1}&max=1";
-            var later = await _pages.ReadAsync(path, level: null, cancellation).ConfigureAwait(false);
-            if (later.Events.FirstOrDefault()?.MessageId == batch.Events.First().MessageId)
-            {
-                return AppendOutcome.Repeated;
-            }
-
-            // At an unchanged version the cause is a message ID, and deciding again would not help.
-            if (isLast || later.Version == version)
-            {
-                throw;
-            }
-
-            return AppendOutcome.Overtaken;
-        }
-    }
 }

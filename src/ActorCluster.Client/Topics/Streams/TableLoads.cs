@@ -1,45 +1,150 @@
+using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client.Topics.Streams;
 
-/// <summary>Loads the streams of one step of an aggregate's table. Short streams share a request.</summary>
+/// <param name="Key">The stream's key.</param>
+/// <param name="Version">Its version.</param>
+/// <param name="State">Null if the stream is empty or has failed. An immutable state is shared with other callers.</param>
+/// <param name="Failure">Why the stream cannot be folded; null if it can.</param>
+internal sealed record LoadedRow<T>(string Key, long Version, T? State, Exception? Failure)
+    where T : class;
+
+/// <param name="Rows">In the order of the keys.</param>
+/// <param name="Offset">They all have the topic's events up to this offset.</param>
+internal sealed record TableLoad<T>(List<LoadedRow<T>> Rows, long Offset)
+    where T : class;
+
+/// <summary>
+/// Gives an aggregate's table the states of its rows: by one request for many streams, or by folding the events of its subscription.
+/// <para>
+/// An event that waits in the subscription may have been erased since, and so may the events of a cached state. So the table replaces this
+/// object when it notices an erasure or a deleted topic, and only events after the next load are folded. Any erasure of those is one that
+/// the table has yet to notice.
+/// </para>
+/// </summary>
 internal sealed class TableLoads<T>(ClusterCalls calls, string topic)
     where T : class
 {
     /// <summary>Streams of several pages need further requests.</summary>
     private const int MaxParallelLoads = 16;
 
-    /// <returns>The streams, and an offset up to which they all have the topic's events.</returns>
-    public async Task<(List<LoadedStream<T?>> Streams, long Offset)> LoadAsync(List<string> keys, CancellationToken cancellation)
+    /// <summary>A table that is further behind gains by loading: it gets later events too, and writes each row less often.</summary>
+    private const int MaxFoldedEvents = 16;
+
+    private const int MaxFoldedEventBytes = 2 << 10;
+
+    private FirstLoad? _first;
+
+    /// <summary>Whether <see cref="TryFold"/> can use a received event's data.</summary>
+    public static bool MayFold(Event each) => each is StreamEvent
+        && each.RawData.Span.Length + each.Headers.Sum(header => header.Key.Length + header.Value.Length) <= MaxFoldedEventBytes;
+
+    /// <param name="keys">At least one.</param>
+    /// <param name="isCached">False reads each stream anew, and leaves the cache alone.</param>
+    /// <param name="cancellation">Gives up.</param>
+    /// <exception cref="ActorClusterException">The cluster has failed or refused.</exception>
+    public async Task<TableLoad<T>> LoadAsync(List<string> keys, bool isCached, CancellationToken cancellation)
     {
-        var snapshot = new StreamSnapshots<T>(calls).Name;
-        List<LoadedStream<T?>> streams = [];
+        var bound = calls.Bound();
+        var snapshot = new StreamSnapshots<T>(bound).Name;
+        List<LoadedRow<T>> rows = [];
         var offset = long.MaxValue;
-        while (streams.Count < keys.Count)
+        while (rows.Count < keys.Count)
         {
-            var remaining = keys[streams.Count..];
-            var (pages, lastOffset) = await new StreamPages(calls).ReadManyAsync(topic, remaining, snapshot, cancellation)
+            var wanted = keys[rows.Count..].ConvertAll(key => new WantedStream(key, isCached ? LoaderOf(key).FindCached() : null));
+            var (pages, lastOffset) = await new StreamPages(bound).ReadManyAsync(topic, wanted, snapshot, cancellation)
                 .ConfigureAwait(false);
+            _first ??= new(pages[0].LogId, lastOffset);
             offset = Math.Min(offset, lastOffset);
-            foreach (var some in remaining.Zip(pages).Chunk(MaxParallelLoads))
+            foreach (var some in wanted.Zip(pages).Chunk(MaxParallelLoads))
             {
-                var folds = some.Select(each => FoldAsync(each.First, each.Second, cancellation));
-                streams.AddRange(await Task.WhenAll(folds).ConfigureAwait(false));
+                rows.AddRange(await Task.WhenAll(some.Select(each => FoldAsync(each.First, each.Second))).ConfigureAwait(false));
             }
         }
 
-        return (streams, offset);
+        return new(rows, offset);
+
+        AggregateLoader<T> LoaderOf(string key) => new(bound, topic, key) { IsCached = isCached };
+
+        async Task<LoadedRow<T>> FoldAsync(WantedStream wanted, StreamResponse first)
+        {
+            try
+            {
+                var (stream, state) = await LoaderOf(wanted.Key).ContinueAsync((FoldedStream<T>?)wanted.Cached, first, cancellation)
+                    .ConfigureAwait(false);
+                return new(wanted.Key, stream.Version, state, Failure: null);
+            }
+            catch (Exception cause) when (IsOfStream(cause) && !cancellation.IsCancellationRequested)
+            {
+                return Failed(wanted.Key, first.Version, cause);
+            }
+        }
     }
 
-    public async Task<LoadedStream<T?>> FoldAsync(string key, StreamResponse first, CancellationToken cancellation)
+    /// <summary>Folds a batch of the subscription into the cached states, without a request.</summary>
+    /// <param name="keys">The keys whose rows lack an event of the batch.</param>
+    /// <param name="batch">The events, in order.</param>
+    /// <returns>Null if the streams must be loaded.</returns>
+    public TableLoad<T>? TryFold(List<string> keys, IReadOnlyList<Event> batch)
     {
+        if (_first is not { } first || keys.Count == 0 || batch.Count > MaxFoldedEvents || batch[0].Offset <= first.Offset)
+        {
+            return null;
+        }
+
+        List<LoadedRow<T>> rows = [];
+        foreach (var key in keys)
+        {
+            if (TryFoldRow(key, [.. batch.Where(each => each.Key == key)], first) is not { } row)
+            {
+                return null;
+            }
+
+            rows.Add(row);
+        }
+
+        return new(rows, batch[^1].Offset);
+    }
+
+    /// <summary>The application's code and data can throw anything. A key can be too long for a later page's request.</summary>
+    private static bool IsOfStream(Exception cause) =>
+        cause is ActorClusterException { Code: ErrorCodes.TooLarge } or not (ActorClusterException or OutOfMemoryException);
+
+    private LoadedRow<T>? TryFoldRow(string key, List<Event> events, FirstLoad first)
+    {
+        if (events.Count == 0 || !events.TrueForAll(each => each is StreamEvent))
+        {
+            return null;
+        }
+
+        var loader = new AggregateLoader<T>(calls, topic, key);
+        var cached = loader.FindCached();
+        var isTrusted = cached?.LogId == first.LogId && cached.Offset > first.Offset && cached.Offset <= events[^1].Offset;
+        var start = isTrusted ? cached! : FoldedStream<T>.Empty with { LogId = first.LogId };
+        var later = events.Cast<StreamEvent>().Where(each => each.Offset > start.Offset).ToList();
+
+        // An erasure is a version without an event, so it leaves a gap.
+        if (later.Where((each, index) => each.Version != start.Version + index + 1).Any())
+        {
+            return null;
+        }
+
         try
         {
-            return await new AggregateLoader<T>(calls, topic, key).LoadAsync(first, cancellation).ConfigureAwait(false);
+            var fold = new Fold<T>(calls, start, FoldPurpose.Keep);
+            later.ForEach(fold.Apply);
+            return new(key, loader.Finish(fold, replaced: start).Version, fold.State, Failure: null);
         }
-        catch (Exception cause) when (!cancellation.IsCancellationRequested)
+        catch (Exception cause) when (IsOfStream(cause))
         {
-            throw new InvalidOperationException($"stream '{key}' of topic '{topic}' cannot be loaded: {cause.Message}", cause);
+            return Failed(key, ((StreamEvent)events[^1]).Version, cause);
         }
     }
+
+    private LoadedRow<T> Failed(string key, long version, Exception cause) =>
+        new(key, version, State: null, new InvalidOperationException(
+            $"stream '{key}' of topic '{topic}' cannot be loaded: {cause.Message}", cause));
+
+    private sealed record FirstLoad(ulong LogId, long Offset);
 }

@@ -9,7 +9,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// <summary>
 /// Keeps a row for each stream of an aggregate. An event, an erasure or a rebuild only says which rows are out of date. Their streams are
 /// then loaded as a command loads them, so a row never depends on an earlier row. Loads happen outside the database's transactions.
-/// <see cref="RecentStreams"/> saves the requests for new, short streams.
+/// A table that keeps up folds its subscription's events instead.
 /// </summary>
 internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(site)
     where T : class
@@ -22,7 +22,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     /// <summary>Names a second row among the projections, whose position is the last erasure that the table has followed.</summary>
     private readonly string _markerName = $"{site.Name}#erasures";
 
-    private RecentStreams _recent = new();
+    private TableLoads<T> _loads = NewLoads(site.Cluster, site.Topic);
     private bool _isIndexed;
 
     /// <summary>The highest offset that a load has included since the takeover. Too low a value would only cost needless loads.</summary>
@@ -34,7 +34,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
         ((ActorClusterClient)Cluster).Topics.FollowAsync(Topic, from, cancellation, takesVersions: true);
 
     /// <summary>A waiting event needs no memory for its data if its stream is loaded anew.</summary>
-    public override Event Reduce(Event received) => RecentStreams.MayKeep(received) ? received : new(new Client.Wire.Topics.Event
+    public override Event Reduce(Event received) => TableLoads<T>.MayFold(received) ? received : new(new Client.Wire.Topics.Event
     {
         Offset = received.Offset,
         AtUnixMs = received.At.ToUnixTimeMilliseconds(),
@@ -44,7 +44,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     /// <summary>Only the position is checked against a restored cluster, so a row that is ahead of it is not trusted.</summary>
     public override async Task TakeOverAsync(Guid owner, CancellationToken cancellation)
     {
-        _recent = new();
+        _loads = NewLoads(Cluster, Topic);
         _isIndexed = false;
         _loadedThrough = 0;
         await base.TakeOverAsync(owner, cancellation);
@@ -65,10 +65,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     public override async Task<bool> ApplyAsync(Guid owner, long position, IReadOnlyList<Event> events, CancellationToken cancellation)
     {
         var keys = await FindBehindAsync(events, cancellation);
-        _recent.Add(events);
-        var write = _recent.Find(keys) is { } streams
-            ? await FoldAsync(streams, events[^1].Offset, cancellation)
-            : await LoadAsync(keys, cancellation);
+        var write = _loads.TryFold(keys, events) is { } folded ? WriteOf(folded, cancellation) : await LoadAsync(keys, cancellation);
         return await Database.UseAsync(db => AdvanceAsync(db, owner, position, events, () => write(db), cancellation));
     }
 
@@ -106,7 +103,7 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
     {
         if (await FindNewErasureAsync(cancellation) is { } erasure)
         {
-            _recent = new();
+            _loads = NewLoads(Cluster, Topic);
             for (var from = ""; from is not null;)
             {
                 var page = await _erasures.ReadAsync(from, RowsPerStep, cancellation);
@@ -160,21 +157,23 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
             await Cluster.Topics.UpdateAsync(Topic, new() { IndexByKey = true }, cancellationToken: cancellation);
         }
 
-        var loads = new TableLoads<T>(((ActorClusterClient)Cluster).Calls.Bound(), Topic);
-        var (streams, offset) = await loads.LoadAsync(keys, cancellation);
-        _loadedThrough = Math.Max(_loadedThrough, offset);
-        _recent.Loaded(keys, offset);
-        _isIndexed = streams.Exists(stream => stream.Version > 0);
-        return db => new AggregateRows<T>(db).ReplaceAsync(streams, offset, cancellation);
+        var load = await _loads.LoadAsync(keys, isCached: true, cancellation);
+        _loadedThrough = Math.Max(_loadedThrough, load.Offset);
+        _isIndexed = load.Rows.Exists(row => row.Version > 0);
+        return WriteOf(load, cancellation);
     }
 
-    /// <inheritdoc cref="LoadAsync"/>
-    private async Task<Func<DbContext, Task>> FoldAsync(List<StreamEvent[]> whole, long offset, CancellationToken cancellation)
+    private static TableLoads<T> NewLoads(IActorCluster cluster, string topic) => new(((ActorClusterClient)cluster).Calls, topic);
+
+    private Func<DbContext, Task> WriteOf(TableLoad<T> load, CancellationToken cancellation)
     {
-        var loads = new TableLoads<T>(((ActorClusterClient)Cluster).Calls, Topic);
-        var streams = await Task.WhenAll(
-            whole.Select(events => loads.FoldAsync(events[0].Key, new(events.Length, events, Next: null, Snapshot: null), cancellation)));
-        return db => new AggregateRows<T>(db).ReplaceAsync(streams, offset, cancellation);
+        if (load.Rows.Find(row => row.Failure is not null)?.Failure is { } failure)
+        {
+            throw failure;
+        }
+
+        var streams = load.Rows.ConvertAll(row => new LoadedStream<T?>(Topic, row.Key, row.Version, row.State));
+        return db => new AggregateRows<T>(db).ReplaceAsync(streams, load.Offset, cancellation);
     }
 
     private async Task<long?> FindNewErasureAsync(CancellationToken cancellation)

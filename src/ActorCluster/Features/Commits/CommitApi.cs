@@ -15,6 +15,7 @@ internal sealed class CommitApi(CommitService commits, RequestSettings limits)
 {
     public async ValueTask<IMessage?> CommitAsync(UnaryRequest message, UnaryCall call)
     {
+        RequiredLog.Check(call);
         RequestSpans.Continue(call.Headers);
         var request = call.Http is null ? message.Read(CommitRequest.Parser) : CommitMessage.Parse(message.ToBytes().ToArray());
         return await commits.CommitAsync(CommitMessage.Read(request), call.RequestAborted);

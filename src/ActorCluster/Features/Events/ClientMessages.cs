@@ -40,6 +40,7 @@ internal static class ClientMessages
     public static P.StreamPage Of(StreamPage page)
     {
         var wire = new P.StreamPage { Version = page.Version, NextVersion = page.NextVersion ?? 0 };
+        wire.IsContinuation = page.KnownVersion is not null;
         if (page.Snapshot is { } snapshot)
         {
             wire.SnapshotVersion = snapshot.Version;

@@ -62,8 +62,9 @@ public sealed class HandlerStreamsTests : ConsumerTestBase
             wish.Commit.Publish("1a", new SeatGiven());
         });
 
+        using var other = host.Services.GetRequiredService<ClusterNode>().CreateClient();
         var applied = AppliedEvents.StartCounting();
-        Assert.Equal(12, await GuestsAsync(host));
+        Assert.Equal(12, (await other.Streams.Of<Seat>().LoadAtAsync("1a", version: 12)).State!.Guests);
         Assert.Equal(2, applied.Value);
     }
 

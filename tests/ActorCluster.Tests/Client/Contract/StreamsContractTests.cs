@@ -33,13 +33,13 @@ public sealed class StreamsContractTests(ContractCluster fixture) : ContractSuit
     }
 
     [Theory, BothTransports]
-    public async Task A_long_stream_is_loaded_from_its_snapshot_until_it_is_erased(Transport transport)
+    public async Task A_long_stream_is_not_folded_from_its_beginning_until_it_is_erased(Transport transport)
     {
         var streams = Over(transport).Streams;
         await streams.AppendAsync(Name, "k", 0, Enumerable.Repeat(new Deposited(1), 1200));
         await streams.UpdateAsync<Account>(Name, "k", _ => [new Deposited(1)]);
         var applied = AppliedEvents.StartCounting();
-        Assert.True(await streams.LoadAsync<Account>(Name, "k") is { Version: 1201, State.Balance: 1201 });
+        Assert.True(await streams.LoadAtAsync<Account>(Name, "k", version: 1201) is { Version: 1201, State.Balance: 1201 });
         Assert.Equal(1, applied.Value);
         Assert.Equal(1100, (await streams.LoadAtAsync<Account>(Name, "k", version: 1100)).State.Balance);
 

@@ -80,8 +80,9 @@ public sealed class AggregateStoreTests(StreamsHost fixture) : StreamsSuite(fixt
         await store.UpdateAsync(Key, _ => [new TabOpened(100), .. Enumerable.Repeat(new Drank(1), 9)]);
         await Cluster.CommitAsync(new AtomicCommit().Append(await store.LoadAsync(Key), new Drank(1)));
 
+        using var other = NewInstance();
         var applied = AppliedEvents.StartCounting();
-        Assert.Equal(90, (await store.LoadAsync(Key)).State!.Credit);
+        Assert.Equal(90, (await other.Streams.Of<Hidden>().LoadAtAsync(Key, version: 11)).State!.Credit);
         Assert.DoesNotContain(Fixture.Warnings, line => line.Contains(typeof(Hidden).ToString()));
         Assert.Equal(1, applied.Value);
     }

@@ -37,7 +37,7 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
         }
 
         Assert.Equal(50, (await LoadAsync<Wallet>()).State.Balance);
-        Assert.Contains("$.Payments", Assert.Single(Fixture.Warnings, line => line.Contains("+Wallet")));
+        Assert.Contains("$.Payments", Assert.Single(Fixture.Warnings, line => line.Contains("No snapshot") && line.Contains("+Wallet")));
     }
 
     [Fact]
@@ -50,7 +50,7 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
         }
 
         Assert.Equal(100, (await LoadAsync<Card>()).State.Balance);
-        Assert.Contains("$.Status", Assert.Single(Fixture.Warnings, line => line.Contains("+Card")));
+        Assert.Contains("$.Status", Assert.Single(Fixture.Warnings, line => line.Contains("No snapshot") && line.Contains("+Card")));
     }
 
     [Fact]
@@ -64,8 +64,9 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
             await Fixture.Host.Clock.AdvanceAsync(TimeSpan.FromSeconds(1));
         }
 
+        using var other = NewInstance();
         var applied = AppliedEvents.StartCounting();
-        var again = await Cluster.Streams.UpdateAsync<Snapshotted<Lifo>>(Topic, "k", "r1", _ => throw new InvalidOperationException());
+        var again = await other.Streams.UpdateAsync<Snapshotted<Lifo>>(Topic, "k", "r1", _ => throw new InvalidOperationException());
         Assert.Equal((5, "[5,4,3,2,1]", 2), (again.Version, again.State.Part.Show(), applied.Value));
         for (var version = 0; version <= 5; version++)
         {
@@ -116,7 +117,10 @@ public sealed class SnapshotTests(StreamsHost fixture) : StreamsSuite(fixture)
 
         var plain = await Cluster.Streams.LoadAsync<Plain<T>>(Topic, key);
         var applied = AppliedEvents.StartCounting();
-        var loaded = await Cluster.Streams.LoadAsync<Snapshotted<T>>(Topic, key);
+
+        // A load at a version folds each event once, because it keeps nothing.
+        using var other = NewInstance();
+        var loaded = await other.Streams.LoadAtAsync<Snapshotted<T>>(Topic, key, plain.Version);
         Assert.Equal((key, plain.Version, plain.State.Part.Show()), (key, loaded.Version, loaded.State.Part.Show()));
         return applied.Value < steps.Length;
     }

@@ -62,7 +62,7 @@ public sealed class StreamRequestsTests(StreamsHost fixture) : StreamsSuite(fixt
         var requests = new RecordedRequests(Fixture.Host);
         using var client = requests.NewClient();
 
-        var (loaded, offset) = await new TableLoads<Shelf>(client.Calls, Topic).LoadAsync(keys, CancellationToken.None);
+        var (loaded, offset) = await new TableLoads<Shelf>(client.Calls, Topic).LoadAsync(keys, isCached: true, CancellationToken.None);
 
         Assert.Equal(keys.Select((key, number) => (key, number * events)), loaded.Select(each => (each.Key, each.State!.Count)));
         Assert.Equal(streams * events, offset);

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
+using ActorCluster.Hosting;
 using ActorCluster.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -33,6 +34,9 @@ public abstract class StreamsSuite(StreamsHost fixture)
     protected StreamsHost Fixture => fixture;
 
     protected IActorCluster Cluster => fixture.Host.Cluster;
+
+    /// <summary>A client with an empty cache, as another instance of the application has.</summary>
+    protected ActorClusterClient NewInstance() => fixture.Host.Services.GetRequiredService<ClusterNode>().CreateClient();
 
     protected Task AppendAsync(params object[] events) => Cluster.Streams.AppendAsync(Topic, "k", null, events);
 

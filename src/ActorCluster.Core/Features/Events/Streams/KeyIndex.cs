@@ -131,8 +131,11 @@ internal sealed class KeyIndex(Topic topic)
     }
 
     /// <summary>The offset of a key's event; 0 if it has no such version.</summary>
-    public long OffsetOf(string key, long version) =>
-        Store.Get(EventTables.Entries, KeyOf(key).Number(version)) is { } row ? new CompactReader(row).Number() : 0;
+    public long OffsetOf(string key, long version) => OffsetIn(Store, key, version);
+
+    /// <inheritdoc cref="OffsetOf"/>
+    public long OffsetIn(IStoreReader rows, string key, long version) =>
+        rows.Get(EventTables.Entries, KeyOf(key).Number(version)) is { } row ? new CompactReader(row).Number() : 0;
 
     /// <summary>The lowest version of a key at an offset or later; one after its last if there is none.</summary>
     public long FirstVersionFrom(string key, long offset)

@@ -8,6 +8,9 @@ namespace ActorCluster.Core.Events.Streams;
 /// <summary>An event, and its place in its key's stream, from 1.</summary>
 internal readonly record struct VersionedEvent(long Version, Event Event);
 
+/// <summary>The last event that a reader has folded. After an erasure or a deleted topic, its version has another offset or none.</summary>
+internal readonly record struct KnownEvent(long Version, long Offset);
+
 /// <summary>An application's state after a version of a stream.</summary>
 /// <param name="Name">Tells apart the states that are folded from one stream.</param>
 /// <param name="Version">The last event that it includes.</param>
@@ -85,6 +88,9 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
     /// <summary>If this snapshot exists, the page has it and begins after it.</summary>
     public (string Name, string Tag)? Snapshot { get; init; }
 
+    /// <summary>If the stream still has this event, the page begins after it, unless the snapshot saves many more events.</summary>
+    public KnownEvent? Known { get; init; }
+
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {
         if (StreamOperation.Check(context, Topic, Key) is { } rejection)
@@ -93,11 +99,10 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
         }
 
         var topic = context.Get<EventStore>().TopicOf(Topic);
-        var version = topic.Keys.VersionOf(Key);
-        var snapshot = SnapshotIn(context.Store, topic.Keys);
-        var from = (snapshot?.Version + 1) ?? (FromOffset is { } offset ? topic.Keys.FirstVersionFrom(Key, offset) : FromVersion);
+        var page = BeginPage(context.Store, topic.Log, topic.Keys);
+        var version = page.Version;
+        var from = (page.BeginsAfter + 1) ?? (FromOffset is { } offset ? topic.Keys.FirstVersionFrom(Key, offset) : FromVersion);
         var (lowest, highest) = IsBackwards ? (1, Math.Min(from ?? version, version)) : (from ?? 1, version);
-        var page = new StreamPage(version, [], null, snapshot, topic.Log.First, topic.Log.Last);
         var keys = topic.Keys;
         if (lowest > highest || (highest - lowest < MaxReadAtOnce && topic.Log.IsRecent(keys.OffsetOf(Key, lowest))))
         {
@@ -114,9 +119,18 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
     /// <summary>The first page forwards. Any thread may read frozen rows and logs.</summary>
     public StreamPage ReadFirstPage(IStoreReader rows, EventLog log, KeyIndex keys)
     {
-        var page = new StreamPage(keys.VersionIn(rows, Key), [], null, SnapshotIn(rows, keys), log.First, log.Last);
-        var lowest = (page.Snapshot?.Version ?? 0) + 1;
-        return Fill(page, keys.Read(rows, log, Key, lowest, page.Version, isBackwards: false));
+        var page = BeginPage(rows, log, keys);
+        return Fill(page, keys.Read(rows, log, Key, (page.BeginsAfter ?? 0) + 1, page.Version, isBackwards: false));
+    }
+
+    private StreamPage BeginPage(IStoreReader rows, EventLog log, KeyIndex keys)
+    {
+        var version = keys.VersionIn(rows, Key);
+        long? known = Known is { Offset: > 0 } last && keys.OffsetIn(rows, Key, last.Version) == last.Offset ? last.Version : null;
+        var snapshot = version - known <= MaxReadAtOnce ? null : SnapshotIn(rows, keys);
+        return known is null || snapshot?.Version - known > MaxReadAtOnce
+            ? new(version, [], null, snapshot, log.First, log.Last)
+            : new(version, [], null, null, log.First, log.Last) { KnownVersion = known };
     }
 
     private StreamSnapshot? SnapshotIn(IStoreReader rows, KeyIndex keys) =>
@@ -149,4 +163,10 @@ internal sealed record StreamQuery(string Topic, string Key, int MaxEvents, long
 /// <param name="LastOffset">The topic's last offset.</param>
 internal sealed record StreamPage(
     long Version, IReadOnlyList<VersionedEvent> Events, long? NextVersion, StreamSnapshot? Snapshot, long FirstOffset, long LastOffset)
-    : QueryResult;
+    : QueryResult
+{
+    /// <summary>The version of the reader's known event, if the page begins after that.</summary>
+    public long? KnownVersion { get; init; }
+
+    public long? BeginsAfter => KnownVersion ?? Snapshot?.Version;
+}

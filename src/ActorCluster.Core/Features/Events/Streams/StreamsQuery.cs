@@ -17,7 +17,14 @@ internal sealed record StreamsQuery(string Topic, IReadOnlyList<string> Keys, in
     /// <inheritdoc cref="StreamQuery.Snapshot"/>
     public (string Name, string Tag)? Snapshot { get; init; }
 
-    public StreamQuery QueryOf(string key) => new(Topic, key, MaxEvents, MaxBytes) { Snapshot = Snapshot };
+    /// <summary>The <see cref="StreamQuery.Known"/> events, by key.</summary>
+    public IReadOnlyDictionary<string, KnownEvent>? Known { get; init; }
+
+    public StreamQuery QueryOf(string key) => new(Topic, key, MaxEvents, MaxBytes)
+    {
+        Snapshot = Snapshot,
+        Known = Known?.GetValueOrDefault(key),
+    };
 
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {

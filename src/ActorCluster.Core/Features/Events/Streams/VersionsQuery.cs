@@ -2,13 +2,13 @@ using ActorCluster.Core.Storage;
 
 namespace ActorCluster.Core.Events.Streams;
 
-/// <summary>Asks for the places of a few events in their streams. The place is 0 if an event is in no stream, or in a long one.</summary>
+/// <summary>Asks for the places of a few events in their streams. It is 0 outside a stream, and far from a stream's end.</summary>
 internal sealed record VersionsQuery(string Topic, IReadOnlyList<Event> Events) : RuleQuery
 {
     /// <summary>The index is read on the applying thread.</summary>
     public const int MaxEvents = 8;
 
-    private const int MaxVersion = 16;
+    private const int MaxDistance = 16;
 
     public override (QueryResult? Result, Rejection? Rejection) Ask(RuleContext context)
     {
@@ -18,13 +18,15 @@ internal sealed record VersionsQuery(string Topic, IReadOnlyList<Event> Events) 
         long VersionOf(Event each)
         {
             var last = each.Key.Length > 0 && index.Check() is null ? index.VersionOf(each.Key) : 0;
-            var version = last <= MaxVersion ? last : 0;
-            while (version > 0 && index.OffsetOf(each.Key, version) != each.Offset.Value)
+            for (var version = last; version > Math.Max(0, last - MaxDistance); version--)
             {
-                version--;
+                if (index.OffsetOf(each.Key, version) == each.Offset.Value)
+                {
+                    return version;
+                }
             }
 
-            return version;
+            return 0;
         }
     }
 }

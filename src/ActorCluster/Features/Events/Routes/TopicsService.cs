@@ -30,6 +30,7 @@ internal class TopicsService(
 
     public async ValueTask<IMessage?> PublishAsync(UnaryRequest message, UnaryCall call)
     {
+        RequiredLog.Check(call);
         Task<Machine.Wire.Answer> publishing;
         try
         {
@@ -52,13 +53,19 @@ internal class TopicsService(
         var query = new StreamsQuery(request.Topic, request.Keys, limits.MaxFetchEvents, limits.MaxFetchBytes)
         {
             Snapshot = request.Snapshot.Length > 0 ? (request.Snapshot, request.Tag) : null,
+            Known = request.Known.Count > 0 ? KnownIn(request, view.ClusterId) : null,
         };
 
         // One short stream is read without freezing the store.
         IReadOnlyList<StreamPage> pages = request.Keys is [var only]
             ? [await topics.Calls.AskAsync<StreamPage>(query.QueryOf(only), level, call.RequestAborted)]
             : (await topics.Calls.AskAsync<FirstPages>(query, level, call.RequestAborted)).Pages;
-        return new P.ReadStreamsResponse { Streams = { pages.Select(ClientMessages.Of) }, LastOffset = pages[0].LastOffset };
+        return new P.ReadStreamsResponse
+        {
+            Streams = { pages.Select(ClientMessages.Of) },
+            LastOffset = pages[0].LastOffset,
+            LogId = view.ClusterId,
+        };
     }
 
     public virtual async Task Subscribe(P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context)
@@ -131,6 +138,11 @@ internal class TopicsService(
             request.Topic, request.Group, request.Member, request.Generation, Settlement.Acknowledge, request.Offsets);
         return new P.AcknowledgeResponse { NotHeld = { (await topics.Calls.ChangeAsync(settle, call.RequestAborted)).NotHeld } };
     }
+
+    /// <summary>Another log uses the same offsets for other events.</summary>
+    private static Dictionary<string, KnownEvent> KnownIn(P.ReadStreamsRequest request, ulong logId) => request.Known
+        .Where(each => each.LogId == logId).DistinctBy(each => each.Key)
+        .ToDictionary(each => each.Key, each => new KnownEvent(each.Version, each.Offset));
 
     private static Method<TRequest, TResponse> MethodOf<TRequest, TResponse>(string name, MethodType type)
         where TRequest : IMessage<TRequest>, new()

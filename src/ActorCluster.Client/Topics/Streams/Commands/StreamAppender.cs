@@ -1,0 +1,120 @@
+using System.Diagnostics;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+using ActorCluster.Client.Wire.Commits;
+using P = ActorCluster.Client.Wire.Topics;
+
+namespace ActorCluster.Client.Topics.Streams.Commands;
+
+/// <summary>Appends the proposals of one round, of which each builds on the one before.</summary>
+/// <param name="calls">The calls that have loaded the stream.</param>
+/// <param name="logId">The log from which they have loaded it.</param>
+internal sealed class StreamAppender(ClusterCalls calls, ulong logId)
+{
+    private readonly ClusterCalls _calls = calls with { RequiredLogId = logId };
+
+    /// <returns>Each proposal's result. It never throws.</returns>
+    public async Task<List<AppendResult>> AppendAsync(List<Proposal> proposals)
+    {
+        if (proposals is [_, .., { IsAlone: true }])
+        {
+            return await AppendInTwoAsync(proposals, proposals.Count - 1).ConfigureAwait(false);
+        }
+
+        var result = await TryAppendAsync(proposals).ConfigureAwait(false);
+
+        // Nothing was appended, and one command may be the cause.
+        var isRefused = result.Cause is ActorClusterException { Code: ErrorCodes.Invalid or ErrorCodes.TooLarge };
+        return isRefused && proposals.Count > 1
+            ? await AppendInTwoAsync(proposals, proposals.Count / 2).ConfigureAwait(false)
+            : proposals.ConvertAll(_ => result);
+    }
+
+    /// <summary>A publish has one trace, so only neighbors with the same trace are joined. The first one expects the version.</summary>
+    private static List<P.PublishRequest> Joined(List<Proposal> proposals)
+    {
+        List<P.PublishRequest> requests = [];
+        foreach (var own in proposals.Select(proposal => proposal.Request))
+        {
+            if (requests.Count == 0 || requests[^1].Traceparent != own.Traceparent)
+            {
+                requests.Add(new() { Topic = own.Topic, Traceparent = own.Traceparent, Tracestate = own.Tracestate });
+            }
+
+            requests[^1].Events.Add(own.Events);
+        }
+
+        requests[0].ExpectedVersions.Add(proposals[0].Request.ExpectedVersions);
+        return requests;
+    }
+
+    /// <returns>Whether the topic had the events already.</returns>
+    private static async Task<bool> SendAsync(NodeCalls node, List<P.PublishRequest> requests, CancellationToken cancellation)
+    {
+        if (requests is [var only])
+        {
+            return (await node.PublishAsync(only, cancellation).ConfigureAwait(false)).Duplicates > 0;
+        }
+
+        return (await node.CommitAsync(new CommitRequest { Publish = { requests } }, cancellation).ConfigureAwait(false)).IsRepeat;
+    }
+
+    private async Task<List<AppendResult>> AppendInTwoAsync(List<Proposal> proposals, int firstCount)
+    {
+        var first = await AppendAsync(proposals[..firstCount]).ConfigureAwait(false);
+        var rest = first[^1].Outcome == AppendOutcome.Appended
+            ? await AppendAsync(proposals[firstCount..]).ConfigureAwait(false)
+            : proposals[firstCount..].ConvertAll(_ => new AppendResult(AppendOutcome.Overtaken));
+        return [.. first, .. rest];
+    }
+
+    private async Task<AppendResult> TryAppendAsync(List<Proposal> proposals)
+    {
+        using var abandoned = new SharedCancellation(proposals.ConvertAll(proposal => proposal.Cancellation));
+        try
+        {
+            // This flow may be another command's. The setter ignores an activity that has ended, so it is cleared first.
+            Activity.Current = null;
+            Activity.Current = proposals is [var only] ? only.Activity : null;
+            return await AppendTogetherAsync(proposals, abandoned.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            return new(AppendOutcome.Failed, failure);
+        }
+    }
+
+    private async Task<AppendResult> AppendTogetherAsync(List<Proposal> proposals, CancellationToken cancellation)
+    {
+        var first = proposals[0];
+        var requests = Joined(proposals);
+        var attempts = new Attempts(_calls, Repetition.Idempotent) { Call = PublishCall.RouteOf(first.Request.Topic) };
+
+        // Random message IDs can be known only from an earlier attempt at this very append.
+        var repeated = new AppendResult(first.HasOwnIds ? AppendOutcome.Repeated : AppendOutcome.Appended);
+        try
+        {
+            var isRepeat = await attempts.RunAsync(node => SendAsync(node, requests, cancellation), cancellation).ConfigureAwait(false);
+            return isRepeat ? repeated : new(AppendOutcome.Appended);
+        }
+        catch (ActorClusterException conflict) when (conflict.Code == ErrorCodes.Conflict)
+        {
+            if (!first.HasOwnIds && !attempts.MayBeDone)
+            {
+                return new(AppendOutcome.Overtaken, conflict);
+            }
+
+            // A repeated request conflicts with its own first copy if the topic has forgotten the message IDs.
+            var expected = first.Request.ExpectedVersions[0];
+            var path = $"{StreamPages.PathOf(first.Request.Topic, expected.Key)}&from={expected.Version + 1}&max=1";
+            var later = await new StreamPages(calls).ReadAsync(path, level: null, cancellation).ConfigureAwait(false);
+            if (later.Events.FirstOrDefault()?.MessageId == first.Request.Events[0].MessageId)
+            {
+                return repeated;
+            }
+
+            // At an unchanged version the cause is a message ID, and deciding again would not help.
+            return new(later.Version == expected.Version ? AppendOutcome.Failed : AppendOutcome.Overtaken, conflict);
+        }
+    }
+}

@@ -1,0 +1,176 @@
+using System.Diagnostics;
+using System.Runtime.ExceptionServices;
+using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Wire;
+using P = ActorCluster.Client.Wire.Topics;
+
+namespace ActorCluster.Client.Topics.Streams.Commands;
+
+/// <summary>
+/// One call of <c>UpdateAsync</c>. It waits for its turn, decides in its caller's flow, and returns or throws only after the state that it
+/// saw is stored. If that state never is, it decides again.
+/// </summary>
+/// <param name="calls">Pinned to the stream's space.</param>
+/// <param name="topic">The topic.</param>
+/// <param name="key">The key.</param>
+/// <param name="requestId">Null if repeats are not to be recognized.</param>
+/// <param name="decide">The application's decision.</param>
+/// <param name="cancellation">Gives up.</param>
+internal sealed class StreamCommand<T>(
+    ClusterCalls calls, string topic, string key, string? requestId, Func<T?, Task<IEnumerable<object>>> decide,
+    CancellationToken cancellation)
+    where T : class
+{
+    private const int MaxDecisions = 100;
+
+    /// <summary>After this time the stream's other commands go on, and a decision takes its chances with the expected version.</summary>
+    private static readonly TimeSpan FirstHold = TimeSpan.FromMilliseconds(20);
+
+    /// <summary>A late decision that has lost gets this much the next time, if that is sure to be enough.</summary>
+    private static readonly TimeSpan LongestHold = TimeSpan.FromMilliseconds(500);
+
+    private readonly AggregateType<T> _type = AggregateType<T>.Instance;
+
+    public async Task<LoadedStream<T?>> RunAsync()
+    {
+        var maxHold = FirstHold;
+        for (var number = 1; ; number++)
+        {
+            var ticket = new Ticket<T>(number, maxHold, cancellation);
+            calls.State.Get<StreamTurns<T>>().Join(calls, topic, key, ticket);
+            var basis = await ticket.WaitAsync().ConfigureAwait(false);
+            var began = Stopwatch.GetTimestamp();
+            var decision = await TryDecideAsync(basis).ConfigureAwait(false);
+            maxHold = Stopwatch.GetElapsedTime(began) < LongestHold / 2 ? LongestHold : FirstHold;
+            var result = await ConfirmAsync(ticket, basis, decision.Proposal).ConfigureAwait(false);
+            if (result.Outcome != AppendOutcome.Overtaken)
+            {
+                return await FinishAsync(basis, decision, result).ConfigureAwait(false);
+            }
+
+            AggregateMetrics.Overtaken(typeof(T));
+            if (number == MaxDecisions)
+            {
+                var cause = result.Cause?.Message ?? $"key '{key}' of topic '{topic}' has changed";
+                throw new ActorClusterException(ErrorCodes.Conflict, $"other writers came first {MaxDecisions} times: {cause}");
+            }
+        }
+    }
+
+    private async Task<Decision> TryDecideAsync(Basis<T> basis)
+    {
+        try
+        {
+            return await DecideAsync(basis).ConfigureAwait(false);
+        }
+        catch (Exception refusal)
+        {
+            return new(State: null, Proposal: null, ExceptionDispatchInfo.Capture(refusal));
+        }
+    }
+
+    /// <summary>The decision gets an object of its own, so that its changes cannot reach the result.</summary>
+    private async Task<Decision> DecideAsync(Basis<T> basis)
+    {
+        var stream = basis.Stream;
+        var loader = new AggregateLoader<T>(basis.Calls, topic, key);
+        object[] decided = [];
+        if (requestId is null || !stream.Requests.Contains(requestId))
+        {
+            var seen = await loader.BeginAfterAsync(stream, FoldPurpose.Read, cancellation).ConfigureAwait(false);
+            decided = [.. await decide(seen.State).ConfigureAwait(false)];
+        }
+
+        var fold = await loader.BeginAfterAsync(stream, FoldPurpose.Keep, cancellation).ConfigureAwait(false);
+        if (decided.Length == 0)
+        {
+            return new(fold.State, Proposal: null);
+        }
+
+        var request = RequestOf(stream.Version, decided);
+        _type.RequireMethodsFor(decided);
+        loader.ApplyNew(fold, request.Events);
+        cancellation.ThrowIfCancellationRequested();
+        HandlerLoads.In(calls.Space)?.Forget(topic, key);
+
+        // Only the cluster knows the time and offset of an event. A node of release 0.8 keeps one trace for a whole commit.
+        var hasOwnIds = Array.Exists(decided, each => each is NewEvent { MessageId.Length: > 0 });
+        var isAlone = hasOwnIds || request.CalculateSize() > EventWire.MaxCopiedBytes || (stream.LogId == 0 && request.Traceparent != "");
+        var isBuiltOn = basis.HasSuccessor && !isAlone && !_type.NeedsMetadata;
+        var after = isBuiltOn ? fold.Finish() : null;
+        return new(fold.State, new(request, cancellation)
+        {
+            HasOwnIds = hasOwnIds,
+            IsAlone = isAlone,
+            After = after?.Kept is null ? null : after,
+        });
+    }
+
+    /// <summary>The data is copied, because the request may be sent after its caller has given up.</summary>
+    private P.PublishRequest RequestOf(long version, object[] decided)
+    {
+        NewEvent[] events = [.. StreamEvents.BatchOf(topic, key, version, decided).Events.Select(each => each.With(calls.Values))];
+        if (requestId is not null)
+        {
+            events[0] = RecentRequests.Marked(events[0], requestId);
+        }
+
+        var request = new P.PublishRequest
+        {
+            Topic = topic,
+            Events = { events.Select(each => EventWire.WireOf(each, copies: true)) },
+            ExpectedVersions = { new P.ExpectedVersion { Key = key, Version = version } },
+        };
+        PublishCall.AddTrace(request);
+        return request;
+    }
+
+    /// <returns>What became of the proposal. Without one, <see cref="AppendOutcome.Appended"/> says that the basis is stored.</returns>
+    private async Task<AppendResult> ConfirmAsync(Ticket<T> ticket, Basis<T> basis, Proposal? proposal)
+    {
+        if (ticket.TryHandIn(proposal) && proposal is not null)
+        {
+            return await proposal.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+
+        if (basis.Predecessor is { } predecessor
+            && await predecessor.WaitAsync(cancellation).ConfigureAwait(false) is { Outcome: not AppendOutcome.Appended })
+        {
+            return new(AppendOutcome.Overtaken);
+        }
+
+        return proposal is null
+            ? new(AppendOutcome.Appended)
+            : (await new StreamAppender(basis.Calls, basis.Stream.LogId).AppendAsync([proposal]).ConfigureAwait(false))[0];
+    }
+
+    private async Task<LoadedStream<T?>> FinishAsync(Basis<T> basis, Decision decision, AppendResult result)
+    {
+        decision.Refusal?.Throw();
+        if (result is { Outcome: AppendOutcome.Failed, Cause: { } failure })
+        {
+            cancellation.ThrowIfCancellationRequested();
+            ExceptionDispatchInfo.Throw(failure);
+        }
+
+        var loader = new AggregateLoader<T>(basis.Calls, topic, key);
+        if (result.Outcome == AppendOutcome.Repeated)
+        {
+            return await loader.LoadAsync(cancellation).ConfigureAwait(false);
+        }
+
+        var version = basis.Stream.Version + (decision.Proposal?.Request.Events.Count ?? 0);
+        if (decision.Proposal is null || !_type.NeedsMetadata)
+        {
+            return loader.ResultOf(basis.Stream, version, decision.State);
+        }
+
+        var stored = new AggregateLoader<T>(basis.Calls, topic, key) { ThroughVersion = version };
+        return await stored.LoadAsync(cancellation).ConfigureAwait(false);
+    }
+
+    /// <param name="State">The caller's result, with the new events.</param>
+    /// <param name="Proposal">Null if there is nothing to append.</param>
+    /// <param name="Refusal">The exception of the decision, or of its events' trial.</param>
+    private readonly record struct Decision(T? State, Proposal? Proposal, ExceptionDispatchInfo? Refusal = null);
+}

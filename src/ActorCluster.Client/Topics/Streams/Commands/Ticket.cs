@@ -1,0 +1,52 @@
+namespace ActorCluster.Client.Topics.Streams.Commands;
+
+/// <summary>
+/// A command's place in a <see cref="Turn{T}"/>, for one decision. The turn offers a state, and the caller decides in its own flow and
+/// hands in the result.
+/// </summary>
+/// <param name="number">Which of the command's decisions this is, from 1.</param>
+/// <param name="maxHold">How long the turn waits for the decision.</param>
+/// <param name="cancellation">The caller's.</param>
+internal sealed class Ticket<T>(int number, TimeSpan maxHold, CancellationToken cancellation)
+    where T : class
+{
+    /// <summary>The caller continues on another thread, so a decision that blocks cannot block the turn.</summary>
+    private readonly TaskCompletionSource<Basis<T>> _offer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private readonly TaskCompletionSource<Proposal?> _decision = new();
+
+    public int Number => number;
+
+    public CancellationToken Cancellation => cancellation;
+
+    /// <summary>Waits for the command's turn. After that, the caller must call <see cref="TryHandIn"/>.</summary>
+    public async Task<Basis<T>> WaitAsync()
+    {
+        try
+        {
+            return await _offer.Task.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            TryHandIn(null);
+            throw;
+        }
+    }
+
+    /// <param name="proposal">Null if there is nothing to append.</param>
+    /// <returns>False if the turn has gone on without this decision.</returns>
+    public bool TryHandIn(Proposal? proposal) => _decision.TrySetResult(proposal);
+
+    /// <returns>Null if the command has no events, has given up, or takes too long.</returns>
+    public async Task<Proposal?> OfferAsync(Basis<T> basis)
+    {
+        _offer.SetResult(basis);
+        await ((Task)_decision.Task).WaitAsync(maxHold).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _decision.TrySetResult(null);
+        return await _decision.Task.ConfigureAwait(false);
+    }
+
+    /// <summary>The stream could not be loaded.</summary>
+    public void Fail(Exception failure) =>
+        _ = cancellation.IsCancellationRequested ? _offer.TrySetCanceled(cancellation) : _offer.TrySetException(failure);
+}

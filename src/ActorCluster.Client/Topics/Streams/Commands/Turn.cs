@@ -1,0 +1,107 @@
+using System.Diagnostics;
+using ActorCluster.Client.Topics.Streams.Caching;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+
+namespace ActorCluster.Client.Topics.Streams.Commands;
+
+/// <summary>
+/// The commands that have waited for one stream. In a round, the stream is loaded once, each command decides on the state that the one
+/// before left, and their events are appended together. Most turns have one round.
+/// </summary>
+internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
+    where T : class
+{
+    private const int MaxProposals = 256;
+
+    /// <summary>With one more proposal, the request is still no bulk data.</summary>
+    private const int MaxBytes = 32 << 10;
+
+    /// <summary>How long decided events wait for further decisions.</summary>
+    private static readonly TimeSpan MaxDeciding = TimeSpan.FromMilliseconds(20);
+
+    private readonly Queue<Ticket<T>> _waiting = [];
+
+    /// <summary>Call it only before <see cref="RunAsync"/>.</summary>
+    public void Add(Ticket<T> ticket) => _waiting.Enqueue(ticket);
+
+    /// <summary>Hands every failure to the commands.</summary>
+    /// <param name="pace">The stream's.</param>
+    /// <param name="hasNextTurn">Tells whether further commands wait.</param>
+    public async Task RunAsync(TurnPace pace, Func<bool> hasNextTurn)
+    {
+        while (_waiting.Count > 0)
+        {
+            var began = Stopwatch.GetTimestamp();
+            var bound = calls.Bound();
+            if (await TryLoadAsync(bound).ConfigureAwait(false) is not { } stream)
+            {
+                return;
+            }
+
+            var decisions = _waiting.Max(ticket => ticket.Number);
+            var proposals = await DecideAsync(bound, stream).ConfigureAwait(false);
+            if (proposals.Count == 0)
+            {
+                continue;
+            }
+
+            var results = await new StreamAppender(bound, stream.LogId).AppendAsync(proposals).ConfigureAwait(false);
+
+            // A caller that comes back after its result is no sign of a busy stream.
+            var pause = results[0].Outcome == AppendOutcome.Overtaken
+                ? pace.AfterConflict(decisions, Random.Shared.NextDouble())
+                : pace.AfterAppend(Stopwatch.GetElapsedTime(began), isBusy: _waiting.Count > 0 || hasNextTurn());
+            foreach (var (proposal, result) in proposals.Zip(results))
+            {
+                proposal.SetResult(result);
+            }
+
+            await Task.Delay(pause).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<FoldedStream<T>?> TryLoadAsync(ClusterCalls bound)
+    {
+        using var abandoned = new SharedCancellation([.. _waiting.Select(ticket => ticket.Cancellation)]);
+        try
+        {
+            abandoned.Token.ThrowIfCancellationRequested();
+            return await new AggregateLoader<T>(bound, topic, key).LoadForUpdateAsync(abandoned.Token).ConfigureAwait(false);
+        }
+        catch (Exception failure)
+        {
+            foreach (var ticket in _waiting)
+            {
+                ticket.Fail(failure);
+            }
+
+            return null;
+        }
+    }
+
+    private async Task<List<Proposal>> DecideAsync(ClusterCalls bound, FoldedStream<T> loaded)
+    {
+        List<Proposal> proposals = [];
+        var began = Stopwatch.GetTimestamp();
+        var stream = loaded;
+        var bytes = 0;
+        while (stream is not null && _waiting.TryDequeue(out var ticket))
+        {
+            var basis = new Basis<T>(bound, stream, proposals.LastOrDefault()?.Task, HasSuccessor: _waiting.Count > 0);
+            if (await ticket.OfferAsync(basis).ConfigureAwait(false) is { } proposal)
+            {
+                proposals.Add(proposal);
+                bytes += proposal.Request.CalculateSize();
+                stream = (FoldedStream<T>?)proposal.After;
+            }
+
+            if (proposals.Count == MaxProposals || bytes > MaxBytes || Stopwatch.GetElapsedTime(began) > MaxDeciding)
+            {
+                break;
+            }
+        }
+
+        return proposals;
+    }
+}

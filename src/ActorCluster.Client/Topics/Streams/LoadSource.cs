@@ -1,0 +1,12 @@
+using ActorCluster.Client.Topics.Streams.Caching;
+
+namespace ActorCluster.Client.Topics.Streams;
+
+/// <summary>The fold behind a loaded stream. A commit tries its new events on that, without another request.</summary>
+internal sealed record LoadSource(string Topic, string Key, FoldedStream Stream)
+{
+    /// <returns>Null if the application has copied the loaded stream with another key or version, or the state was not kept.</returns>
+    public FoldedStream<T>? Of<T>(string topic, string key, long version)
+        where T : class =>
+        Stream is FoldedStream<T> { Kept: not null } kept && Topic == topic && Key == key && kept.Version == version ? kept : null;
+}

@@ -1,0 +1,30 @@
+using ActorCluster.Client.Topics.Streams.Commands;
+using Xunit;
+
+namespace ActorCluster.Tests.Client.Streams.Commands;
+
+public sealed class TurnPaceTests
+{
+    private static readonly TimeSpan Round = TimeSpan.FromMilliseconds(3);
+
+    private readonly TurnPace _pace = new();
+
+    [Fact]
+    public void A_lone_caller_never_pauses() =>
+        Assert.All(Enumerable.Range(0, 100), _ => Assert.Equal(TimeSpan.Zero, _pace.AfterAppend(Round, isBusy: false)));
+
+    [Fact]
+    public void A_busy_winner_leaves_time_for_a_rival_that_is_slower()
+    {
+        var pauses = Enumerable.Range(0, 2 * TurnPace.WinsBeforePause).Select(_ => _pace.AfterAppend(Round, isBusy: true)).ToList();
+
+        Assert.Equal([2 * Round, 2 * Round], pauses.Where(pause => pause > TimeSpan.Zero));
+    }
+
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(20, 25)]
+    [InlineData(99, 200)]
+    public void A_loser_backs_off_only_if_it_keeps_losing(int decisions, int longestMs) =>
+        Assert.Equal(longestMs, _pace.AfterConflict(decisions, random: 1).TotalMilliseconds);
+}
