@@ -16,6 +16,9 @@ public enum PlantedBug
     WorkflowOutsideHandlersCommit,
     DecisionOnStaleState,
     QueryWithoutWait,
+    SharedObject,
+    EarlyRefusal,
+    StaleCache,
 }
 
 internal sealed record AccountSettings(PlantedBug Bug);

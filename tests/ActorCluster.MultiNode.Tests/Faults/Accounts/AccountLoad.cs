@@ -8,7 +8,6 @@ namespace ActorCluster.MultiNode.Tests.Faults.Accounts;
 /// <summary>Callers that compete for three accounts through all instances of the <see cref="AccountApplication"/>.</summary>
 internal sealed class AccountLoad : IDisposable
 {
-    private const int CallersPerInstance = 2;
     private const int MaxAmount = 20;
     private const int ExamplesPerViolation = 3;
 
@@ -34,12 +33,13 @@ internal sealed class AccountLoad : IDisposable
     /// <param name="instances">A caller stays with one, but repeats a request at the next.</param>
     /// <param name="seed">Decides each caller's requests, and names the accounts. Each load on a cluster needs another.</param>
     /// <param name="pace">The shortest time between two requests of a caller.</param>
-    public AccountLoad(IActorCluster cluster, IReadOnlyList<IAccountInstance> instances, int seed, TimeSpan pace)
+    /// <param name="callers">How many callers send commands to each instance.</param>
+    public AccountLoad(IActorCluster cluster, IReadOnlyList<IAccountInstance> instances, int seed, TimeSpan pace, int callers = 2)
     {
         _ledger = new(cluster);
         _instances = instances;
         _accounts = [$"ann-{seed}", $"bob-{seed}", $"eve-{seed}"];
-        _callers = Task.Run(() => RunCallersAsync(seed, pace));
+        _callers = Task.Run(() => RunCallersAsync(seed, pace, callers));
     }
 
     public int Count => _calls.Count;
@@ -90,13 +90,13 @@ internal sealed class AccountLoad : IDisposable
         .ToLowerInvariant();
 
     /// <summary>Queries have callers of their own, so that commands go on while another instance takes the table over.</summary>
-    private async Task RunCallersAsync(int seed, TimeSpan pace)
+    private async Task RunCallersAsync(int seed, TimeSpan pace, int callers)
     {
         await AskEverywhereAsync("open", RequestKind.Deposit);
         var seeds = new Random(seed);
         await Task.WhenAll(
             from home in Enumerable.Range(0, _instances.Count)
-            from caller in Enumerable.Range(0, CallersPerInstance + 1)
+            from caller in Enumerable.Range(0, callers + 1)
             let name = $"{seed}-{home}-{caller}"
             select caller == 0
                 ? RunCallerAsync(name, home, [RequestKind.Query], new(seeds.Next()), 3 * pace)

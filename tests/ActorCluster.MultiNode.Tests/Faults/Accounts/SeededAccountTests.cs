@@ -14,8 +14,11 @@ namespace ActorCluster.MultiNode.Tests.Faults.Accounts;
 /// </summary>
 public sealed class SeededAccountTests(ITestOutputHelper output) : IDisposable
 {
-    private const int Requests = 150;
+    private const int Requests = 250;
     private const int MaxSeeds = 20;
+
+    /// <summary>Enough for an instance's commands to share commits.</summary>
+    private const int CallersPerInstance = 12;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-accounts-");
 
@@ -33,6 +36,9 @@ public sealed class SeededAccountTests(ITestOutputHelper output) : IDisposable
     [InlineData(PlantedBug.WorkflowOutsideHandlersCommit, AccountHistory.Surplus)]
     [InlineData(PlantedBug.DecisionOnStaleState, AccountHistory.Overdrawn)]
     [InlineData(PlantedBug.QueryWithoutWait, AccountHistory.StaleState)]
+    [InlineData(PlantedBug.SharedObject, AccountHistory.WrongState)]
+    [InlineData(PlantedBug.EarlyRefusal, AccountHistory.WrongState)]
+    [InlineData(PlantedBug.StaleCache, AccountHistory.StaleState)]
     public async Task The_checks_find_a_planted_bug(PlantedBug bug, string violation)
     {
         var broken = "";
@@ -58,7 +64,7 @@ public sealed class SeededAccountTests(ITestOutputHelper output) : IDisposable
         try
         {
             FaultyInstance[] instances = [new(faults, first.Services), new(faults, second.Services)];
-            using var load = new AccountLoad(first.Cluster, instances, faults.Seed, pace: TimeSpan.FromMilliseconds(5));
+            using var load = new AccountLoad(first.Cluster, instances, faults.Seed, TimeSpan.FromMilliseconds(5), CallersPerInstance);
             await load.WhenAnsweredAsync(Requests);
             var broken = await load.StopAndJudgeAsync();
             output.WriteLine($"seed {faults.Seed}: {load}; {faults.Injected.Count} faults");

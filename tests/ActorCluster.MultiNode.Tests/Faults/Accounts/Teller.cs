@@ -13,6 +13,7 @@ internal sealed class Teller(IActorCluster cluster, IServiceProvider services, A
         [ErrorCodes.OutcomeUnknown, ErrorCodes.Unavailable, ErrorCodes.TooManyRequests, ErrorCodes.NoSpace, ErrorCodes.Conflict];
 
     private readonly ConcurrentDictionary<string, AccountState> _staleStates = [];
+    private readonly ConcurrentDictionary<(string Key, Type Class, long Version), IAccount?> _sharedObjects = [];
 
     public async Task<AccountReply> SendAsync(AccountRequest request)
     {
@@ -37,15 +38,49 @@ internal sealed class Teller(IActorCluster cluster, IServiceProvider services, A
 
     private static AccountState StateOf(IAccount? account) => account?.Read() ?? default;
 
+    /// <summary>Reports a refusal at once, although the commands before it may never be stored.</summary>
+    private static async Task<AccountState> RefuseEarlyAsync<T>(
+        IAggregateStore<T> accounts, AccountRequest request, Func<T?, IEnumerable<object>> decide)
+        where T : class, IAccount
+    {
+        OverdraftException? first = null;
+        var updated = await accounts.UpdateAsync(request.Account, request.Id, account =>
+        {
+            try
+            {
+                return first is null ? decide(account) : throw first;
+            }
+            catch (OverdraftException refusal)
+            {
+                first = refusal;
+                throw;
+            }
+        });
+        return StateOf(updated.State);
+    }
+
+    private async Task<AccountState> LoadAsync<T>(IAggregateStore<T> accounts, string id)
+        where T : class, IAccount
+    {
+        var loaded = await accounts.LoadAsync(id);
+        return settings.Bug switch
+        {
+            PlantedBug.SharedObject => StateOf(_sharedObjects.GetOrAdd((id, typeof(T), loaded.Version), loaded.State)),
+            PlantedBug.StaleCache => _staleStates.GetOrAdd(id, StateOf(loaded.State)),
+            _ => StateOf(loaded.State),
+        };
+    }
+
     private async Task<AccountState> RunAsync<T>(AccountRequest request)
         where T : class, IAccount
     {
         var accounts = services.GetRequiredService<IAggregateStore<T>>();
         return request.Kind switch
         {
-            RequestKind.Load => StateOf((await accounts.LoadAsync(request.Account)).State),
+            RequestKind.Load => await LoadAsync(accounts, request.Account),
             RequestKind.Query => await QueryAsync(request.Account),
             RequestKind.Transfer => await TransferAsync(accounts, request),
+            _ when settings.Bug == PlantedBug.EarlyRefusal => await RefuseEarlyAsync(accounts, request, Decide),
             _ when request.IsRepeatable => StateOf((await accounts.UpdateAsync(request.Account, request.Id, Decide)).State),
             _ => StateOf((await accounts.UpdateAsync(request.Account, Decide)).State),
         };
