@@ -69,6 +69,8 @@ internal static class LastCommit
         {
             actions.RemoveAt(actions.Count - 1);
         }
+
+        WithholdStatus(response);
     }
 
     /// <summary>Moves the output into the commit's tag, after the application's interceptors have encoded it.</summary>
@@ -81,6 +83,13 @@ internal static class LastCommit
             {
                 commit.Tags[CompletesTag] = end.Result ?? "";
             }
+            else
+            {
+                WithholdStatus(response);
+            }
         }
     }
+
+    /// <summary>The code may have set its custom status after a commit that will be refused. The next turn sends the true one.</summary>
+    private static void WithholdStatus(P.OrchestratorResponse response) => response.CustomStatus = null;
 }

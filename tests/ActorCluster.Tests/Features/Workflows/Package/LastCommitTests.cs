@@ -2,6 +2,7 @@ using ActorCluster.Client;
 using ActorCluster.Workflows;
 using ActorCluster.Workflows.Replay;
 using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
 using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
@@ -50,6 +51,25 @@ public sealed class LastCommitTests : Deployments
         }));
 
         Assert.Equal((ErrorCodes.Conflict, ""), ((await EndAsync(await StartAsync())).ReadOutputAs<string>(), Steps));
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(false, 5000)]
+    [InlineData(true, 1)]
+    public async Task An_instance_that_fails_by_its_commit_does_not_show_the_status_after_it(bool ships, int outputLength)
+    {
+        await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", async context =>
+        {
+            await context.CommitLastAsync(new AtomicCommit().IfExists("order").PutValue("paid", 5));
+            context.SetCustomStatus("paid");
+            await (ships ? context.CallActivityAsync("step", "ship") : Task.CompletedTask);
+            return new string('x', outputLength);
+        }));
+
+        var end = await EndAsync(await StartAsync());
+
+        Assert.Equal((OrchestrationRuntimeStatus.Failed, null), (end.RuntimeStatus, end.SerializedCustomStatus));
     }
 
     [Fact]
