@@ -57,7 +57,7 @@ public static class WorkflowServices
             worker.Name, options => options.Capabilities.Add(Microsoft.DurableTask.Protobuf.WorkerCapability.LargePayloads));
         services.AddOptions<DurableTaskWorkerOptions>(worker.Name)
             .Configure<ClusterChannel>((options, channel) => (options.DataConverter, options.EnableEntitySupport) = (channel.Values, true))
-            .PostConfigure(options => options.DataConverter = options.DataConverter as ScopeTags ?? new ScopeTags(options.DataConverter));
+            .Validate(ScopeTags.WrapConverter);
         services.AddOptions<DurableTaskRegistry>(worker.Name)
             .PostConfigure<IServiceProvider>(FaultyActivities.WrapAll)
             .PostConfigure<IServiceProvider>((registry, host) => new CancelOrchestrator(host, worker.Name).AddTo(registry));

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Workflows.Canceling;
 using Microsoft.DurableTask;
+using Microsoft.DurableTask.Worker;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;
@@ -18,6 +19,16 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
 
     /// <summary>Compares keys by reference.</summary>
     private static readonly ConditionalWeakTable<string, Tuple<string, string>> ByInput = [];
+
+    /// <summary>
+    /// A converter around this one could replace its strings, and the tags would be lost. So this runs as the options' validation, which
+    /// alone follows every <c>PostConfigure</c> of the application. Always returns true.
+    /// </summary>
+    public static bool WrapConverter(DurableTaskWorkerOptions options)
+    {
+        options.DataConverter = options.DataConverter as ScopeTags ?? new ScopeTags(options.DataConverter);
+        return true;
+    }
 
     public static void AddTo(P.OrchestratorResponse response)
     {

@@ -2,6 +2,8 @@ using ActorCluster.Workflows;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
 using Microsoft.DurableTask;
+using Microsoft.DurableTask.Converters;
+using Microsoft.DurableTask.Worker;
 using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit;
@@ -43,6 +45,25 @@ public sealed class PayloadCodecTests : Deployments
         await StartAsync();
 
         await AwaitItemAsync("the step has its scope", item => item.Scope == "1");
+    }
+
+    [Fact]
+    public async Task Scopes_and_cancels_work_with_a_converter_that_the_application_sets_last()
+    {
+        await DeployAsync(
+            tasks => tasks.AddOrchestratorFunc<int>("flow", (flow, amount) => flow.WithCompensationAsync(undo =>
+            {
+                undo.Add("refund", () => flow.CallActivityAsync("step", $"refund {amount}"));
+                return flow.CallActivityAsync("unserved");
+            })),
+            worker => worker.Services.PostConfigure<DurableTaskWorkerOptions>(options => options.DataConverter = new JsonDataConverter()));
+        await Client.ScheduleNewOrchestrationInstanceAsync("flow", 5, new StartOrchestrationOptions("a"));
+        await AwaitItemAsync("the step has its scope", item => item.Scope == "1");
+
+        await CancelAsync();
+        await EndAsync();
+
+        Assert.Equal("refund 5", Steps);
     }
 
     private static string Reversed(string text) => string.Concat(text.Reverse());
