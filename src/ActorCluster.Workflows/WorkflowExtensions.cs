@@ -14,6 +14,11 @@ public static class WorkflowExtensions
     private const string CommitActivity = "actorcluster.commit";
     private const string BreakerTag = "actorcluster.breaker";
 
+    /// <summary>About eight hours of <see cref="PausesWithoutSpace"/>.</summary>
+    private const int MaxAttemptsWithoutSpace = 100;
+
+    private static readonly Backoff PausesWithoutSpace = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
+
     /// <summary>
     /// Checks conditions, writes keys and publishes events in the log entry that records the workflow's progress. The commit happens
     /// exactly once, without message IDs.
@@ -48,6 +53,10 @@ public static class WorkflowExtensions
     /// <remarks>
     /// The code after this call runs ahead of the commit, so it should only return. If the commit is refused, that run has no effect
     /// beyond its log messages, and this call throws in the next turn. Both methods leave the same steps in a history.
+    /// <para>
+    /// Unlike <c>CommitAsync</c>, it outlasts a full disk or quota: it commits again after pauses that double from a second to five
+    /// minutes. After 100 attempts it is parked until an operator retries it, or skips it and so makes it throw.
+    /// </para>
     /// </remarks>
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="commit">The changes.</param>
@@ -60,7 +69,30 @@ public static class WorkflowExtensions
         var activity = string.IsNullOrEmpty(name) ? CommitActivity : $"{CommitActivity}:{name}";
         if (!LastCommit.TrySend(context, activity, new(commit)))
         {
-            await CallCommitAsync(context, activity, commit);
+            await CommitWhenSpaceIsFreeAsync(context, activity, commit);
+        }
+    }
+
+    private static async Task CommitWhenSpaceIsFreeAsync(TaskOrchestrationContext context, string activity, AtomicCommit commit)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await CallCommitAsync(context, activity, commit);
+                return;
+            }
+            catch (ActorClusterException full) when (full.Code == ErrorCodes.NoSpace)
+            {
+                if (attempt % MaxAttemptsWithoutSpace != 0)
+                {
+                    await context.CreateTimer(PausesWithoutSpace.After(attempt), CancellationToken.None);
+                }
+                else if (!await OrchestratorState.AskToRetryAsync(context, $"its commit was refused {attempt} times: {full.Message}"))
+                {
+                    throw;
+                }
+            }
         }
     }
 

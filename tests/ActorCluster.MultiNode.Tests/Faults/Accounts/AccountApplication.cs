@@ -91,8 +91,24 @@ internal sealed class Payout : TaskOrchestrator<PayoutOrder, bool>
         var isPaid = await context.CallActivityAsync<bool>(nameof(AskBank), order);
         IAccountEvent outcome = isPaid ? new PaidOut(order.Command, 0) : new Refunded(order.Command, order.Amount);
         var commit = new AtomicCommit().Publish(order.Account, outcome);
-        await (isPaid ? context.CommitLastAsync(commit) : context.CommitAsync(commit));
+        await (isPaid ? context.CommitLastAsync(commit) : RefundAsync(context, commit));
         return isPaid;
+    }
+
+    private static async Task RefundAsync(TaskOrchestrationContext context, AtomicCommit commit)
+    {
+        while (true)
+        {
+            try
+            {
+                await context.CommitAsync(commit);
+                return;
+            }
+            catch (ActorClusterException full) when (full.Code == ErrorCodes.NoSpace)
+            {
+                await context.CreateTimer(TimeSpan.FromSeconds(2), CancellationToken.None);
+            }
+        }
     }
 }
 

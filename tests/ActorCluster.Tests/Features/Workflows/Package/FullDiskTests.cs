@@ -1,5 +1,8 @@
+using ActorCluster.Client;
 using ActorCluster.Core.Workflows;
+using ActorCluster.Workflows;
 using Microsoft.DurableTask;
+using Microsoft.DurableTask.Client;
 using Xunit;
 
 namespace ActorCluster.Tests.Workflows.Package;
@@ -31,6 +34,50 @@ public sealed class FullDiskTests : Deployments
 
         Assert.Equal(10_000, (await EndAsync(id)).ReadOutputAs<string>()!.Length);
         Assert.Equal(2, Done.Count);
+    }
+
+    [Fact]
+    public async Task A_last_commit_is_made_once_when_the_disk_has_room_again()
+    {
+        await StartPaymentOnFullDiskAsync();
+        await Clock.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Contains("no_space", Assert.Single((await InfoAsync()).Waits).Text);
+
+        ShowDisk(freeMiB: 4000);
+        await Clock.AdvanceAsync(TimeSpan.FromMinutes(5));
+
+        Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
+        Assert.Equal(1, (await Cluster.Keys.GetAsync("paid"))?.Version);
+    }
+
+    [Theory]
+    [Long]
+    [InlineData(false, OrchestrationRuntimeStatus.Completed)]
+    [InlineData(true, OrchestrationRuntimeStatus.Failed)]
+    public async Task A_last_commit_that_never_has_room_is_left_to_an_operator(bool skips, OrchestrationRuntimeStatus end)
+    {
+        await StartPaymentOnFullDiskAsync();
+        await Clock.AdvanceAsync(TimeSpan.FromHours(9));
+        Assert.Contains("refused 100 times", Assert.Single((await InfoAsync()).Waits).Text);
+
+        ShowDisk(freeMiB: 4000);
+        await Node.Replica.WorkflowService.ExecuteAsync(new RetryParkedWork("a") { Skips = skips }, default);
+
+        Assert.Equal(end, (await EndAsync()).RuntimeStatus);
+        Assert.Equal(skips, await Cluster.Keys.GetAsync("paid") is null);
+    }
+
+    private async Task StartPaymentOnFullDiskAsync()
+    {
+        await DeployAsync(tasks => tasks
+            .AddActivityFunc("charge", _ => ShowDisk(freeMiB: 10))
+            .AddOrchestratorFunc("flow", async context =>
+            {
+                await context.CallActivityAsync("charge");
+                await context.CommitLastAsync(new AtomicCommit().PutValue("paid", 5));
+            }));
+        await StartAsync();
+        await AwaitItemAsync("the commit waits for its next attempt", item => item.Kind == WorkKind.Timer);
     }
 
     private void ShowDisk(long freeMiB) => FillableDisk.Show(Node.Replica, freeMiB);
