@@ -27,6 +27,8 @@ internal sealed class ProjectionRunner(
 
     public ProjectionTable Table => table;
 
+    public bool IsOwner { get; private set; }
+
     /// <summary>How many batches this instance has applied.</summary>
     public long Batches => Interlocked.Read(ref _batches);
 
@@ -42,11 +44,16 @@ internal sealed class ProjectionRunner(
         using var run = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
         try
         {
+            IsOwner = true;
             await FollowAsync(run);
         }
         catch (OperationCanceledException) when (held.Lost.IsCancellationRequested && !stop.IsCancellationRequested)
         {
             Log.LogWarning("The {Worker} has lost its lock, and waits for it again", Name);
+        }
+        finally
+        {
+            IsOwner = false;
         }
     }
 

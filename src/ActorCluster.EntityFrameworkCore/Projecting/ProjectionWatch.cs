@@ -9,7 +9,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// also notices code that hangs without an error, in this instance or in the one that holds the lock.
 /// </summary>
 internal sealed class ProjectionWatch(ProjectionRunner runner, ITopicsClient topics, TimeProvider time, ILoggerFactory loggers)
-    : Worker($"check of the {runner.Name}", runner.Database, time, loggers)
+    : Worker($"check of the {runner.Name}", runner.Database, time, loggers), IRunningProjection
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
@@ -20,10 +20,19 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, ITopicsClient top
 
     public override string? Problem => base.Problem ?? _stall;
 
+    public bool IsOwner => runner.IsOwner;
+
+    public ProjectionStatus? Status { get; private set; }
+
+    public Task RequestRebuildAsync(CancellationToken cancellation) => runner.Table.StartRebuildAsync(from: 1, cancellation);
+
+    public Task RetryParkedAsync(CancellationToken cancellation) => Task.CompletedTask;
+
     protected override async Task WorkAsync(CancellationToken stop)
     {
         WaitsFor(TheDatabase);
-        var position = (await runner.Table.ReadAsync(stop)).Position;
+        var row = await runner.Table.ReadAsync(stop);
+        var position = row.Position;
         WaitsFor(TheCluster);
         var last = (await topics.GetAsync(runner.Table.Topic, stop))?.LastOffset ?? 0;
         if (_waiting?.Position != position || last <= position)
@@ -37,6 +46,10 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, ITopicsClient top
         }
 
         Succeeded();
+        var error = runner.Problem ?? _stall;
+        Status = new(
+            runner.Table.Name, row.Identity, runner.Table.Topic, runner.Table is not ClassProjection, position, last,
+            error is null ? ProjectionState.Following : ProjectionState.Failing, error, CheckProgress: null, Parked: []);
         await Task.Delay(Interval, stop);
     }
 
