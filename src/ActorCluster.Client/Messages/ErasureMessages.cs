@@ -3,7 +3,14 @@ namespace ActorCluster.Client.Messages;
 /// <param name="LastErasure">Changes with each erasure in the topic.</param>
 /// <param name="Streams">A page of the erased streams.</param>
 /// <param name="Next">The <c>from</c> of the next page; null if this is the last.</param>
-internal sealed record ErasuresReply(long LastErasure, IReadOnlyList<ErasedStream> Streams, string? Next = null);
+internal sealed record ErasuresReply(long LastErasure, IReadOnlyList<ErasedStream> Streams, string? Next = null)
+{
+    /// <summary>The topic's last offset at the same moment. Nodes of release 0.8 send none.</summary>
+    public long? LastOffset { get; init; }
+
+    /// <summary>The publish time of that event; null if it is gone. A restored cluster has another time at the same offset.</summary>
+    public long? LastAtUnixMs { get; init; }
+}
 
 /// <param name="KeyHash">The 64-bit FNV-1a hash of the key's UTF-8 and the byte 0xff, as 16 hexadecimal digits.</param>
 /// <param name="Version">The version of the key's last erasure.</param>

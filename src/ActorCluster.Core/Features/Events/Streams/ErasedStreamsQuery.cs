@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Records;
 using ActorCluster.Core.Storage;
@@ -18,8 +19,29 @@ internal sealed record ErasedStreamsQuery(string Topic, long? FromHash, int MaxS
         }
 
         var lastErasure = Erasures.LastIndexOf(context.Store, Topic);
-        return (new DeferredResult(context.Store, rows => (Read(rows, lastErasure), null)) { IsBrief = true }, null);
+        var log = context.Get<EventStore>().TopicOf(Topic).Log;
+        var lastOffset = log.Last;
+        var lastTime = LastTimeIn(log);
+        return (new DeferredResult(context.Store, rows => (PageIn(rows), null)) { IsBrief = true }, null);
+
+        ErasedStreamsPage PageIn(IStoreReader rows) => Read(rows, lastErasure) with { LastOffset = lastOffset, LastAtUnixMs = lastTime() };
     }
+
+    /// <summary>An event that is only in a file must not be read on the applying thread.</summary>
+    private static Func<long?> LastTimeIn(EventLog log)
+    {
+        if (log.IsRecent(log.Last))
+        {
+            var time = TimeOfLast(log);
+            return () => time;
+        }
+
+        var frozen = log.Freeze();
+        return () => TimeOfLast(frozen);
+    }
+
+    private static long? TimeOfLast(EventLog log) =>
+        log.Find(log.Last) is { IsGap: false, IsLost: false, IsErased: false } last ? last.AtUnixMs : null;
 
     private ErasedStreamsPage Read(IStoreReader rows, long lastErasure)
     {
@@ -45,4 +67,11 @@ internal sealed record ErasedStreamsQuery(string Topic, long? FromHash, int MaxS
 /// <param name="Streams">Each key's hash, and the version of its last erasure.</param>
 /// <param name="NextHash">Where the next page begins; null if this is the last.</param>
 internal sealed record ErasedStreamsPage(long LastErasure, IReadOnlyList<(long KeyHash, long Version)> Streams, long? NextHash)
-    : QueryResult;
+    : QueryResult
+{
+    /// <summary>The topic's last offset at the same moment.</summary>
+    public long LastOffset { get; init; }
+
+    /// <summary>The publish time of that event; null if it is gone.</summary>
+    public long? LastAtUnixMs { get; init; }
+}

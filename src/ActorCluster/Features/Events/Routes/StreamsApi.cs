@@ -98,7 +98,8 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         var streams = page.Streams.Select(each => new ErasedStream($"{each.KeyHash:x16}", each.Version)).ToList();
         var next = page.NextHash?.ToString("x16", CultureInfo.InvariantCulture);
         ReadHeaders.Prove(context.Response.Headers, answer);
-        await HttpReads.WriteAsync(context, answer, new ErasuresReply(page.LastErasure, streams, next));
+        var reply = new ErasuresReply(page.LastErasure, streams, next) { LastOffset = page.LastOffset, LastAtUnixMs = page.LastAtUnixMs };
+        await HttpReads.WriteAsync(context, answer, reply);
     }
 
     public async Task SaveAsync(HttpContext context)
