@@ -52,6 +52,25 @@ public static class ActorClusterTables
     }
 
     /// <summary>
+    /// Declares the version of the code that makes an aggregate's rows. A deployment then checks the rows only if this number or the
+    /// columns have changed. Without it, each new build checks them. Raise it whenever the same events would give another row.
+    /// </summary>
+    /// <param name="table">The result of <see cref="AggregateTable"/>.</param>
+    /// <param name="version">Any number. It needs no migration.</param>
+    /// <exception cref="InvalidOperationException">The entity is no aggregate's table.</exception>
+    public static EntityTypeBuilder<TAggregate> HasCodeVersion<TAggregate>(this EntityTypeBuilder<TAggregate> table, int version)
+        where TAggregate : class
+    {
+        ArgumentNullException.ThrowIfNull(table);
+        if (!AggregateModel.IsAggregate(table.Metadata))
+        {
+            throw new InvalidOperationException($"call HasCodeVersion on the result of model.AggregateTable<{typeof(TAggregate).Name}>()");
+        }
+
+        return table.HasAnnotation(AggregateModel.CodeVersionAnnotation, version);
+    }
+
+    /// <summary>
     /// Gives each space its own rows. A new row gets the space of the caller's <see cref="SpaceScope"/>, and queries see only that
     /// space's rows. Both throw outside a scope. Unless the entity's key is generated, the space becomes the key's first part.
     /// </summary>

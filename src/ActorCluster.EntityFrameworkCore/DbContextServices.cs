@@ -14,6 +14,7 @@ using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -25,7 +26,10 @@ namespace ActorCluster.EntityFrameworkCore;
 /// </summary>
 public static class DbContextServices
 {
-    /// <summary>The name of the health check that is degraded while background work fails or stalls, or a message is parked.</summary>
+    /// <summary>
+    /// The name of the health check that is degraded while background work fails or stalls, a message or a stream is parked, or a table's
+    /// rows are being checked.
+    /// </summary>
     public const string HealthCheck = "actorcluster-database";
 
     /// <summary>The most characters that a space adds to a projection's name.</summary>
@@ -106,8 +110,7 @@ public static class DbContextServices
             return services;
         }
 
-        var spaces = options.Spaces is null ? null : new SpacePattern(options.Spaces);
-        return services.AddProjection<TContext, TProjection>(name, topic.Name, spaces, methods.Bind);
+        return services.AddProjection<TContext, TProjection>(name, topic.Name, options, methods.Bind);
     }
 
     /// <summary>Adds a projection, which one instance runs at a time, and <see cref="DbProjections{TContext}"/>.</summary>
@@ -118,7 +121,7 @@ public static class DbContextServices
     public static IServiceCollection AddDbProjection<TContext, TProjection>(this IServiceCollection services, string name, string topic)
         where TContext : DbContext
         where TProjection : class, IDbProjection<TContext> =>
-        services.AddProjection<TContext, TProjection>(name, topic, spaces: null, Bind);
+        services.AddProjection<TContext, TProjection>(name, topic, new(), Bind);
 
     /// <summary>Adds a projection that has a position for each space, and runs in that space's <see cref="SpaceScope"/>.</summary>
     /// <param name="services">The host's services.</param>
@@ -129,21 +132,43 @@ public static class DbContextServices
     public static IServiceCollection AddDbProjection<TContext, TProjection>(
         this IServiceCollection services, string name, string topic, string spaces)
         where TContext : DbContext
-        where TProjection : class, IDbProjection<TContext> =>
-        services.AddProjection<TContext, TProjection>(name, topic, new(spaces), Bind);
+        where TProjection : class, IDbProjection<TContext>
+    {
+        ArgumentNullException.ThrowIfNull(spaces);
+        return services.AddProjection<TContext, TProjection>(name, topic, new() { Spaces = spaces }, Bind);
+    }
+
+    /// <summary>Adds a projection of raw events that has options, such as a version.</summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="name">Identifies the projection's position in the database; at most 159 characters.</param>
+    /// <param name="topic">The source. It need not exist yet.</param>
+    /// <param name="configure">Changes the projection's options.</param>
+    /// <exception cref="InvalidOperationException">The context has a projection of this name already.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static IServiceCollection AddDbProjection<TContext, TProjection>(
+        this IServiceCollection services, string name, string topic, Action<DbProjectionOptions> configure)
+        where TContext : DbContext
+        where TProjection : class, IDbProjection<TContext>
+    {
+        ArgumentNullException.ThrowIfNull(configure);
+        var options = new DbProjectionOptions();
+        configure(options);
+        return services.AddProjection<TContext, TProjection>(name, topic, options, Bind);
+    }
 
     private static ProjectionCalls Bind<TContext>(IDbProjection<TContext> projection, TContext db)
         where TContext : DbContext =>
         new((each, token) => projection.ApplyAsync(db, each, token), token => projection.ResetAsync(db, token));
 
     private static IServiceCollection AddProjection<TContext, TProjection>(
-        this IServiceCollection services, string name, string topic, SpacePattern? spaces,
+        this IServiceCollection services, string name, string topic, DbProjectionOptions options,
         Func<TProjection, TContext, ProjectionCalls> bind)
         where TContext : DbContext
         where TProjection : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
         ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        var spaces = options.Spaces is null ? null : new SpacePattern(options.Spaces);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, ActorClusterTables.MaxNameLength - (spaces is null ? 0 : SpaceSuffix));
         var others = services.Where(each => each.ServiceType == typeof(ProjectionDefinition) && Equals(each.ServiceKey, typeof(TContext)))
             .Select(each => (ProjectionDefinition)each.KeyedImplementationInstance!);
@@ -154,7 +179,11 @@ public static class DbContextServices
         }
 
         var definition = new ProjectionDefinition(typeof(TProjection), name, topic, spaces, site =>
-            new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), (TContext)db)));
+            new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), (TContext)db))
+            {
+                Version = options.Version,
+                RebuildsAfterRestore = options.RebuildAfterRestore,
+            });
         services.AddKeyedSingleton(typeof(TContext), implementationInstance: definition).TryAddScoped<TProjection>();
         return services.RunProjections<TContext>(spaces, _ => [definition]);
     }
@@ -164,16 +193,27 @@ public static class DbContextServices
         where TContext : DbContext
     {
         services.GuardTenants<TContext>();
-        services.TryAddSingleton(host => new DbProjections<TContext>(SetOf(host), ClusterOf(host)));
+        services.TryAddKeyedSingleton(typeof(TContext), (host, _) => NewSet(host));
+        services.TryAddSingleton(host =>
+            new DbProjections<TContext>(SetOf(host), ClusterOf(host), host.GetService<IHostApplicationLifetime>()));
         return spaces is null
             ? services.AddWorkers(host => [.. definitions(host).SelectMany(SetOf(host).WorkersOf)])
             : ServedSpaces.AddJobs(services, host => [.. definitions(host).Select(SetOf(host).JobOf)]);
 
-        static ProjectionSet SetOf(IServiceProvider host)
+        static ProjectionSet SetOf(IServiceProvider host) => host.GetRequiredKeyedService<ProjectionSet>(typeof(TContext));
+
+        static ProjectionSet NewSet(IServiceProvider host)
         {
             var classes = host.GetKeyedServices<ProjectionDefinition>(typeof(TContext));
             var tables = host.GetService<AggregateTables<TContext>>()?.All ?? [];
-            return new([.. classes, .. tables], DatabaseOf<TContext>(host), ClusterOf(host), TimeOf(host), LoggersOf(host));
+            var database = DatabaseOf<TContext>(host);
+            var set = new ProjectionSet([.. classes, .. tables], database, ClusterOf(host), TimeOf(host), LoggersOf(host));
+            if (host.GetService<IMeterFactory>() is { } meters)
+            {
+                ProjectionMetrics.Observe(meters, database.Name, () => set.Statuses);
+            }
+
+            return set;
         }
     }
 

@@ -8,4 +8,25 @@ public sealed class DbProjectionOptions
 
     /// <summary>Whether events of undeclared types are passed over. By default the projection stops at one, and reports it.</summary>
     public bool SkipOtherTypes { get; set; }
+
+    /// <summary>
+    /// Raise it when the class changes. The first instance with the higher version that runs the projection rebuilds it, as
+    /// <see cref="DbProjections{TContext}.RebuildAsync(string, long, CancellationToken)"/> does. The default is 0.
+    /// </summary>
+    /// <exception cref="ArgumentOutOfRangeException">The value is negative.</exception>
+    public int Version
+    {
+        get;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfNegative(value);
+            field = value;
+        }
+    }
+
+    /// <summary>
+    /// Whether the projection rebuilds itself if its topic has gone back, as after a restore of the cluster. By default it stops, because
+    /// its rows may be the last trace of the lost events.
+    /// </summary>
+    public bool RebuildAfterRestore { get; set; }
 }

@@ -1,9 +1,10 @@
-using System.Diagnostics;
+using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Projecting;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 using ActorCluster.EntityFrameworkCore.Tables;
-using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Hosting;
 
 namespace ActorCluster.EntityFrameworkCore;
 
@@ -15,50 +16,82 @@ namespace ActorCluster.EntityFrameworkCore;
 public sealed class DbProjections<TContext>
     where TContext : DbContext
 {
-    private static readonly TimeSpan SourceCheckInterval = TimeSpan.FromSeconds(1);
-
     private readonly ProjectionSet _projections;
     private readonly IActorCluster _cluster;
-    private readonly ITopicsClient _topics;
+    private readonly IHostApplicationLifetime? _host;
 
-    internal DbProjections(ProjectionSet projections, IActorCluster cluster)
+    internal DbProjections(ProjectionSet projections, IActorCluster cluster, IHostApplicationLifetime? host)
     {
         _projections = projections;
         _cluster = cluster;
-        _topics = cluster.Topics;
+        _host = host;
     }
 
     /// <summary>The offset of the last event whose rows are committed; 0 before the first.</summary>
     public async Task<long> GetPositionAsync(string name, CancellationToken cancellationToken = default)
     {
         using var scope = Enter(name, out var table);
-        return (await table.ReadAsync(cancellationToken).ConfigureAwait(false)).Position;
+        return (await table.ReadProgressAsync(cancellationToken).ConfigureAwait(false)).Position;
     }
 
     /// <summary>
-    /// Waits until the rows include every event that was published before this call. For events in an outbox, first await
-    /// <see cref="Outbox{TContext}.FlushAsync"/>.
+    /// Waits until the rows include every event that was published before this call, and until a check of an aggregate's rows has ended.
+    /// For events in an outbox, first await <see cref="Outbox{TContext}.FlushAsync"/>.
     /// </summary>
     /// <param name="name">The projection.</param>
-    /// <param name="cancellationToken">Ends the wait, which otherwise lasts as long as the projection fails.</param>
-    /// <exception cref="ActorClusterException">The cluster is unreachable, or the projection needs a rebuild.</exception>
-    public async Task WaitAsync(string name, CancellationToken cancellationToken = default)
-    {
-        using var scope = Enter(name, out var table);
-        await Polling.UntilAsync(async () => !await table.NeedsClearingAsync(cancellationToken).ConfigureAwait(false), cancellationToken)
-            .ConfigureAwait(false);
-        await WaitForEventsAsync(table, cancellationToken).ConfigureAwait(false);
-        await table.WaitForRefreshAsync(cancellationToken).ConfigureAwait(false);
-    }
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <exception cref="ActorClusterException">
+    /// With <see cref="ErrorCodes.Conflict"/>: a stream is parked, or the projection needs a rebuild. With
+    /// <see cref="ErrorCodes.Unavailable"/>: the projection makes no progress, or the cluster is unreachable.
+    /// </exception>
+    public Task WaitAsync(string name, CancellationToken cancellationToken = default) =>
+        WaitForRowsAsync(name, AcceptedRows.None, cancellationToken);
 
     /// <summary>Waits until the rows include every write that was acknowledged before this call.</summary>
     /// <typeparam name="T">An aggregate that has a table, or a projection's class.</typeparam>
     /// <inheritdoc cref="WaitAsync(string, CancellationToken)"/>
     public Task WaitAsync<T>(CancellationToken cancellationToken = default) => WaitAsync(NameOf<T>(), cancellationToken);
 
+    /// <summary>Waits until the rows include every write that was acknowledged before this call, apart from the accepted rows.</summary>
+    /// <typeparam name="T">An aggregate that has a table, or a projection's class.</typeparam>
+    /// <param name="accepted">The rows that may be wrong or missing.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <inheritdoc cref="WaitAsync(string, CancellationToken)" path="/exception"/>
+    [OverloadResolutionPriority(-1)]
+    public Task WaitAsync<T>(AcceptedRows accepted, CancellationToken cancellationToken = default) =>
+        WaitForRowsAsync(NameOf<T>(), accepted, cancellationToken);
+
+    /// <summary>
+    /// Waits until the row of one stream includes a write. Other streams' rows may be parked or outdated. The instance that keeps the table
+    /// usually needs no call and no query for this.
+    /// </summary>
+    /// <typeparam name="T">An aggregate that has a table.</typeparam>
+    /// <param name="written">The result of an update.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    /// <inheritdoc cref="WaitAsync(string, CancellationToken)" path="/exception"/>
+    [OverloadResolutionPriority(-1)]
+    public async Task WaitAsync<T>(LoadedStream<T?> written, CancellationToken cancellationToken = default)
+        where T : class
+    {
+        ArgumentNullException.ThrowIfNull(written);
+        var name = NameOf<T>();
+        using var scope = Enter(name, out var table);
+        if (table is not AggregateTable<T> rows || written.Topic != table.Topic)
+        {
+            throw new ArgumentException($"'{name}' is no aggregate's table of topic '{written.Topic}'", nameof(written));
+        }
+
+        if (!await table.Local.Rows.WaitAsync(written.Key, written.Version, cancellationToken).ConfigureAwait(false))
+        {
+            var own = new OwnRow(written.Key, cancellation => rows.HasRowAsync(written, cancellation));
+            await WaitFor(Find(name), table, AcceptedRows.None).RunAsync(own, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>
     /// Builds the rows again, while queries see the old ones. An aggregate's rows are replaced in the background, and
-    /// <see cref="WaitAsync{T}"/> waits for that. For a projection, see <see cref="RebuildAsync(string, long, CancellationToken)"/>.
+    /// <see cref="WaitAsync{T}(CancellationToken)"/> waits for that. For a projection, see
+    /// <see cref="RebuildAsync(string, long, CancellationToken)"/>.
     /// </summary>
     /// <typeparam name="T">An aggregate that has a table, or a projection's class.</typeparam>
     /// <inheritdoc cref="RebuildAsync(string, long, CancellationToken)"/>
@@ -70,7 +103,7 @@ public sealed class DbProjections<TContext>
     /// old rows until it commits, and a failure leaves them as they were. In SQLite, other writers wait meanwhile.
     /// </summary>
     /// <param name="name">The projection.</param>
-    /// <param name="from">The first offset to apply. Give a later one to accept the loss of events that retention has removed.</param>
+    /// <param name="from">The first offset to apply. A later one accepts the loss of removed events. An aggregate ignores it.</param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <exception cref="ActorClusterException">The topic cannot be read from that offset. Nothing was changed.</exception>
     public Task RebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default) =>
@@ -84,49 +117,33 @@ public sealed class DbProjections<TContext>
     public Task StartRebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default) =>
         MoveBackAsync(name, from, table => table.StartRebuildAsync(from, cancellationToken), cancellationToken);
 
+    private async Task WaitForRowsAsync(string name, AcceptedRows accepted, CancellationToken cancellation)
+    {
+        using var scope = Enter(name, out var table);
+        await WaitFor(Find(name), table, accepted).RunAsync(own: null, cancellation).ConfigureAwait(false);
+    }
+
     private async Task MoveBackAsync(string name, long from, Func<ProjectionTable, Task> move, CancellationToken cancellationToken)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(from, 1);
         using var scope = Enter(name, out var table);
-        await ProjectionSource.RequireAsync(_topics, table.Topic, new() { Position = from - 1 }, cancellationToken).ConfigureAwait(false);
+        await table.RequireEventsAsync(from, cancellationToken).ConfigureAwait(false);
         await move(table).ConfigureAwait(false);
-        if (Find(name).Spaces is not null)
-        {
-            // The instances look for work in an idle space only after a write there.
-            await _cluster.Leases.GrantAsync(TimeSpan.FromSeconds(1), keepAlive: false, cancellationToken).ConfigureAwait(false);
-        }
+        await WakeSpaceAsync(Find(name), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task WaitForEventsAsync(ProjectionTable table, CancellationToken cancellationToken)
+    private ProjectionWait WaitFor(ProjectionDefinition definition, ProjectionTable table, AcceptedRows accepted) => new(table)
     {
-        var start = await table.ReadAsync(cancellationToken).ConfigureAwait(false);
-        var target = (await _topics.GetAsync(table.Topic, cancellationToken).ConfigureAwait(false))?.LastOffset ?? 0;
-        if (start.Position >= target)
-        {
-            // The position of an earlier tenant, or from before a restore, must not pass for progress.
-            await ProjectionSource.RequireAsync(_topics, table.Topic, start, cancellationToken).ConfigureAwait(false);
-            return;
-        }
+        AcceptsParked = accepted.HasFlag(AcceptedRows.Parked),
+        AcceptsOutdated = accepted.HasFlag(AcceptedRows.Outdated),
+        MayTakeOver = _host is { ApplicationStarted.IsCancellationRequested: true, ApplicationStopping.IsCancellationRequested: false },
+        WakeSpaceAsync = cancellation => WakeSpaceAsync(definition, cancellation),
+    };
 
-        var checkedAt = Stopwatch.GetTimestamp();
-        using var waiter = table.Waiters.Add(table.Name, target);
-        await Polling.UntilAsync(HasArrivedAsync, waiter.Task, cancellationToken).ConfigureAwait(false);
-
-        async Task<bool> HasArrivedAsync()
-        {
-            var row = await table.ReadAsync(cancellationToken).ConfigureAwait(false);
-            if (Stopwatch.GetElapsedTime(checkedAt) < SourceCheckInterval)
-            {
-                return row.Position >= target;
-            }
-
-            // The position never reaches the target if the last events were erased.
-            await ProjectionSource.RequireAsync(_topics, table.Topic, row, cancellationToken).ConfigureAwait(false);
-            var next = await ProjectionSource.FindAsync(_topics, table.Topic, row.Position + 1, cancellationToken).ConfigureAwait(false);
-            checkedAt = Stopwatch.GetTimestamp();
-            return next is null || next.Offset > target;
-        }
-    }
+    /// <summary>The instances look for work in an idle space only after a write there.</summary>
+    private Task WakeSpaceAsync(ProjectionDefinition definition, CancellationToken cancellation) => definition.Spaces is null
+        ? Task.CompletedTask
+        : _cluster.Leases.GrantAsync(TimeSpan.FromSeconds(1), keepAlive: false, cancellation);
 
     private string NameOf<T>() => _projections.All.Where(each => each.Class == typeof(T)).ToList() switch
     {

@@ -9,6 +9,9 @@ internal interface IRunningProjection
     /// <summary>What the last check has found, about two seconds ago at most; null before the first one. It does no I/O.</summary>
     ProjectionStatus? Status { get; }
 
+    /// <summary>Reads the status now. It takes no lock and writes nothing. Null if the projection has never run.</summary>
+    Task<ProjectionStatus?> CheckAsync(CancellationToken cancellation);
+
     /// <summary>Starts a rebuild in the background. An aggregate's rows stay readable; a projection's tables are emptied first.</summary>
     Task RequestRebuildAsync(CancellationToken cancellation);
 
@@ -44,5 +47,8 @@ internal sealed record ProjectionStatus(
 
 /// <summary>A stream whose row is missing or outdated, because the stream cannot be loaded or stored.</summary>
 /// <param name="Key">The stream's key.</param>
-/// <param name="Error">The cause.</param>
-internal sealed record ParkedStream(string Key, string Error);
+/// <param name="Error">The cause, such as "cannot be stored: …".</param>
+internal sealed record ParkedStream(string Key, string Error)
+{
+    public string Describe(string topic) => $"stream '{Key}' of topic '{topic}' {Error}";
+}

@@ -12,10 +12,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// <param name="Spaces">Null for the space of the host's client.</param>
 /// <param name="Open">Makes the projection of one space.</param>
 internal sealed record ProjectionDefinition(
-    Type Class, string Name, string Topic, SpacePattern? Spaces, Func<ProjectionSite, ProjectionTable> Open)
-{
-    public PositionWaiters Waiters { get; } = new();
-}
+    Type Class, string Name, string Topic, SpacePattern? Spaces, Func<ProjectionSite, ProjectionTable> Open);
 
 /// <summary>Where a projection of one space reads and writes.</summary>
 /// <param name="Name">The key of its row, which includes the space.</param>
@@ -23,8 +20,8 @@ internal sealed record ProjectionDefinition(
 /// <param name="Cluster">Reaches the space.</param>
 /// <param name="Database">The application's database.</param>
 /// <param name="All">All projections of that database.</param>
-/// <param name="Waiters">The callers in this instance that wait for the projection.</param>
+/// <param name="Local">What this instance's runner and callers share.</param>
 /// <param name="Log">The host's log.</param>
 internal sealed record ProjectionSite(
-    string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All, PositionWaiters Waiters,
+    string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All, LocalProjection Local,
     ILogger Log);

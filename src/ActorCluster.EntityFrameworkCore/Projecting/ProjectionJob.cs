@@ -1,10 +1,9 @@
-using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Spaces;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
 /// <summary>A projection in one of the spaces that it serves.</summary>
-internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch watch, ITopicsClient topics) : ISpaceJob
+internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch watch) : ISpaceJob
 {
     private bool _hasDatabase;
 
@@ -18,15 +17,28 @@ internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch wat
             _hasDatabase = true;
         }
 
-        if (await runner.Table.NeedsClearingAsync(cancellation))
+        var table = runner.Table;
+        var progress = await table.ReadProgressAsync(cancellation);
+
+        // Two builds that run at once must not take an idle table from each other without end.
+        var needsTakeover = table.IsOfOtherBuild(progress) && (!runner.HasOwned || table.Local.IsTakeoverWanted);
+        if (needsTakeover || progress is { IsEmptied: true } or { Check: not null } or { Parked: > 0 })
         {
             return true;
         }
 
-        var row = await runner.Table.ReadAsync(cancellation);
-        await ProjectionSource.RequireAsync(topics, runner.Table.Topic, row, cancellation);
-        return await ProjectionSource.FindAsync(topics, runner.Table.Topic, row.Position + 1, cancellation) is not null
-            || await runner.Table.NeedsRefreshAsync(cancellation);
+        var end = await table.Source.ReadEndAsync(cancellation);
+        if (end.IsOfOtherTenant(progress) || (progress.Erasure is { } followed && followed != end.LastErasure))
+        {
+            return true;
+        }
+
+        if (await table.ContinuesAsync(progress, cancellation))
+        {
+            return await table.Source.FindNextAsync(progress, cancellation) is not null;
+        }
+
+        return table.RepairsItself ? true : throw table.Source.Discontinued(progress);
     }
 
     public Task RunAsync(CancellationToken stop, CancellationToken abort) =>

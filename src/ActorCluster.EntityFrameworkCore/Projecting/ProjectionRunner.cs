@@ -15,19 +15,33 @@ internal sealed class ProjectionRunner(
     Database database, ProjectionTable table, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
     : Worker($"projection '{table.Name}' of {database.Name}", database, time, loggers)
 {
-    private static readonly TimeSpan IdleCheckInterval = TimeSpan.FromSeconds(1);
+    /// <summary>A batch of this size suggests that more events are about to come.</summary>
+    private const int BusyBatchEvents = 8;
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>A slower batch is halved, so that the position of a slow projection still shows its progress.</summary>
     private static readonly TimeSpan SlowBatch = StallTimeout / 8;
 
+    /// <summary>While no caller waits, a busy projection collects events for this time, because each commit has a fixed cost.</summary>
+    private static readonly TimeSpan Linger = TimeSpan.FromMilliseconds(10);
+
     private volatile string _state = "has not started";
     private long _batches;
-    private long _refreshedAt;
-    private bool _isRefreshDue;
+    private int _limit;
+
+    /// <summary>The pending wait for an event. It outlives a poll, because the channel would keep each abandoned one.</summary>
+    private Task<bool>? _ready;
 
     public ProjectionTable Table => table;
 
     public bool IsOwner { get; private set; }
+
+    /// <summary>Whether this runner has ever taken the projection over.</summary>
+    public bool HasOwned { get; private set; }
+
+    /// <summary>A <see cref="Stopwatch"/> timestamp; 0 unless it waits for the lock.</summary>
+    public long WaitsForLockSince { get; private set; }
 
     /// <summary>How many batches this instance has applied.</summary>
     public long Batches => Interlocked.Read(ref _batches);
@@ -35,108 +49,185 @@ internal sealed class ProjectionRunner(
     /// <summary>What this instance does, as the cause of a stall.</summary>
     public string State => _state;
 
+    public override async Task RunAsync(CancellationToken stop)
+    {
+        table.Local.Runner = this;
+        await base.RunAsync(stop);
+        if (table.Local.Runner == this)
+        {
+            table.Local.Runner = null;
+        }
+    }
+
     protected override async Task WorkAsync(CancellationToken stop)
     {
         _state = "waits for the projection's row in the database";
-        var identity = (await table.GetOrAddAsync(stop)).Identity;
+        var identity = await table.GetOrAddAsync(stop);
         _state = "waits for the projection's lock, which another instance may hold";
-        await using var held = await cluster.Locks.AcquireAsync($"actorcluster/projections/{identity:N}", cancellationToken: stop);
-        using var run = CancellationTokenSource.CreateLinkedTokenSource(stop, held.Lost);
+        WaitsForLockSince = Stopwatch.GetTimestamp();
         try
         {
+            await using var held = await cluster.Locks.AcquireAsync($"actorcluster/projections/{identity:N}", cancellationToken: stop);
             IsOwner = true;
-            await FollowAsync(run);
+            await OwnAsync(held.Lost, stop);
         }
-        catch (OperationCanceledException) when (held.Lost.IsCancellationRequested && !stop.IsCancellationRequested)
+        finally
+        {
+            WaitsForLockSince = 0;
+            IsOwner = false;
+        }
+    }
+
+    private async Task OwnAsync(CancellationToken lost, CancellationToken stop)
+    {
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(stop, lost);
+        try
+        {
+            _state = "takes the projection over, for which it may need a rebuild or the end of another instance's transaction";
+            ProjectionRun? run = null;
+            while (run is null)
+            {
+                run = await table.TryTakeOverAsync(end.Token);
+            }
+
+            HasOwned = true;
+            table.Local.IsTakeoverWanted = false;
+            table.Local.Committed(run);
+            await FollowAsync(run, end);
+        }
+        catch (OperationCanceledException) when (lost.IsCancellationRequested && !stop.IsCancellationRequested)
         {
             Log.LogWarning("The {Worker} has lost its lock, and waits for it again", Name);
         }
         finally
         {
-            IsOwner = false;
+            table.Local.Rows.Forget(isOpen: false);
         }
     }
 
-    private async Task FollowAsync(CancellationTokenSource run)
+    private async Task FollowAsync(ProjectionRun run, CancellationTokenSource end)
     {
-        var owner = Guid.NewGuid();
-        _state = "waits for the projection's row, which another instance's transaction may have locked";
-        await table.TakeOverAsync(owner, run.Token);
-        var row = await table.ReadAsync(run.Token);
-        await ProjectionSource.RequireAsync(cluster.Topics, table.Topic, row, run.Token);
-
-        _isRefreshDue = true;
         var events = Channel.CreateBounded<Event>(table.MaxBatchEvents);
-        var subscription = SubscribeAsync(row.Position + 1, events.Writer, run.Token);
+        var subscription = SubscribeAsync(run.Progress.Position + 1, events.Writer, end.Token);
         try
         {
-            await ApplyAsync(owner, row.Position, events.Reader, run.Token);
+            // Batches start small, so that retries get as far as the event before one that fails.
+            _limit = 1;
+            _ready = null;
+            var wake = table.Local.NextWake;
+            while (await PollAsync(run, end.Token) && await ServeAsync(run, events.Reader, wake, end.Token))
+            {
+                wake = table.Local.NextWake;
+            }
         }
         finally
         {
-            await run.CancelAsync();
+            await end.CancelAsync();
             await subscription;
         }
     }
 
-    /// <summary>Returns when it is fenced. Batches start small, so that retries get as far as the event before one that fails.</summary>
-    private async Task ApplyAsync(Guid owner, long position, ChannelReader<Event> events, CancellationToken cancellation)
+    /// <returns>False if a rebuild or another instance has taken the row, or if the projection needs the repair of a takeover.</returns>
+    private async Task<bool> PollAsync(ProjectionRun run, CancellationToken cancellation)
     {
-        for (var limit = 1; await WaitAsOwnerAsync(owner, events, cancellation);)
+        _state = "compares its position with the cluster";
+        var stored = await table.ReadProgressAsync(cancellation);
+        if (stored.Owner != run.Progress.Owner || stored.Position != run.Progress.Position || stored.IsEmptied)
         {
-            List<Event> batch = [];
-            while (batch.Count < limit && events.TryRead(out var next))
-            {
-                batch.Add(next);
-            }
-
-            _state = $"is still applying {table.Describe(batch)}";
-            var startedAt = Time.GetTimestamp();
-            if (!await table.ApplyAsync(owner, position, batch, cancellation))
-            {
-                return;
-            }
-
-            Interlocked.Increment(ref _batches);
-            position = batch[^1].Offset;
-            limit = Time.GetElapsedTime(startedAt) > SlowBatch ? Math.Max(batch.Count / 2, 1) : Math.Min(2 * limit, table.MaxBatchEvents);
-            Succeeded();
-            table.Waiters.Committed(table.Name, position);
+            return false;
         }
+
+        var end = await table.Source.ReadEndAsync(cancellation);
+        if (!await table.Source.MayContinueAsync(stored, end, cancellation))
+        {
+            return false;
+        }
+
+        table.Local.Rows.Forget(isOpen: true);
+        run.Notice(stored, end);
+        return true;
     }
 
-    /// <summary>Waits for an event. False if a rebuild or another instance takes the row meanwhile.</summary>
-    private async Task<bool> WaitAsOwnerAsync(Guid owner, ChannelReader<Event> events, CancellationToken cancellation)
+    /// <summary>Works until the next poll. Steps of a repair alternate with batches of events, so neither holds up the other.</summary>
+    /// <returns>False if the run has ended.</returns>
+    private async Task<bool> ServeAsync(ProjectionRun run, ChannelReader<Event> events, Task wake, CancellationToken cancellation)
     {
-        var ready = events.WaitToReadAsync(cancellation).AsTask();
-        while (true)
+        var poll = Task.WhenAny(wake, Task.Delay(PollInterval, cancellation));
+        do
         {
-            await RefreshIfDueAsync(owner, cancellation);
-            _state = "waits for events from the cluster";
-            if (await Task.WhenAny(ready, Task.Delay(_isRefreshDue ? TimeSpan.Zero : IdleCheckInterval, cancellation)) == ready)
-            {
-                return await ready;
-            }
-
-            if ((await table.ReadAsync(cancellation)).Owner != owner)
+            if (run.UntilNextStep <= TimeSpan.Zero && !await StepAsync(run, cancellation))
             {
                 return false;
             }
 
-            _isRefreshDue = true;
+            _state = "waits for events from the cluster";
+            var ready = _ready ??= events.WaitToReadAsync(cancellation).AsTask();
+            var pause = run.UntilNextStep;
+            if (!ready.IsCompleted && pause > TimeSpan.Zero)
+            {
+                await Task.WhenAny(ready, pause < PollInterval ? Task.WhenAny(poll, Task.Delay(pause, cancellation)) : poll);
+            }
+
+            if (ready.IsCompleted)
+            {
+                if (!await ready || !await ApplyAsync(run, events, cancellation))
+                {
+                    return false;
+                }
+
+                _ready = null;
+            }
+        }
+        while (!poll.IsCompleted);
+
+        cancellation.ThrowIfCancellationRequested();
+        if (_ready is not null && !wake.IsCompleted)
+        {
             Succeeded();
         }
+
+        return true;
     }
 
-    /// <summary>Steps of a refresh alternate with batches of events, so neither holds up the other.</summary>
-    private async Task RefreshIfDueAsync(Guid owner, CancellationToken cancellation)
+    private async Task<bool> StepAsync(ProjectionRun run, CancellationToken cancellation)
     {
-        if (_isRefreshDue || Stopwatch.GetElapsedTime(_refreshedAt) >= IdleCheckInterval)
+        _state = "brings outdated rows up to date";
+        if (!await run.StepAsync(cancellation))
         {
-            _state = "refreshes rows after an erasure or a rebuild";
-            _isRefreshDue = await table.RefreshAsync(owner, cancellation);
-            _refreshedAt = Stopwatch.GetTimestamp();
+            return false;
         }
+
+        table.Local.Committed(run);
+        return true;
+    }
+
+    private async Task<bool> ApplyAsync(ProjectionRun run, ChannelReader<Event> events, CancellationToken cancellation)
+    {
+        List<Event> batch = [];
+        while (batch.Count < _limit && events.TryRead(out var next))
+        {
+            batch.Add(next);
+        }
+
+        _state = $"is still applying {table.Describe(batch)}";
+        var startedAt = Time.GetTimestamp();
+        var wasAwaited = table.Local.HasWaiters;
+        if (!await run.ApplyAsync(batch, cancellation))
+        {
+            return false;
+        }
+
+        var isBusy = batch.Count >= BusyBatchEvents && batch.Count < _limit;
+        _limit = Time.GetElapsedTime(startedAt) > SlowBatch ? Math.Max(batch.Count / 2, 1) : Math.Min(2 * _limit, table.MaxBatchEvents);
+        Interlocked.Increment(ref _batches);
+        Succeeded();
+        table.Local.Committed(run);
+        if (isBusy && !wasAwaited && !table.Local.HasWaiters && events.Count < table.MaxBatchEvents / 4)
+        {
+            await Task.Delay(Linger, cancellation);
+        }
+
+        return true;
     }
 
     /// <summary>The reader gets a failure after the events that came before it.</summary>

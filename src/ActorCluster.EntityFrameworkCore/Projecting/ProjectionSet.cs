@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.EntityFrameworkCore.Tables;
@@ -11,21 +12,25 @@ internal sealed class ProjectionSet(
     List<ProjectionDefinition> all, Database database, IActorCluster cluster, TimeProvider time, ILoggerFactory loggers)
 {
     private readonly ILogger _log = loggers.CreateLogger(Worker.TelemetryName);
+    private readonly ConcurrentDictionary<string, LocalProjection> _locals = [];
 
     public IReadOnlyList<ProjectionDefinition> All => all;
+
+    /// <summary>Those of the projections that run in this instance or wait for their lock.</summary>
+    public IEnumerable<ProjectionStatus> Statuses => _locals.Values.Select(local => local.Watch?.Status).OfType<ProjectionStatus>();
 
     /// <summary>The projection of one space, which has a row of its own. Use it in that space's scope.</summary>
     public ProjectionTable Open(ProjectionDefinition definition, string? space)
     {
         var isOwn = space is null || space == new SpaceRule(cluster, definition.Spaces).Own;
         var name = isOwn ? definition.Name : $"{definition.Name}@{space}";
-        return definition.Open(new(name, definition.Topic, cluster, database, all, definition.Waiters, _log));
+        return definition.Open(new(name, definition.Topic, cluster, database, all, _locals.GetOrAdd(name, _ => new()), _log));
     }
 
     public Worker[] WorkersOf(ProjectionDefinition definition)
     {
         var runner = new ProjectionRunner(database, Open(definition, space: null), cluster, time, loggers);
-        return [runner, new ProjectionWatch(runner, cluster.Topics, time, loggers)];
+        return [runner, new ProjectionWatch(runner, time, loggers)];
     }
 
     public SpaceJobDefinition JobOf(ProjectionDefinition definition)
@@ -34,7 +39,7 @@ internal sealed class ProjectionSet(
         return new($"projection '{definition.Name}'", definition.Spaces!, space =>
         {
             var runner = new ProjectionRunner(database, Open(definition, space.Name), space.Cluster, time, loggers);
-            return new ProjectionJob(runner, new(runner, space.Cluster.Topics, time, loggers), space.Cluster.Topics);
+            return new ProjectionJob(runner, new(runner, time, loggers));
         });
     }
 }

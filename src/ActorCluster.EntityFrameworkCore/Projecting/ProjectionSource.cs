@@ -1,42 +1,127 @@
 using ActorCluster.Client;
-using ActorCluster.EntityFrameworkCore.Tables;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
-/// <summary>Checks that a topic still continues a projection's position.</summary>
-internal static class ProjectionSource
+/// <summary>The end of a topic at one moment.</summary>
+/// <param name="LastOffset">0 if it has no events.</param>
+internal sealed record TopicEnd(long LastOffset)
 {
-    /// <exception cref="ActorClusterException">The next event is removed, or the topic has other events than the applied ones.</exception>
-    public static async Task RequireAsync(ITopicsClient topics, string topic, ProjectionRow row, CancellationToken cancellation)
+    /// <summary>Whether the node tells <see cref="LastAtUnixMs"/>, which release 0.8 does not.</summary>
+    public bool HasTime { get; init; }
+
+    /// <summary>The publish time of the last event; null if that is gone.</summary>
+    public long? LastAtUnixMs { get; init; }
+
+    /// <summary>Changes with each erasure; null with nodes before release 0.8.</summary>
+    public long? LastErasure { get; init; }
+
+    /// <summary>When the space's name passed to its present tenant; null in the default space.</summary>
+    public long? Tenant { get; init; }
+
+    public bool IsOfOtherTenant(ProjectionProgress progress) => progress.Tenant is { } filled && Tenant is { } present && filled != present;
+}
+
+/// <summary>Reads a projection's topic, and checks that it still continues the projection's position.</summary>
+internal sealed class ProjectionSource(IActorCluster cluster, string topic)
+{
+    public static string ErasuresPath(string topic, string from, int max) => $"{TopicsClient.PathOf(topic)}/erasures?max={max}&from={from}";
+
+    /// <summary>One call, with nodes of this release.</summary>
+    public async Task<TopicEnd> ReadEndAsync(CancellationToken cancellation)
     {
-        var summary = await topics.GetAsync(topic, cancellation).ConfigureAwait(false);
-        var (first, last) = (summary?.FirstOffset ?? 1, summary?.LastOffset ?? 0);
-        if (row.Position + 1 < first)
+        // The response names the tenant. The node refuses the request if the caller is bound to an earlier one.
+        var calls = (cluster as ActorClusterClient)?.Calls.Bound();
+        var page = calls is null ? null : await calls.FindAsync(ErasuresPath(topic, from: "", max: 1), cancellation).ConfigureAwait(false);
+        var reply = page?.Read<ErasuresReply>();
+        var last = reply?.LastOffset ?? (await cluster.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.LastOffset ?? 0;
+        return new(last)
         {
-            throw new ActorClusterException(
-                ErrorCodes.Compacted,
-                $"retention has removed offsets {row.Position + 1} to {first - 1} of topic '{topic}', which the projection needs: "
-                + $"rebuild it from offset {first} to continue without them");
+            HasTime = reply?.LastOffset is not null,
+            LastAtUnixMs = reply?.LastAtUnixMs,
+            LastErasure = reply?.LastErasure,
+            Tenant = calls?.Binding?.Incarnation?.TenantSinceUnixMs,
+        };
+    }
+
+    /// <summary>
+    /// False if the position is an earlier tenant's, or from before a restore. A position before the end passes, because it can reach the
+    /// end only after a takeover, which looks closer. Read the progress before the end.
+    /// </summary>
+    public async ValueTask<bool> MayContinueAsync(ProjectionProgress progress, TopicEnd end, CancellationToken cancellation)
+    {
+        if (end.IsOfOtherTenant(progress) || progress.Position > end.LastOffset)
+        {
+            return false;
         }
 
-        if (row.Position > last || (row.Position >= first && await DiffersAsync(topics, topic, row, cancellation).ConfigureAwait(false)))
+        if (progress.Position < end.LastOffset || progress.PublishedAtUnixMs is not { } applied)
         {
-            throw new ActorClusterException(
-                ErrorCodes.Conflict,
-                $"topic '{topic}' does not continue from offset {row.Position}: "
-                + "if it or its space was deleted or restored, rebuild the projection");
+            return true;
+        }
+
+        return end.HasTime
+            ? (end.LastAtUnixMs ?? applied) == applied
+            : !await IsRestoredAsync(progress, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether the topic has gone back: it ends before the position, or has another event there.</summary>
+    public async Task<bool> IsRestoredAsync(ProjectionProgress progress, CancellationToken cancellation)
+    {
+        var end = await ReadEndAsync(cancellation).ConfigureAwait(false);
+        var first = await FirstOffsetAsync(end, cancellation).ConfigureAwait(false);
+        return progress.Position > end.LastOffset || await HasOtherEventAsync(progress, first, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>A deleted topic keeps its last offset, and goes on from there.</summary>
+    public async Task<long> FirstOffsetAsync(TopicEnd end, CancellationToken cancellation) =>
+        (await cluster.Topics.GetAsync(topic, cancellation).ConfigureAwait(false))?.FirstOffset ?? end.LastOffset + 1;
+
+    /// <exception cref="ActorClusterException">The next event is removed, or the topic has other events than the applied ones.</exception>
+    public async Task RequireAsync(ProjectionProgress progress, CancellationToken cancellation)
+    {
+        if (!await ContinuesAsync(progress, cancellation).ConfigureAwait(false))
+        {
+            throw Discontinued(progress);
         }
     }
 
-    /// <summary>The first event at or after an offset, which differs from that offset after an erasure; null at the topic's end.</summary>
-    public static async Task<Event?> FindAsync(ITopicsClient topics, string topic, long from, CancellationToken cancellation) =>
-        await topics.ReadAsync(topic, TopicStart.Offset(from), cancellationToken: cancellation)
+    /// <summary>False if the topic is missing, ends before the position, or has another event there.</summary>
+    /// <exception cref="ActorClusterException">Retention has removed the next event.</exception>
+    public async Task<bool> ContinuesAsync(ProjectionProgress progress, CancellationToken cancellation)
+    {
+        var summary = await cluster.Topics.GetAsync(topic, cancellation).ConfigureAwait(false);
+        if (summary?.FirstOffset is { } first && progress.Position + 1 < first)
+        {
+            throw new ActorClusterException(
+                ErrorCodes.Compacted,
+                $"retention has removed offsets {progress.Position + 1} to {first - 1} of topic '{topic}', which the projection needs: "
+                + $"rebuild it from offset {first} to continue without them");
+        }
+
+        return progress.Position <= (summary?.LastOffset ?? 0)
+            && !await HasOtherEventAsync(progress, summary?.FirstOffset ?? 1, cancellation).ConfigureAwait(false);
+    }
+
+    public ActorClusterException Discontinued(ProjectionProgress progress) => new(
+        ErrorCodes.Conflict,
+        $"topic '{topic}' does not continue from offset {progress.Position}: "
+        + "if it or its space was deleted or restored, rebuild the projection");
+
+    /// <summary>The first event at or after a start, which differs from an offset after an erasure; null at the topic's end.</summary>
+    public async Task<Event?> FindAsync(TopicStart from, CancellationToken cancellation) =>
+        await cluster.Topics.ReadAsync(topic, from, cancellationToken: cancellation)
             .FirstOrDefaultAsync(cancellation).ConfigureAwait(false);
 
+    public Task<Event?> FindNextAsync(ProjectionProgress progress, CancellationToken cancellation) =>
+        FindAsync(TopicStart.Offset(progress.Position + 1), cancellation);
+
     /// <summary>Detects a restored topic that has already grown beyond the position.</summary>
-    private static async Task<bool> DiffersAsync(ITopicsClient topics, string topic, ProjectionRow row, CancellationToken cancellation) =>
-        row.PublishedAtUnixMs is { } applied
-        && await FindAsync(topics, topic, row.Position, cancellation).ConfigureAwait(false) is { } found
-        && found.Offset == row.Position
+    private async Task<bool> HasOtherEventAsync(ProjectionProgress progress, long firstOffset, CancellationToken cancellation) =>
+        progress.Position >= firstOffset && progress.PublishedAtUnixMs is { } applied
+        && await FindAsync(TopicStart.Offset(progress.Position), cancellation).ConfigureAwait(false) is { } found
+        && found.Offset == progress.Position
         && found.At.ToUnixTimeMilliseconds() != applied;
 }

@@ -1,69 +1,139 @@
-using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
 /// <summary>
-/// Reports a projection whose position stands still while its topic has further events. It compares the database with the cluster, so it
-/// also notices code that hangs without an error, in this instance or in the one that holds the lock.
+/// Reports a projection's lag, its outdated and parked rows, and a position that stands still while the topic has further events. It
+/// compares the database with the cluster, so it also notices code that hangs without an error, here or in the instance with the lock.
 /// </summary>
-internal sealed class ProjectionWatch(ProjectionRunner runner, ITopicsClient topics, TimeProvider time, ILoggerFactory loggers)
+internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time, ILoggerFactory loggers)
     : Worker($"check of the {runner.Name}", runner.Database, time, loggers), IRunningProjection
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
+    private readonly ProjectionTable _table = runner.Table;
     private volatile string? _stall;
+    private long _lastOffset;
 
     /// <summary>Null while no event waits.</summary>
     private (long Position, long Timestamp)? _waiting;
 
-    public override string? Problem => base.Problem ?? _stall;
+    public override string? Problem => base.Problem ?? _stall ?? WrongRows;
 
     public bool IsOwner => runner.IsOwner;
 
-    public ProjectionStatus? Status { get; private set; }
+    public ProjectionStatus? Status =>
+        _table.Local.Progress is { } progress && progress.Identity != Guid.Empty ? StatusOf(progress, _table.Local.Parked) : null;
 
-    public Task RequestRebuildAsync(CancellationToken cancellation) => runner.Table.StartRebuildAsync(from: 1, cancellation);
+    private string? WrongRows
+    {
+        get
+        {
+            var progress = _table.Local.Progress ?? ProjectionProgress.Start;
+            var parked = _table.Local.Parked is [var first, ..] ? $", such as {first.Describe(_table.Topic)}" : "";
+            string?[] problems =
+            [
+                ShareChecked(progress) is { } share ? $"rows may be outdated until a check ends, which has done {share * 100:0} %" : null,
+                progress.Parked > 0 ? $"parked streams: {progress.Parked}{parked}" : null,
+            ];
+            return string.Join(", and ", problems.OfType<string>()) is { Length: > 0 } text ? text : null;
+        }
+    }
 
-    public Task RetryParkedAsync(CancellationToken cancellation) => Task.CompletedTask;
+    public override void Describe(Dictionary<string, object> data)
+    {
+        if (Status is { } status)
+        {
+            var prefix = $"{Database.Name}/{status.Name}";
+            data[$"{prefix}/lag"] = status.LastOffset - status.Position;
+            data[$"{prefix}/parked"] = status.Parked.Count;
+            data[$"{prefix}/checked"] = status.CheckProgress ?? 1;
+        }
+    }
+
+    public async Task<ProjectionStatus?> CheckAsync(CancellationToken cancellation)
+    {
+        var (progress, parked) = await ReadAsync(cancellation);
+        _lastOffset = (await _table.Cluster.Topics.GetAsync(_table.Topic, cancellation))?.LastOffset ?? 0;
+        return progress.Identity == Guid.Empty ? null : StatusOf(progress, parked);
+    }
+
+    public Task RetryParkedAsync(CancellationToken cancellation) => _table.RetryParkedAsync(cancellation);
+
+    public async Task RequestRebuildAsync(CancellationToken cancellation)
+    {
+        await _table.RequireEventsAsync(from: 1, cancellation);
+        await _table.StartRebuildAsync(from: 1, cancellation);
+    }
+
+    public override async Task RunAsync(CancellationToken stop)
+    {
+        _table.Local.Watch = this;
+        await base.RunAsync(stop);
+        if (_table.Local.Watch == this)
+        {
+            _table.Local.Watch = null;
+        }
+    }
 
     protected override async Task WorkAsync(CancellationToken stop)
     {
         WaitsFor(TheDatabase);
-        var row = await runner.Table.ReadAsync(stop);
-        var position = row.Position;
+        var (progress, _) = await ReadAsync(stop);
+        var position = progress.Position;
         WaitsFor(TheCluster);
-        var last = (await topics.GetAsync(runner.Table.Topic, stop))?.LastOffset ?? 0;
-        if (_waiting?.Position != position || last <= position)
+        _lastOffset = (await _table.Cluster.Topics.GetAsync(_table.Topic, stop))?.LastOffset ?? 0;
+        if (_waiting?.Position != position || _lastOffset <= position)
         {
-            _waiting = last > position ? (position, Time.GetTimestamp()) : null;
+            _waiting = _lastOffset > position ? (position, Time.GetTimestamp()) : null;
             _stall = null;
         }
         else if (Time.GetElapsedTime(_waiting.Value.Timestamp) >= StallTimeout)
         {
-            await ReportStallAsync(position, stop);
+            await ReportStallAsync(progress, stop);
         }
 
         Succeeded();
-        var error = runner.Problem ?? _stall;
-        Status = new(
-            runner.Table.Name, row.Identity, runner.Table.Topic, runner.Table is not ClassProjection, position, last,
-            error is null ? ProjectionState.Following : ProjectionState.Failing, error, CheckProgress: null, Parked: []);
         await Task.Delay(Interval, stop);
     }
 
-    private async Task ReportStallAsync(long position, CancellationToken stop)
+    private async Task<(ProjectionProgress Progress, List<ParkedStream> Parked)> ReadAsync(CancellationToken cancellation)
+    {
+        var progress = await _table.ReadProgressAsync(cancellation);
+        var parked = progress.Parked > 0 ? await _table.ReadParkedAsync(cancellation) : [];
+        _table.Local.Observed(progress, parked);
+        return (progress, parked);
+    }
+
+    /// <summary>Null unless a check runs or is about to begin.</summary>
+    private double? ShareChecked(ProjectionProgress progress)
+    {
+        var awaitsTakeover = _table.Local.Runner is not null && _table.IsOfOtherBuild(progress) && !_table.Local.IsKeptElsewhere(progress);
+        return progress.IsEmptied || awaitsTakeover ? 0 : progress.Check?.ShareDone(progress.Position);
+    }
+
+    private ProjectionStatus StatusOf(ProjectionProgress progress, IReadOnlyList<ParkedStream> parked)
+    {
+        var error = runner.Problem ?? base.Problem ?? _stall;
+        var share = ShareChecked(progress);
+        var state = error is not null ? ProjectionState.Failing : share is not null ? ProjectionState.Checking : ProjectionState.Following;
+        return new(
+            _table.Name, progress.Identity, _table.Topic, IsAggregateTable: _table is not ClassProjection, progress.Position,
+            Math.Max(_lastOffset, progress.Position), state, error, share, parked);
+    }
+
+    private async Task ReportStallAsync(ProjectionProgress progress, CancellationToken stop)
     {
         // The position never reaches the topic's end if the last events were erased.
-        if (await ProjectionSource.FindAsync(topics, runner.Table.Topic, position + 1, stop) is not { } next)
+        if (await _table.Source.FindNextAsync(progress, stop) is not { } next)
         {
             _waiting = null;
             _stall = null;
             return;
         }
 
-        var stall = $"offset {next.Offset} of topic '{runner.Table.Topic}' has waited for over {StallTimeout.TotalSeconds} s, "
+        var stall = $"offset {next.Offset} of topic '{_table.Topic}' has waited for over {StallTimeout.TotalSeconds} s, "
             + $"and this instance {runner.State}";
         if (_stall is null)
         {

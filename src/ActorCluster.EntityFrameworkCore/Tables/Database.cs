@@ -59,10 +59,7 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
 
         try
         {
-            // Only the application knows a valid value for a foreign key that it has added.
-            var needsApplication = db.AddedColumnsOf<T>().Any(column => !column.IsNullable && column.IsForeignKey());
-            var insert = needsApplication ? db.InsertBySaveAsync(added, cancellation) : db.InsertDirectlyAsync(added, cancellation);
-            await insert.ConfigureAwait(false);
+            await db.InsertAsync(added, cancellation).ConfigureAwait(false);
             return added;
         }
         catch (DbUpdateException)

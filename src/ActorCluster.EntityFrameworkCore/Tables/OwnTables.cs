@@ -20,6 +20,15 @@ internal static class OwnTables
     public static IEnumerable<IProperty> AddedColumnsOf<T>(this DbContext db) =>
         db.TypeOf<T>().GetProperties().Where(column => column.IsShadowProperty() && column.ValueGenerated == ValueGenerated.Never);
 
+    /// <exception cref="DbUpdateException">The key is taken.</exception>
+    public static Task InsertAsync<T>(this DbContext db, T row, CancellationToken cancellation)
+        where T : class
+    {
+        // Only the application knows a valid value for a foreign key that it has added.
+        var needsApplication = db.AddedColumnsOf<T>().Any(column => !column.IsNullable && column.IsForeignKey());
+        return needsApplication ? db.InsertBySaveAsync(row, cancellation) : db.InsertDirectlyAsync(row, cancellation);
+    }
+
     /// <summary>Inserts a row without <c>SaveChanges</c>, which may demand a user or a tenant. Added columns stay empty.</summary>
     /// <exception cref="DbUpdateException">The key is taken.</exception>
     public static Task InsertDirectlyAsync<T>(this DbContext db, T row, CancellationToken cancellation)

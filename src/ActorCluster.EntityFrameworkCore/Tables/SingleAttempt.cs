@@ -14,11 +14,11 @@ internal sealed class SingleAttempt(DbContext db) : ExecutionStrategy(db, maxRet
     /// <param name="db">The context.</param>
     /// <param name="subject">Names the work in an error.</param>
     /// <param name="work">Writes one of this package's rows, and then calls the application's code.</param>
-    /// <param name="hasFirstWrite">Whether the transaction still sees that row.</param>
+    /// <param name="hasFirstWrite">Whether the transaction still sees that row; null if no code of the application runs.</param>
     /// <param name="cancellation">Cancels the transaction.</param>
     /// <exception cref="InvalidOperationException">The transaction has failed, although the work has returned normally.</exception>
     public static Task<bool> InTransactionAsync(
-        DbContext db, string subject, Func<Task<bool>> work, Func<Task<bool>> hasFirstWrite, CancellationToken cancellation) =>
+        DbContext db, string subject, Func<Task<bool>> work, Func<Task<bool>>? hasFirstWrite, CancellationToken cancellation) =>
         new SingleAttempt(db).ExecuteAsync(async () =>
         {
             var transaction = await db.Database.BeginTransactionAsync(cancellation).ConfigureAwait(false);
@@ -29,7 +29,11 @@ internal sealed class SingleAttempt(DbContext db) : ExecutionStrategy(db, maxRet
                     return false;
                 }
 
-                await RequireIntactAsync(subject, hasFirstWrite).ConfigureAwait(false);
+                if (hasFirstWrite is not null)
+                {
+                    await RequireIntactAsync(subject, hasFirstWrite).ConfigureAwait(false);
+                }
+
                 await transaction.CommitAsync(cancellation).ConfigureAwait(false);
                 return true;
             }

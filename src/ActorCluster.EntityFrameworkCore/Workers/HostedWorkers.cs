@@ -49,7 +49,10 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups) : IHostedLifec
                        where problem is not null
                        select $"{worker.Name}: {problem}";
         var text = string.Join("; ", problems);
-        return Task.FromResult(text.Length == 0 ? HealthCheckResult.Healthy() : new(context.Registration.FailureStatus, text));
+        Dictionary<string, object> data = [];
+        _workers.ForEach(worker => worker.Describe(data));
+        return Task.FromResult(
+            text.Length == 0 ? HealthCheckResult.Healthy(data: data) : new(context.Registration.FailureStatus, text, data: data));
     }
 
     /// <summary>A host can be disposed of without a stop.</summary>

@@ -46,6 +46,11 @@ internal abstract class Worker(string name, Database database, TimeProvider time
     /// <exception cref="InvalidOperationException">The host's context cannot serve this worker.</exception>
     public virtual void Validate() => database.Validate();
 
+    /// <summary>Adds figures to the health check's data.</summary>
+    public virtual void Describe(Dictionary<string, object> data)
+    {
+    }
+
     public virtual async Task RunAsync(CancellationToken stop)
     {
         // The work must not join a trace that was current when the host started.

@@ -165,27 +165,13 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
         await KeysAsync(app);
         await app.Host.StopAsync();
         await using var db = app.NewContext<TripDb>();
-        await db.Set<Trip>().ExecuteUpdateAsync(set => set.SetProperty(trip => trip.Note, "of the old code"));
+        await db.Database.ExecuteSqlRawAsync("""UPDATE "Trip" SET "Note" = 'of the old code'""");
 
         await app.Get<DbProjections<TripDb>>().RebuildAsync<Trip>();
         Assert.Equal("of the old code", await db.Set<Trip>().Select(trip => trip.Note).SingleAsync());
 
         await KeysAsync(await StartTripsAsync());
         Assert.Null(await db.Set<Trip>().Select(trip => trip.Note).SingleAsync());
-    }
-
-    [Fact]
-    [Long]
-    public async Task A_stream_that_cannot_be_loaded_stops_the_table_until_it_is_erased()
-    {
-        var app = await StartTripsAsync();
-        using var scope = SpaceScope.Enter(Space);
-        await AppendAsync("a", NewEvent.Of("Unknown", "a", new { }));
-        await AppendAsync("b", new Planned("bob", Noon));
-        await Log.WaitForAsync("stream 'a' of topic 'trips' cannot be loaded");
-
-        await Cluster.Streams.EraseAsync("trips", "a");
-        Assert.Equal(["b"], await KeysAsync(app));
     }
 
     [Fact]
@@ -212,7 +198,7 @@ public sealed class AggregateTableTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task A_constructor_that_would_change_the_stored_values_stops_the_table()
+    public async Task A_constructor_that_would_change_the_stored_values_parks_the_stream()
     {
         await Cluster.Spaces.CreateAsync(Space);
         await StartAsync<FareDb>(services => services.AddAggregateTables<FareDb>(Space));

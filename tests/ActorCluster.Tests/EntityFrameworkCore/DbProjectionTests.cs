@@ -130,6 +130,49 @@ public sealed class DbProjectionTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task A_projection_rebuilds_itself_only_when_its_version_rises()
+    {
+        await PublishAsync(1, 3);
+        var orders = 3;
+        foreach (var (version, total) in new[] { (1, 6), (1, 1000), (2, 6), (1, 1000), (2, 6) })
+        {
+            // An order without a total makes the wait last until this version has taken over.
+            await PublishAsync(0, 1);
+            var app = await StartAsync(services =>
+                services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic, options => options.Version = version));
+            Assert.Equal((++orders, total), await SalesAsync(app));
+            await app.UseAsync(db => db.Sales.ExecuteUpdateAsync(set => set.SetProperty(sales => sales.Total, 1000)));
+            await StopAllAsync();
+        }
+    }
+
+    [Fact]
+    public async Task A_projection_that_asks_for_it_rebuilds_itself_when_its_topic_has_gone_back()
+    {
+        await PublishAsync(1, 3);
+        await SalesAsync(await StartAsync(AddSales));
+        await StopAllAsync();
+
+        // Another topic stands for the same one in a restored cluster.
+        var restored = $"{Topic}-restored";
+        await Cluster.Topics.PublishAsync(restored, [Placed(10), Placed(11)]);
+        var app = await StartAsync(services =>
+            services.AddDbProjection<ShopDb, SalesProjection>("sales", restored, options => options.RebuildAfterRestore = true));
+        Assert.Equal((2, 21), await SalesAsync(app));
+    }
+
+    [Fact]
+    [Long]
+    public async Task A_wait_for_a_failing_projection_throws_the_cause()
+    {
+        await PublishAsync(1, 8);
+        var app = await StartAsync(services => AddSales(services.AddSingleton<SalesProjection>(new FailsAtFive())));
+        var failure = await Assert.ThrowsAsync<ActorClusterException>(() => app.Projections.WaitAsync("sales"));
+        Assert.Equal(ErrorCodes.Unavailable, failure.Code);
+        Assert.Contains("a bug", failure.Message);
+    }
+
+    [Fact]
     [Long]
     public async Task A_wait_ends_although_the_last_events_are_erased()
     {

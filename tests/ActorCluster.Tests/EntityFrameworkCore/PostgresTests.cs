@@ -1,4 +1,5 @@
 using System.Reflection;
+using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore;
 using Xunit;
@@ -62,6 +63,37 @@ public sealed class PostgresTests : DatabaseTest
         });
         await app.Outbox.FlushAsync();
         Assert.Equal([1, 3, 2], await PublishedAsync());
+    }
+
+    [FactNeeding("postgres")]
+    public async Task A_table_parks_text_and_keys_that_PostgreSQL_refuses_and_nothing_during_an_outage()
+    {
+        Connection = _server.NewDatabase();
+        var members = await Members.CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        var app = await members.StartAsync<Members.Old>();
+        await members.AppendAsync("text", new Members.Joined("te\0a"));
+        await members.AppendAsync("k\0ey", new Members.Joined("key"));
+        await members.AppendAsync("good", new Members.Joined("good"));
+        Assert.Equal(["good good 0"], await app.RowsAsync(AcceptedRows.Parked));
+        Assert.Contains("stream 'k\0ey'", (await Assert.ThrowsAsync<ActorClusterException>(() => app.RowsAsync())).Message);
+
+        _server.Stop("QUIT");
+        try
+        {
+            await members.AppendAsync("good", new Members.Paid(1));
+            await Log.WaitForAsync("has failed and will retry");
+        }
+        finally
+        {
+            _server.Start();
+        }
+
+        await members.EraseAsync("text");
+        await members.EraseAsync("k\0ey");
+        await Eventually.HoldsAsync("the table is healthy", app.IsHealthyAsync);
+        Assert.Equal(["good good 1"], await app.RowsAsync());
+        Assert.DoesNotContain(Log.Lines, line => line.Contains("stream 'good'"));
     }
 
     [FactNeeding("postgres")]

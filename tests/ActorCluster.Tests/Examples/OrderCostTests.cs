@@ -53,24 +53,21 @@ public sealed class OrderCostTests : IAsyncLifetime
         12 SQL statements
           2 BEGIN
           2 COMMIT
-          2 DELETE Orders
           2 INSERT Orders
-          2 SELECT ActorClusterProjections
+          4 PRAGMA
           2 UPDATE ActorClusterProjections
         """);
 
+    /// <summary>The wait makes one query, which reads the table's position and whether a row of it is still there.</summary>
     [Fact]
     public async Task A_list_takes_this_work_when_the_table_has_caught_up()
     {
         await PayOrderAsync();
         await AssertCostAsync(ListAsync, """
-            4 calls
-              2 /v1/topics/orders
+            1 calls
               1 /v1/topics/orders/erasures
-              1 /v1/topics/orders/events
             0 log entries
-            4 SQL statements
-              2 SELECT ActorClusterProjections
+            2 SQL statements
               2 SELECT Orders
             """);
     }

@@ -19,8 +19,10 @@ internal static class AggregateModel
     /// <summary>The stream's version in the row.</summary>
     public const string Version = "SourceVersion";
 
-    /// <summary>The row includes the topic's events up to this offset; 0 if it must be loaded again.</summary>
+    /// <summary>The row includes the topic's events up to this offset; 0 if it must be loaded again, -1 if it is parked.</summary>
     public const string Offset = "SourceOffset";
+
+    public const string CodeVersionAnnotation = "ActorCluster:CodeVersion";
 
     private const string TopicAnnotation = "ActorCluster:Topic";
 
@@ -87,9 +89,10 @@ internal static class AggregateModel
         return entities.ConvertAll(entity =>
         {
             var table = typeof(AggregateTable<>).MakeGenericType(entity.ClrType);
+            var build = new TableBuild(entity, (string)entity[TopicAnnotation]!);
             return new ProjectionDefinition(
                 entity.ClrType, $"table:{entity.GetSchemaQualifiedTableName()}", (string)entity[TopicAnnotation]!, spaces,
-                site => (ProjectionTable)Activator.CreateInstance(table, site)!);
+                site => (ProjectionTable)Activator.CreateInstance(table, site, build)!);
         });
     }
 

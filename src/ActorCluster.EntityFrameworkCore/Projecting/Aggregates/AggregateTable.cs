@@ -1,34 +1,34 @@
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Tables;
-using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>
-/// Keeps a row for each stream of an aggregate. An event, an erasure or a rebuild only says which rows are out of date. Their streams are
-/// then loaded as a command loads them, so a row never depends on an earlier row. Loads happen outside the database's transactions.
-/// A table that keeps up folds its subscription's events instead.
+/// Keeps a row for each stream of an aggregate. A deployment, a restore, an emptied table and a rebuild all end in a takeover, which
+/// starts a <see cref="RowCheck"/>. The position keeps following new events meanwhile, and the old rows stay until they are replaced.
 /// </summary>
-internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(site)
+internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build) : ProjectionTable(site)
     where T : class
 {
-    private const int RowsPerStep = 128;
+    public ClusterCalls Calls { get; } = (site.Cluster as ActorClusterClient)?.Calls
+        ?? throw new InvalidOperationException("an aggregate's table needs the host's own cluster, and no mock or wrapper");
 
-    private readonly ErasureList _erasures = new(site.Cluster, site.Topic);
-    private readonly TenantMarker _tenant = new(site);
+    public TableMarkers Markers => field ??= new(Name);
 
-    /// <summary>Names a second row among the projections, whose position is the last erasure that the table has followed.</summary>
-    private readonly string _markerName = $"{site.Name}#erasures";
-
-    private TableLoads<T> _loads = NewLoads(site.Cluster, site.Topic);
-    private bool _isIndexed;
-
-    /// <summary>The highest offset that a load has included since the takeover. Too low a value would only cost needless loads.</summary>
-    private long _loadedThrough;
+    public ParkedRows ParkedRows => field ??= new(Name);
 
     public override int MaxBatchEvents => 1024;
+
+    public override bool RepairsItself => true;
+
+    /// <summary>A takeover from a dead instance needs about half of this.</summary>
+    public override TimeSpan StuckTimeout => TimeSpan.FromSeconds(20);
+
+    private long Tag => build.TagOf<T>(Calls.Values);
 
     public override IAsyncEnumerable<Event> SubscribeAsync(long from, CancellationToken cancellation) =>
         ((ActorClusterClient)Cluster).Topics.FollowAsync(Topic, from, cancellation, takesVersions: true);
@@ -41,157 +41,178 @@ internal sealed class AggregateTable<T>(ProjectionSite site) : ProjectionTable(s
         Key = received.Key,
     });
 
-    /// <summary>Only the position is checked against a restored cluster, so a row that is ahead of it is not trusted.</summary>
-    public override async Task TakeOverAsync(Guid owner, CancellationToken cancellation)
+    public override bool IsOfOtherBuild(ProjectionProgress progress) => progress.Position > 0 && OwnerTag.Of(progress.Owner) != Tag;
+
+    /// <summary>The query also looks for the row of the last known witness. It is repeated if the table has chosen another one.</summary>
+    public override Task<ProjectionProgress> ReadProgressAsync(CancellationToken cancellation) => Database.UseAsync(async db =>
     {
-        _loads = NewLoads(Cluster, Topic);
-        _isIndexed = false;
-        _loadedThrough = 0;
-        await base.TakeOverAsync(owner, cancellation);
-        await Database.GetOrAddAsync(Marker, new ProjectionRow { Name = _markerName }, cancellation);
-        await _tenant.AddIfMissingAsync(cancellation);
-        if (await _tenant.FindSuccessorAsync(cancellation) is { } successor)
+        for (var witness = Local.LastWitness; ;)
         {
-            await ChangeAsOwnerAsync(owner, db => ClearForAsync(db, successor, cancellation), cancellation);
-        }
-
-        var position = (await ReadAsync(cancellation)).Position;
-        await UseRowsAsync(rows => rows.MarkStaleAsync(position, cancellation));
-    }
-
-    public override async Task<bool> NeedsClearingAsync(CancellationToken cancellation) =>
-        await _tenant.FindSuccessorAsync(cancellation).ConfigureAwait(false) is not null;
-
-    public override async Task<bool> ApplyAsync(Guid owner, long position, IReadOnlyList<Event> events, CancellationToken cancellation)
-    {
-        var keys = await FindBehindAsync(events, cancellation);
-        var write = _loads.TryFold(keys, events) is { } folded ? WriteOf(folded, cancellation) : await LoadAsync(keys, cancellation);
-        return await Database.UseAsync(db => AdvanceAsync(db, owner, position, events, () => write(db), cancellation));
-    }
-
-    /// <summary>The rows stay until the running instance replaces them.</summary>
-    public override Task RebuildAsync(long from, CancellationToken cancellation) => ResetAsync(from - 1, async (db, _) =>
-    {
-        await new AggregateRows<T>(db).MarkStaleAsync(afterOffset: 0, cancellation).ConfigureAwait(false);
-        return null;
-    }, cancellation);
-
-    public override async Task<bool> NeedsRefreshAsync(CancellationToken cancellation) =>
-        await FindNewErasureAsync(cancellation).ConfigureAwait(false) is not null
-        || await HasStaleRowsAsync(cancellation).ConfigureAwait(false);
-
-    public override async Task WaitForRefreshAsync(CancellationToken cancellation)
-    {
-        if (await FindNewErasureAsync(cancellation).ConfigureAwait(false) is { } erasure)
-        {
-            // Later erasures must not prolong the wait. After a restore, the marker can begin above the cluster's.
-            var before = await ReadMarkerAsync(cancellation).ConfigureAwait(false);
-            await Polling.UntilAsync(HasFollowedAsync, cancellation).ConfigureAwait(false);
-
-            async Task<bool> HasFollowedAsync()
+            var witnesses = new AggregateRows<T>(db).WithHash(witness ?? "");
+            var found = await Markers.RowsIn(db).Select(row => new { Row = row, HasWitness = witnesses.Any() })
+                .ToListAsync(cancellation).ConfigureAwait(false);
+            var rows = found.ConvertAll(each => each.Row);
+            var progress = TableMarkers.AddTo(ProgressOf(Markers.OwnRowIn(rows)), rows);
+            if (progress.Witness is null || progress.Witness == witness)
             {
-                var marker = await ReadMarkerAsync(cancellation).ConfigureAwait(false);
-                return (marker != before && marker >= erasure) || await FindNewErasureAsync(cancellation).ConfigureAwait(false) is null;
+                return progress with { IsEmptied = progress.Witness is not null && !found[0].HasWitness };
             }
+
+            witness = progress.Witness;
+            Local.LastWitness = witness;
+        }
+    });
+
+    public override async Task<bool> ContinuesAsync(ProjectionProgress progress, CancellationToken cancellation) =>
+        !await Source.IsRestoredAsync(progress, cancellation).ConfigureAwait(false)
+        && progress.Position + 1 >= await FirstOffsetAsync(cancellation).ConfigureAwait(false);
+
+    public async Task<long> FirstOffsetAsync(CancellationToken cancellation) =>
+        await Source.FirstOffsetAsync(await Source.ReadEndAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+
+    public override Task<List<ParkedStream>> ReadParkedAsync(CancellationToken cancellation) =>
+        Database.UseAsync(db => ParkedRows.ReadAsync(db, cancellation));
+
+    public override async Task RetryParkedAsync(CancellationToken cancellation)
+    {
+        await Database.UseAsync(db => Markers.RequestRetryAsync(db, cancellation));
+        Local.WakeOwner();
+    }
+
+    public async Task<bool> HasRowAsync(LoadedStream<T?> written, CancellationToken cancellation)
+    {
+        var found = await UseRowsAsync(rows => rows.FindAsync([written.Key], cancellation)).ConfigureAwait(false);
+        return found.TryGetValue(written.Key, out var row) ? row.Offset > 0 && row.Version >= written.Version : written.State is null;
+    }
+
+    public override async Task<ProjectionRun?> TryTakeOverAsync(CancellationToken cancellation)
+    {
+        var end = await Source.ReadEndAsync(cancellation);
+        if (end.LastErasure is null)
+        {
+            throw ErasureList.Unsupported();
         }
 
-        await Polling.UntilAsync(async () => !await HasStaleRowsAsync(cancellation).ConfigureAwait(false), cancellation)
+        await Markers.AddMissingAsync(Database, end.Tenant, cancellation);
+        var before = await ReadProgressAsync(cancellation);
+        var after = await PlanAsync(before, end, cancellation) with { Owner = OwnerTag.NewOwner(Tag) };
+        var progress = await ChangeAsync(before, after, cancellation) ? await ReadProgressAsync(cancellation) : null;
+        if (progress?.Owner != after.Owner)
+        {
+            return null;
+        }
+
+        var parked = ParkedSet.Of(progress.Parked > 0 ? await ReadParkedAsync(cancellation) : [], progress.UndecidedThrough);
+        var writer = await Database.UseAsync(db => Task.FromResult(RowWriter<T>.For(db)));
+        return new AggregateRun<T>(this, new(this, writer, progress, parked));
+    }
+
+    /// <summary>A row needs only what its stream still has.</summary>
+    public override Task RequireEventsAsync(long from, CancellationToken cancellation) => Task.CompletedTask;
+
+    /// <summary>Fences the running instance, whose next takeover finds the check. That covers every stream, whatever the offset.</summary>
+    public override async Task RebuildAsync(long from, CancellationToken cancellation)
+    {
+        await GetOrAddAsync(cancellation).ConfigureAwait(false);
+        var end = await Source.ReadEndAsync(cancellation).ConfigureAwait(false);
+        await Markers.AddMissingAsync(Database, end.Tenant, cancellation).ConfigureAwait(false);
+        var owner = Guid.NewGuid();
+        await Database.UseAsync(db => SingleAttempt.InTransactionAsync(db, "the rebuild", () => StartAsync(db), null, cancellation))
             .ConfigureAwait(false);
+        Local.WakeOwner();
+
+        async Task<bool> StartAsync(DbContext db)
+        {
+            await Own(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(set => set.SetProperty(row => row.Owner, owner), cancellation)
+                .ConfigureAwait(false);
+            var started = ProjectionProgress.Start with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: true) };
+            await Markers.SaveAsync(db, ProjectionProgress.Start, started, cancellation).ConfigureAwait(false);
+            return true;
+        }
     }
 
-    public override async Task<bool> RefreshAsync(Guid owner, CancellationToken cancellation)
+    public Task<bool> IsAtAsync(DbContext db, ProjectionProgress progress, CancellationToken cancellation) =>
+        Own(db.Rows<ProjectionRow>()).AnyAsync(row => row.Owner == progress.Owner && row.Position == progress.Position, cancellation);
+
+    public Task<TResult> UseRowsAsync<TResult>(Func<AggregateRows<T>, Task<TResult>> use) => Database.UseAsync(db => use(new(db)));
+
+    /// <summary>The progress with which a new owner begins.</summary>
+    private async Task<ProjectionProgress> PlanAsync(ProjectionProgress stored, TopicEnd end, CancellationToken cancellation)
     {
-        if (await FindNewErasureAsync(cancellation) is { } erasure)
+        if (end.IsOfOtherTenant(stored))
         {
-            _loads = NewLoads(Cluster, Topic);
-            for (var from = ""; from is not null;)
+            return ProjectionProgress.Start with { Erasure = 0, Tenant = end.Tenant };
+        }
+
+        var next = stored.IsEmptied ? stored with { Witness = null } : stored;
+        if (await Source.IsRestoredAsync(stored, cancellation))
+        {
+            Log.LogWarning("Topic '{Topic}' has gone back, as after a restore, so {Table} drops the events that it has lost", Topic, Name);
+            next = await RewindAsync(next, cancellation);
+            return await SkipDeletedAsync(next, cancellation) with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: true) };
+        }
+
+        next = await SkipDeletedAsync(next, cancellation);
+        if (stored.IsEmptied)
+        {
+            Log.LogWarning("Rows of {Table} were deleted, so it fills itself again", Name);
+            return next with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: true) };
+        }
+
+        // A table under a new name has rows, but no position.
+        var hasOthersRows = OwnerTag.Of(stored.Owner) != Tag
+            && (stored.Position > 0 || await UseRowsAsync(rows => rows.ListAsync(fromHash: null, limit: 1, cancellation)) is not []);
+        if (hasOthersRows)
+        {
+            Log.LogInformation("{Table} checks its rows in the background, after a deployment or for a rebuild", Name);
+            return next with { Check = new(CheckPhase.Rows, Cursor: 0, IsUrgent: stored.Check?.IsUrgent == true) };
+        }
+
+        return next;
+    }
+
+    /// <summary>
+    /// Moves the position before the events that are newer than the last applied one. Writes since the restore then get their rows without
+    /// waiting for the check. Any position would be right, because the check covers all events up to it.
+    /// </summary>
+    private async Task<ProjectionProgress> RewindAsync(ProjectionProgress stored, CancellationToken cancellation)
+    {
+        var last = (await Source.ReadEndAsync(cancellation)).LastOffset;
+        var since = TopicStart.Time(DateTimeOffset.FromUnixTimeMilliseconds((stored.PublishedAtUnixMs ?? 0) + 1));
+        var position = (await Source.FindAsync(since, cancellation))?.Offset - 1 ?? last;
+        var applied = position > 0 ? await Source.FindAsync(TopicStart.Offset(position), cancellation) : null;
+        var rewound = stored with { Position = position, PublishedAtUnixMs = null, UndecidedThrough = null };
+        return applied?.Offset == position ? rewound.After(applied) : rewound;
+    }
+
+    /// <summary>No stream has the events of a deleted topic, so no row needs them.</summary>
+    private async Task<ProjectionProgress> SkipDeletedAsync(ProjectionProgress stored, CancellationToken cancellation)
+    {
+        var gone = await FirstOffsetAsync(cancellation).ConfigureAwait(false) - 1;
+        return stored.Position < gone ? stored with { Position = gone, PublishedAtUnixMs = null } : stored;
+    }
+
+    /// <summary>The transaction of a takeover.</summary>
+    private Task<bool> ChangeAsync(ProjectionProgress before, ProjectionProgress after, CancellationToken cancellation) =>
+        Database.UseAsync(db => SingleAttempt.InTransactionAsync(db, "the takeover", async () =>
+        {
+            if (!await MoveAsync(db, before, after, cancellation))
             {
-                var page = await _erasures.ReadAsync(from, RowsPerStep, cancellation);
-                await ReloadAsync(owner, await UseRowsAsync(rows => rows.FindErasedAsync(page.Streams, cancellation)), cancellation);
-                from = page.Next;
+                return false;
             }
 
-            await ChangeAsOwnerAsync(owner, db => SetMarkerAsync(db, erasure, cancellation), cancellation);
-        }
+            var rows = new AggregateRows<T>(db);
+            if (before.Tenant != after.Tenant)
+            {
+                await rows.DeleteAllAsync(cancellation);
+                await ParkedRows.ClearAsync(db, cancellation);
+            }
 
-        return await ReloadAsync(owner, await UseRowsAsync(rows => rows.FindStaleAsync(RowsPerStep, cancellation)), cancellation);
-    }
-
-    /// <summary>The keys whose rows lack one of these events. No row has an event after the last load, so those need no query.</summary>
-    private async Task<List<string>> FindBehindAsync(IReadOnlyList<Event> events, CancellationToken cancellation)
-    {
-        var keyed = events.Where(each => each.Key.Length > 0).ToList();
-        var behind = keyed.Where(each => each.Offset > _loadedThrough).Select(each => each.Key).ToHashSet();
-        var uncertain = keyed.FindAll(each => !behind.Contains(each.Key));
-        if (uncertain.Count > 0)
-        {
-            behind.UnionWith(await UseRowsAsync(rows => rows.FindBehindAsync(uncertain, cancellation)));
-        }
-
-        return [.. behind];
-    }
-
-    private async Task ClearForAsync(DbContext db, long tenant, CancellationToken cancellation)
-    {
-        await new AggregateRows<T>(db).DeleteAllAsync(cancellation);
-        await RewindAsync(db, cancellation);
-        await SetMarkerAsync(db, erasure: 0, cancellation);
-        await _tenant.SetAsync(db, tenant, cancellation);
-    }
-
-    /// <returns>Whether any row was written.</returns>
-    private async Task<bool> ReloadAsync(Guid owner, List<string> keys, CancellationToken cancellation) =>
-        keys.Count > 0 && await ChangeAsOwnerAsync(owner, await LoadAsync(keys, cancellation), cancellation);
-
-    /// <returns>The statements that store the loaded streams.</returns>
-    private async Task<Func<DbContext, Task>> LoadAsync(List<string> keys, CancellationToken cancellation)
-    {
-        if (keys.Count == 0)
-        {
-            return _ => Task.CompletedTask;
-        }
-
-        if (!_isIndexed && await Cluster.Topics.GetAsync(Topic, cancellation) is { Options.IndexByKey: not true })
-        {
-            // A plain publish or an outbox has written the first event. A topic with retention refuses this change.
-            await Cluster.Topics.UpdateAsync(Topic, new() { IndexByKey = true }, cancellationToken: cancellation);
-        }
-
-        var load = await _loads.LoadAsync(keys, isCached: true, cancellation);
-        _loadedThrough = Math.Max(_loadedThrough, load.Offset);
-        _isIndexed = load.Rows.Exists(row => row.Version > 0);
-        return WriteOf(load, cancellation);
-    }
-
-    private static TableLoads<T> NewLoads(IActorCluster cluster, string topic) => new(((ActorClusterClient)cluster).Calls, topic);
-
-    private Func<DbContext, Task> WriteOf(TableLoad<T> load, CancellationToken cancellation)
-    {
-        if (load.Rows.Find(row => row.Failure is not null)?.Failure is { } failure)
-        {
-            throw failure;
-        }
-
-        var streams = load.Rows.ConvertAll(row => new LoadedStream<T?>(Topic, row.Key, row.Version, row.State));
-        return db => new AggregateRows<T>(db).ReplaceAsync(streams, load.Offset, cancellation);
-    }
-
-    private async Task<long?> FindNewErasureAsync(CancellationToken cancellation)
-    {
-        var last = (await _erasures.ReadAsync(from: "", max: 1, cancellation).ConfigureAwait(false)).LastErasure;
-        return last == await ReadMarkerAsync(cancellation).ConfigureAwait(false) ? null : last;
-    }
-
-    private async Task<bool> HasStaleRowsAsync(CancellationToken cancellation) =>
-        await UseRowsAsync(rows => rows.FindStaleAsync(limit: 1, cancellation)).ConfigureAwait(false) is not [];
-
-    private Task<long> ReadMarkerAsync(CancellationToken cancellation) =>
-        Database.UseAsync(db => Marker(db.Rows<ProjectionRow>()).Select(row => row.Position).SingleOrDefaultAsync(cancellation));
-
-    private Task<int> SetMarkerAsync(DbContext db, long erasure, CancellationToken cancellation) =>
-        Marker(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(set => set.SetProperty(row => row.Position, erasure), cancellation);
-
-    private IQueryable<ProjectionRow> Marker(IQueryable<ProjectionRow> rows) => rows.Where(row => row.Name == _markerName);
-
-    private Task<TResult> UseRowsAsync<TResult>(Func<AggregateRows<T>, Task<TResult>> use) => Database.UseAsync(db => use(new(db)));
+            // Only the position is compared with a restored cluster, so a row that is ahead of it is not trusted.
+            var hasStaleRows = await rows.MarkStaleAsync(after.Position, cancellation) > 0;
+            var check = after.Check ?? (hasStaleRows ? new(CheckPhase.End, Cursor: 0, IsUrgent: true) : null);
+            var saved = after with { Check = check is null ? null : check with { Step = Guid.NewGuid() } };
+            await Markers.SaveAsync(db, before, saved, cancellation);
+            return true;
+        }, hasFirstWrite: null, cancellation));
 }

@@ -7,13 +7,10 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>The erased streams of a topic. An erasure is no event, so a subscription does not show it.</summary>
-internal sealed class ErasureList(IActorCluster cluster, string topic)
+internal sealed class ErasureList(ClusterCalls calls, string topic)
 {
     private const ulong FnvOffset = 14695981039346656037;
     private const ulong FnvPrime = 1099511628211;
-
-    private readonly ClusterCalls _calls = (cluster as ActorClusterClient)?.Calls
-        ?? throw new InvalidOperationException("an aggregate's table needs the host's own cluster, and no mock or wrapper");
 
     /// <summary>See <see cref="ErasedStream.KeyHash"/>.</summary>
     public static string HashOf(string key)
@@ -28,15 +25,15 @@ internal sealed class ErasureList(IActorCluster cluster, string topic)
         return $"{hash:x16}";
     }
 
-    public static string PathOf(string topic, string from, int max) => $"{TopicsClient.PathOf(topic)}/erasures?max={max}&from={from}";
+    public static ActorClusterException Unsupported() =>
+        new(ErrorCodes.NotFound, "an aggregate's table needs nodes of release 0.8 or later");
 
     /// <param name="from">Empty for the first page.</param>
     /// <param name="max">The size of the page.</param>
     /// <param name="cancellation">Gives up.</param>
     public async Task<ErasuresReply> ReadAsync(string from, int max, CancellationToken cancellation)
     {
-        var page = await _calls.FindAsync(PathOf(topic, from, max), cancellation).ConfigureAwait(false);
-        return page?.Read<ErasuresReply>()
-            ?? throw new ActorClusterException(ErrorCodes.NotFound, "an aggregate's table needs nodes of release 0.8 or later");
+        var page = await calls.FindAsync(ProjectionSource.ErasuresPath(topic, from, max), cancellation).ConfigureAwait(false);
+        return page?.Read<ErasuresReply>() ?? throw Unsupported();
     }
 }

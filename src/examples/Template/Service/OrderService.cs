@@ -13,7 +13,7 @@ public class OrderService(IAggregateStore<Order> orders, OrderDb db, DbProjectio
 
     public async Task<List<Order>> ListAsync(uint minTotal = 0, CancellationToken stop = default)
     {
-        await tables.WaitAsync<Order>(stop);   // the table now has every earlier write
+        await tables.WaitAsync<Order>(AcceptedRows.ParkedAndOutdated, stop);   // every earlier write, except of orders in repair
         return await db.Orders.AsNoTracking().Where(order => order.Total >= minTotal).OrderBy(order => order.Id).ToListAsync(stop);
     }
 }

@@ -1,0 +1,55 @@
+using System.Collections;
+using System.Reflection;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>Refuses a state that a query would not return as it is.</summary>
+internal sealed class StateGuard(IEntityType root)
+{
+    private readonly Dictionary<Type, Shape> _shapes = root.GetDerivedTypesInclusive().ToDictionary(type => type.ClrType, ShapeOf);
+
+    /// <exception cref="InvalidOperationException">The row would be wrong.</exception>
+    public void Require(object state)
+    {
+        // EF Core would store only the members of the base class.
+        var type = state.GetType();
+        var shape = _shapes.GetValueOrDefault(type)
+            ?? throw new InvalidOperationException($"it is a {type.Name}, which the model lacks: add model.Entity<{type.Name}>()");
+        foreach (var nested in shape.Nested)
+        {
+            RefuseSubclasses(nested, nested.PropertyInfo?.GetValue(state));
+        }
+
+        // A query passes the stored members to the constructor, which would change them a second time.
+        if (shape.Constructor?.Invoke(Array.ConvertAll(shape.Arguments, field => field.GetValue(state))) is { } copy
+            && Array.Exists(shape.Arguments, field => field.GetValue(state) is IComparable stored && !stored.Equals(field.GetValue(copy))))
+        {
+            throw new InvalidOperationException(
+                $"the constructor of {type.Name} changes its arguments, so queries would return wrong values: "
+                + "add a private constructor without parameters");
+        }
+    }
+
+    private static void RefuseSubclasses(IComplexProperty nested, object? value)
+    {
+        var items = value as IEnumerable ?? new[] { value };
+        if (items.OfType<object>().FirstOrDefault(item => item.GetType() != nested.ComplexType.ClrType) is { } other)
+        {
+            throw new InvalidOperationException(
+                $"{nested.Name} holds a {other.GetType().Name}, which its column cannot store: "
+                + $"make {nested.ComplexType.ClrType.Name} abstract, and give it a [JsonDerivedType] for each subclass");
+        }
+    }
+
+    private static Shape ShapeOf(IEntityType entity)
+    {
+        IComplexProperty[] nested = [.. entity.GetComplexProperties().Where(each => each.ComplexType.ClrType.IsClass)];
+        return entity.ConstructorBinding is ConstructorBinding { ParameterBindings.Count: > 0 } binding
+            && binding.ParameterBindings.All(parameter => parameter.ConsumedProperties is [{ FieldInfo: not null }])
+            ? new(nested, binding.Constructor, [.. binding.ParameterBindings.Select(each => each.ConsumedProperties[0].FieldInfo!)])
+            : new(nested, Constructor: null, Arguments: []);
+    }
+
+    private sealed record Shape(IComplexProperty[] Nested, ConstructorInfo? Constructor, FieldInfo[] Arguments);
+}

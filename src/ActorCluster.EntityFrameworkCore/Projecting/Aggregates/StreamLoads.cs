@@ -1,0 +1,52 @@
+using ActorCluster.Client;
+using ActorCluster.Client.Topics.Streams;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>Gets the states for one run of a table: from the received events if it can, and otherwise from the cluster.</summary>
+/// <param name="table">The table.</param>
+/// <param name="mayShareStates">False if writing a row may change its state, which the aggregate cache must then not have.</param>
+internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareStates)
+    where T : class
+{
+    private TableLoads<T> _loads = new(table.Calls.Bound(), table.Topic);
+    private bool _isIndexed;
+
+    /// <summary>The highest offset that a row of this run may include. Too low a value would only cost needless loads.</summary>
+    public long LoadedThrough { get; private set; }
+
+    /// <summary>Call it after each erasure, which may concern cached states and events that wait in memory.</summary>
+    public void Distrust()
+    {
+        _loads = new(table.Calls.Bound(), table.Topic);
+        _isIndexed = false;
+    }
+
+    /// <param name="keys">The streams.</param>
+    /// <param name="events">Their latest events. Null for background work, which must not displace the cache's streams.</param>
+    /// <param name="cancellation">Gives up.</param>
+    public async Task<TableLoad<T>> LoadAsync(List<string> keys, IReadOnlyList<Event>? events, CancellationToken cancellation)
+    {
+        if (keys.Count == 0)
+        {
+            return new([], Offset: 0);
+        }
+
+        var isCached = mayShareStates && events is not null;
+        if (isCached && _loads.TryFold(keys, events!) is { } folded)
+        {
+            return folded;
+        }
+
+        if (!_isIndexed && await table.Cluster.Topics.GetAsync(table.Topic, cancellation) is { Options.IndexByKey: not true })
+        {
+            // A plain publish or an outbox has written the first event. A topic with retention refuses this change.
+            await table.Cluster.Topics.UpdateAsync(table.Topic, new() { IndexByKey = true }, cancellationToken: cancellation);
+        }
+
+        var load = await _loads.LoadAsync(keys, isCached, cancellation);
+        LoadedThrough = Math.Max(LoadedThrough, load.Offset);
+        _isIndexed |= load.Rows.Exists(row => row.Version > 0);
+        return load;
+    }
+}

@@ -1,0 +1,26 @@
+using System.Globalization;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Values.Serialization;
+using Microsoft.EntityFrameworkCore.Metadata;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>Names the code that makes a table's rows, as the <see cref="OwnerTag"/> of its owners.</summary>
+internal sealed class TableBuild(IEntityType entity, string topic)
+{
+    private long? _tag;
+
+    public long TagOf<T>(ValueSerializer values)
+        where T : class => _tag ??= Hash(
+        entity[AggregateModel.CodeVersionAnnotation] is int version
+            ? [version.ToString(CultureInfo.InvariantCulture)]
+            : [$"{typeof(T)}", AggregateType<T>.Instance.CodeFingerprint, values.Fingerprint, TimeZoneInfo.Local.Id]);
+
+    private long Hash(string[] code)
+    {
+        var columns = entity.GetDerivedTypesInclusive().SelectMany(type => type.GetDeclaredProperties().Select(column => column.Name)
+            .Concat(type.GetDeclaredComplexProperties().Select(nested => nested.Name)));
+        var hash = ApplicationCode.HashOf([topic, .. code, .. columns.Order(StringComparer.Ordinal)]);
+        return long.Parse(hash.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
+    }
+}

@@ -1,0 +1,164 @@
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore;
+using ActorCluster.EntityFrameworkCore.Tables;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+
+namespace ActorCluster.Tests.EntityFrameworkCore;
+
+/// <summary>A club's application in a space of its own. Its two builds keep one table, in which each address is unique.</summary>
+internal sealed class Members(DatabaseTest test, IActorCluster cluster, string space)
+{
+    public const string Topic = "members";
+
+    [Topic(Topic)]
+    internal interface IMemberEvent;
+
+    internal interface IMember
+    {
+        string Id { get; }
+
+        string Email { get; }
+
+        int Balance { get; }
+    }
+
+    public string Space => space;
+
+    public static async Task<Members> CreateAsync(DatabaseTest test, IActorCluster cluster, string name)
+    {
+        await cluster.Spaces.CreateAsync(name[..20]);
+        return new(test, cluster, name[..20]);
+    }
+
+    public static string TextOf(IMember member) => $"{member.Id} {member.Email} {member.Balance}";
+
+    public IDisposable Enter() => SpaceScope.Enter(space);
+
+    public Task AppendAsync(string key, params object[] events) => cluster.Streams.AppendAsync(Topic, key, null, events);
+
+    public Task EraseAsync(string key) => cluster.Streams.EraseAsync(Topic, key);
+
+    /// <summary>New streams whose keys and addresses are numbers.</summary>
+    public async Task JoinAsync(int count, params object[] later)
+    {
+        await cluster.Topics.UpdateAsync(Topic, new() { IndexByKey = true });
+        var events = Enumerable.Range(0, count)
+            .SelectMany(key => later.Prepend(new Joined($"{key}")).Select(each => NewEvent.For($"{key}", each)));
+        foreach (var batch in events.Chunk(500))
+        {
+            await cluster.Topics.PublishAsync(Topic, [.. batch]);
+        }
+    }
+
+    public Task<App> StartAsync<T>(Action<DbContextOptionsBuilder>? configure = null)
+        where T : class, IMember => StartAsync<T, Db<T>>(configure);
+
+    public async Task<App> StartAsync<T, TContext>(Action<DbContextOptionsBuilder>? configure = null)
+        where T : class, IMember
+        where TContext : DbContext => new App<T, TContext>(cluster, await test.StartAsync<TContext>(services =>
+        services.ConfigureDbContext<TContext>(options => configure?.Invoke(options), ServiceLifetime.Singleton)
+            .AddAggregateTables<TContext>(space)));
+
+    internal sealed record Joined(string Email) : IMemberEvent;
+
+    internal sealed record Moved(string Email) : IMemberEvent;
+
+    internal sealed record Paid(int Amount) : IMemberEvent;
+
+    internal sealed record Rewarded : IMemberEvent;
+
+    internal sealed record Old(string Id, string Email, int Balance) : IMember
+    {
+        public static Old Create(Joined joined) => new("", joined.Email, 0);
+
+        public Old Apply(Moved moved) => this with { Email = moved.Email };
+
+        public Old Apply(Paid paid) => this with { Balance = Balance + paid.Amount };
+    }
+
+    /// <summary>It counts payments twice, and knows a further event.</summary>
+    internal sealed record New(string Id, string Email, int Balance) : IMember
+    {
+        public static New Create(Joined joined) => new("", joined.Email, 0);
+
+        public New Apply(Moved moved) => this with { Email = moved.Email };
+
+        public New Apply(Paid paid) => this with { Balance = Balance + (2 * paid.Amount) };
+
+        public New Apply(Rewarded rewarded) => this with { Balance = Balance + 100 };
+    }
+
+    internal class Db<T>(DbContextOptions options) : DbContext(options)
+        where T : class, IMember
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().AggregateTable<T>().ToTable("Members").HasIndex(nameof(IMember.Email)).IsUnique();
+    }
+
+    /// <summary>An instance of either build.</summary>
+    internal abstract class App(DatabaseTest.Instance instance)
+    {
+        public DatabaseTest.Instance Instance => instance;
+
+        public abstract DbContext NewContext();
+
+        public abstract Task WaitAsync(AcceptedRows accepted = AcceptedRows.None);
+
+        public abstract Task RebuildAsync();
+
+        /// <summary>The rows without a wait.</summary>
+        public abstract Task<List<IMember>> ReadAsync();
+
+        /// <summary>Null if the stream is empty.</summary>
+        public abstract Task<IMember?> FoldAsync(string key);
+
+        public async Task<List<string>> RowsAsync(AcceptedRows accepted = AcceptedRows.None)
+        {
+            await WaitAsync(accepted);
+            return [.. (await ReadAsync()).Select(TextOf).Order(StringComparer.Ordinal)];
+        }
+
+        public async Task<bool> IsHealthyAsync() => await ProblemsAsync() == "";
+
+        public async Task<string> ProblemsAsync()
+        {
+            var report = await instance.Get<HealthCheckService>().CheckHealthAsync();
+            return string.Concat(report.Entries.Values.Where(each => each.Status != HealthStatus.Healthy).Select(each => each.Description));
+        }
+
+        public async Task ExecuteAsync(string sql)
+        {
+            await using var db = NewContext();
+            await db.Database.ExecuteSqlRawAsync(sql);
+        }
+
+        /// <summary>One of the table's rows among the projections.</summary>
+        public async Task<ProjectionRow> MarkerAsync(string suffix)
+        {
+            await using var db = NewContext();
+            return await db.Set<ProjectionRow>().SingleAsync(row => row.Name.EndsWith(suffix));
+        }
+    }
+
+    private sealed class App<T, TContext>(IActorCluster cluster, DatabaseTest.Instance instance) : App(instance)
+        where T : class, IMember
+        where TContext : DbContext
+    {
+        public override DbContext NewContext() => Instance.NewContext<TContext>();
+
+        public override Task WaitAsync(AcceptedRows accepted = AcceptedRows.None) =>
+            Instance.Get<DbProjections<TContext>>().WaitAsync<T>(accepted);
+
+        public override Task RebuildAsync() => Instance.Get<DbProjections<TContext>>().RebuildAsync<T>();
+
+        public override async Task<List<IMember>> ReadAsync()
+        {
+            await using var db = NewContext();
+            return [.. await db.Set<T>().AsNoTracking().ToListAsync()];
+        }
+
+        public override async Task<IMember?> FoldAsync(string key) => (await cluster.Streams.Of<T>().LoadAsync(key)).State;
+    }
+}
