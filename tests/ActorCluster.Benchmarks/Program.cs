@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Benchmarks;
 using ActorCluster.Benchmarks.Archive;
+using ActorCluster.Benchmarks.Commands;
 using ActorCluster.Benchmarks.Events;
 using ActorCluster.Benchmarks.Orders;
 using ActorCluster.Benchmarks.Overload;
@@ -19,6 +20,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     EventsCommand.Create(),
     HandlersCommand.Create(),
     OrdersCommand.Create(),
+    CommandsCommand.Create(),
     StreamsCommand.Create(),
     SearchCommand.Create(),
     OutboxCommand.Create(),

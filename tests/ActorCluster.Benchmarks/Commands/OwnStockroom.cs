@@ -1,0 +1,91 @@
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore;
+using ActorCluster.Hosting;
+using Microsoft.Data.Sqlite;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace ActorCluster.Benchmarks.Commands;
+
+/// <summary>Instances of an application with default settings, which share a table in SQLite.</summary>
+internal sealed class OwnStockroom<T> : IStockroom
+    where T : class, IStock
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("actorcluster-commands-");
+    private readonly List<IHost> _hosts = [];
+    private readonly List<IAggregateStore<T>> _stores = [];
+
+    /// <param name="endpoints">Null embeds a node.</param>
+    /// <param name="instances">Each has its own host, client and cache.</param>
+    public static async Task<IStockroom> StartAsync(string? endpoints = null, int instances = 1)
+    {
+        var room = new OwnStockroom<T>();
+        for (var i = 0; i < instances; i++)
+        {
+            var host = room.Build(endpoints);
+            room._hosts.Add(host);
+            await room.UseDbAsync(db => db.Database.EnsureCreatedAsync());
+            await host.StartAsync();
+            room._stores.Add(host.Services.GetRequiredService<IAggregateStore<T>>());
+        }
+
+        return room;
+    }
+
+    public Task MoveAsync(int caller, string key, int events = 1, bool isContended = false) =>
+        _stores[caller % _stores.Count].UpdateAsync(key, _ => Enumerable.Repeat(new Moved(1), events));
+
+    public Task WaitForRowsAsync() => _hosts[0].Services.GetRequiredService<DbProjections<StockDb>>().WaitAsync<T>();
+
+    public Task<long> SumAsync() => UseDbAsync(db => db.Set<T>().SumAsync(row => (long)EF.Property<int>(row, nameof(IStock.Amount))));
+
+    public async ValueTask DisposeAsync()
+    {
+        foreach (var host in _hosts)
+        {
+            await host.StopAsync();
+            host.Dispose();
+        }
+
+        SqliteConnection.ClearAllPools();
+        _folder.Delete(recursive: true);
+    }
+
+    private IHost Build(string? endpoints)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
+        if (endpoints is null)
+        {
+            builder.Configuration["ActorCluster:DataDirectory"] = Path.Combine(_folder.FullName, "data");
+            foreach (var address in new[] { "Client", "Http", "Remoting" })
+            {
+                builder.Configuration[$"ActorCluster:Members:n1:{address}"] = "127.0.0.1:0";
+            }
+
+            builder.Services.AddActorCluster();
+        }
+        else
+        {
+            builder.Services.AddActorClusterClient(endpoints);
+        }
+
+        builder.Services.AddAggregate<T>();
+        builder.Services.AddDbContext<StockDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "stock.db")}"));
+        builder.Services.AddAggregateTables<StockDb>();
+        return builder.Build();
+    }
+
+    private async Task<TResult> UseDbAsync<TResult>(Func<StockDb, Task<TResult>> use)
+    {
+        await using var scope = _hosts[0].Services.CreateAsyncScope();
+        return await use(scope.ServiceProvider.GetRequiredService<StockDb>());
+    }
+
+    private sealed class StockDb(DbContextOptions<StockDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) => modelBuilder.AddActorClusterTables().AggregateTable<T>();
+    }
+}
