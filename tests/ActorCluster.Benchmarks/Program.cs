@@ -7,6 +7,7 @@ using ActorCluster.Benchmarks.Orders;
 using ActorCluster.Benchmarks.Overload;
 using ActorCluster.Benchmarks.ReadModels;
 using ActorCluster.Benchmarks.Sizes;
+using ActorCluster.Benchmarks.Tables;
 
 // Nodes of another build, for a comparison under the same load.
 if (Environment.GetEnvironmentVariable("ACTORCLUSTER_BENCH_PROGRAM") is { Length: > 0 } program)
@@ -22,6 +23,7 @@ var commands = new RootCommand("Measures ActorCluster.")
     OrdersCommand.Create(),
     CommandsCommand.Create(),
     StreamsCommand.Create(),
+    TablesCommand.Create(),
     SearchCommand.Create(),
     OutboxCommand.Create(),
     ReadModelsCommand.Create(),
