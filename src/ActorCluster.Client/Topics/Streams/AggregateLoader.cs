@@ -51,10 +51,10 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     }
 
     /// <summary>Loads the latest state, and stores a snapshot if one is due.</summary>
-    public async Task<FoldedStream<T>> LoadForUpdateAsync(CancellationToken cancellation)
+    public async Task<(FoldedStream<T> Stream, T? State)> LoadForUpdateAsync(CancellationToken cancellation)
     {
-        var (stream, _) = await ReadAsync(cancellation).ConfigureAwait(false);
-        return await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false);
+        var (stream, state) = await ReadAsync(cancellation).ConfigureAwait(false);
+        return (await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false), state);
     }
 
     /// <summary>Continues a load from its first page.</summary>
@@ -120,7 +120,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
         // The caller's own object cannot serve: it may have been changed, and must not be.
         var stream = version == 0 ? FoldedStream<T>.Empty : source?.Of<T>(topic, key, version);
         stream = stream is null
-            ? await LoadForUpdateAsync(cancellation).ConfigureAwait(false)
+            ? (await LoadForUpdateAsync(cancellation).ConfigureAwait(false)).Stream
             : await SnapshotIfDueAsync(stream, cancellation).ConfigureAwait(false);
 
         // At another version, the cluster refuses the append or recognizes it as a repeat.

@@ -9,9 +9,18 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 /// <param name="Calls">Reach only the incarnation from which the stream was loaded.</param>
 /// <param name="Stream">The loaded state, with the events of the earlier commands of this round.</param>
 /// <param name="Predecessor">The append of the last of those events; null if there are none.</param>
-/// <param name="HasSuccessor">Whether another command waits for the state that this one leaves.</param>
-internal sealed record Basis<T>(ClusterCalls Calls, FoldedStream<T> Stream, Task<AppendResult>? Predecessor, bool HasSuccessor)
-    where T : class;
+internal sealed record Basis<T>(ClusterCalls Calls, FoldedStream<T> Stream, Task<AppendResult>? Predecessor)
+    where T : class
+{
+    /// <summary>An object with that state for this command alone, if the load has left one.</summary>
+    public T? State { get; init; }
+
+    /// <summary>Whether another command waits for the state that this one leaves.</summary>
+    public bool HasSuccessor { get; init; }
+
+    /// <summary>Whether the turn waits for a decision that does not complete synchronously.</summary>
+    public bool AwaitsDecision { get; init; }
+}
 
 /// <summary>The events that one command has decided on, at the version that it saw. The task tells what became of them.</summary>
 internal sealed class Proposal(P.PublishRequest request, CancellationToken cancellation)

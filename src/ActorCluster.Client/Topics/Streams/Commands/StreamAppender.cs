@@ -21,6 +21,12 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId)
             return await AppendInTwoAsync(proposals, proposals.Count - 1).ConfigureAwait(false);
         }
 
+        // A caller that has given up fails alone, before anything of it is sent.
+        if (proposals.Count > 1 && proposals.FindIndex(proposal => proposal.Cancellation.IsCancellationRequested) is >= 0 and var canceled)
+        {
+            return await AppendInTwoAsync(proposals, Math.Max(1, canceled)).ConfigureAwait(false);
+        }
+
         var result = await TryAppendAsync(proposals).ConfigureAwait(false);
 
         // Nothing was appended, and one command may be the cause.
@@ -73,6 +79,8 @@ internal sealed class StreamAppender(ClusterCalls calls, ulong logId)
         using var abandoned = new SharedCancellation(proposals.ConvertAll(proposal => proposal.Cancellation));
         try
         {
+            abandoned.Token.ThrowIfCancellationRequested();
+
             // This flow may be another command's. The setter ignores an activity that has ended, so it is cleared first.
             Activity.Current = null;
             Activity.Current = proposals is [var only] ? only.Activity : null;

@@ -23,26 +23,30 @@ internal sealed class StreamCommand<T>(
 {
     private const int MaxDecisions = 100;
 
-    /// <summary>After this time the stream's other commands go on, and a decision takes its chances with the expected version.</summary>
-    private static readonly TimeSpan FirstHold = TimeSpan.FromMilliseconds(20);
-
-    /// <summary>A late decision that has lost gets this much the next time, if that is sure to be enough.</summary>
-    private static readonly TimeSpan LongestHold = TimeSpan.FromMilliseconds(500);
+    /// <summary>
+    /// A late decision takes its chances with the expected version. If it loses, it may hold the stream the next time, unless it took this
+    /// long.
+    /// </summary>
+    private static readonly TimeSpan TooSlowToHold = TimeSpan.FromMilliseconds(500);
 
     private readonly AggregateType<T> _type = AggregateType<T>.Instance;
 
     public async Task<LoadedStream<T?>> RunAsync()
     {
-        var maxHold = FirstHold;
+        var hold = TimeSpan.Zero;
         for (var number = 1; ; number++)
         {
-            var ticket = new Ticket<T>(number, maxHold, cancellation);
-            calls.State.Get<StreamTurns<T>>().Join(calls, topic, key, ticket);
-            var basis = await ticket.WaitAsync().ConfigureAwait(false);
+            var (ticket, basis) = await WaitForTurnAsync(number, hold).ConfigureAwait(false);
             var began = Stopwatch.GetTimestamp();
-            var decision = await TryDecideAsync(basis).ConfigureAwait(false);
-            maxHold = Stopwatch.GetElapsedTime(began) < LongestHold / 2 ? LongestHold : FirstHold;
-            var result = await ConfirmAsync(ticket, basis, decision.Proposal).ConfigureAwait(false);
+            var decision = await TryDecideAsync(ticket, basis).ConfigureAwait(false);
+            var took = Stopwatch.GetElapsedTime(began);
+            var isInTime = ticket.TryHandIn(decision.Proposal);
+            if (!isInTime)
+            {
+                hold = took < TooSlowToHold ? 2 * took : TimeSpan.Zero;
+            }
+
+            var result = await ConfirmAsync(basis, decision.Proposal, isInTime).ConfigureAwait(false);
             if (result.Outcome != AppendOutcome.Overtaken)
             {
                 return await FinishAsync(basis, decision, result).ConfigureAwait(false);
@@ -57,11 +61,24 @@ internal sealed class StreamCommand<T>(
         }
     }
 
-    private async Task<Decision> TryDecideAsync(Basis<T> basis)
+    private async Task<(Ticket<T> Ticket, Basis<T> Basis)> WaitForTurnAsync(int number, TimeSpan hold)
+    {
+        while (true)
+        {
+            var ticket = new Ticket<T>(number, hold, cancellation);
+            calls.State.Get<StreamTurns<T>>().Join(calls, topic, key, ticket);
+            if (await ticket.WaitAsync().ConfigureAwait(false) is { } basis)
+            {
+                return (ticket, basis);
+            }
+        }
+    }
+
+    private async Task<Decision> TryDecideAsync(Ticket<T> ticket, Basis<T> basis)
     {
         try
         {
-            return await DecideAsync(basis).ConfigureAwait(false);
+            return await DecideAsync(ticket, basis).ConfigureAwait(false);
         }
         catch (Exception refusal)
         {
@@ -70,15 +87,21 @@ internal sealed class StreamCommand<T>(
     }
 
     /// <summary>The decision gets an object of its own, so that its changes cannot reach the result.</summary>
-    private async Task<Decision> DecideAsync(Basis<T> basis)
+    private async Task<Decision> DecideAsync(Ticket<T> ticket, Basis<T> basis)
     {
         var stream = basis.Stream;
         var loader = new AggregateLoader<T>(basis.Calls, topic, key);
         object[] decided = [];
         if (requestId is null || !stream.Requests.Contains(requestId))
         {
-            var seen = await loader.BeginAfterAsync(stream, FoldPurpose.Read, cancellation).ConfigureAwait(false);
-            decided = [.. await decide(seen.State).ConfigureAwait(false)];
+            var seen = basis.State ?? (await loader.BeginAfterAsync(stream, FoldPurpose.Read, cancellation).ConfigureAwait(false)).State;
+            var deciding = decide(seen);
+            if (!deciding.IsCompleted && !basis.AwaitsDecision)
+            {
+                ticket.TryHandIn(null);
+            }
+
+            decided = [.. await deciding.ConfigureAwait(false)];
         }
 
         var fold = await loader.BeginAfterAsync(stream, FoldPurpose.Keep, cancellation).ConfigureAwait(false);
@@ -126,9 +149,9 @@ internal sealed class StreamCommand<T>(
     }
 
     /// <returns>What became of the proposal. Without one, <see cref="AppendOutcome.Appended"/> says that the basis is stored.</returns>
-    private async Task<AppendResult> ConfirmAsync(Ticket<T> ticket, Basis<T> basis, Proposal? proposal)
+    private async Task<AppendResult> ConfirmAsync(Basis<T> basis, Proposal? proposal, bool isInTime)
     {
-        if (ticket.TryHandIn(proposal) && proposal is not null)
+        if (isInTime && proposal is not null)
         {
             return await proposal.Task.WaitAsync(cancellation).ConfigureAwait(false);
         }

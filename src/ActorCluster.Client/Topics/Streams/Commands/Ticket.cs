@@ -5,22 +5,25 @@ namespace ActorCluster.Client.Topics.Streams.Commands;
 /// hands in the result.
 /// </summary>
 /// <param name="number">Which of the command's decisions this is, from 1.</param>
-/// <param name="maxHold">How long the turn waits for the decision.</param>
+/// <param name="hold">The extra time for a decision that was too slow before; zero for any other.</param>
 /// <param name="cancellation">The caller's.</param>
-internal sealed class Ticket<T>(int number, TimeSpan maxHold, CancellationToken cancellation)
+internal sealed class Ticket<T>(int number, TimeSpan hold, CancellationToken cancellation)
     where T : class
 {
     /// <summary>The caller continues on another thread, so a decision that blocks cannot block the turn.</summary>
-    private readonly TaskCompletionSource<Basis<T>> _offer = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<Basis<T>?> _offer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private readonly TaskCompletionSource<Proposal?> _decision = new();
 
     public int Number => number;
 
+    public TimeSpan Hold => hold;
+
     public CancellationToken Cancellation => cancellation;
 
     /// <summary>Waits for the command's turn. After that, the caller must call <see cref="TryHandIn"/>.</summary>
-    public async Task<Basis<T>> WaitAsync()
+    /// <returns>Null if the command must join the next turn.</returns>
+    public async Task<Basis<T>?> WaitAsync()
     {
         try
         {
@@ -38,13 +41,15 @@ internal sealed class Ticket<T>(int number, TimeSpan maxHold, CancellationToken 
     public bool TryHandIn(Proposal? proposal) => _decision.TrySetResult(proposal);
 
     /// <returns>Null if the command has no events, has given up, or takes too long.</returns>
-    public async Task<Proposal?> OfferAsync(Basis<T> basis)
+    public async Task<Proposal?> OfferAsync(Basis<T> basis, TimeSpan timeout)
     {
         _offer.SetResult(basis);
-        await ((Task)_decision.Task).WaitAsync(maxHold).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)_decision.Task).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _decision.TrySetResult(null);
         return await _decision.Task.ConfigureAwait(false);
     }
+
+    public void Postpone() => _offer.SetResult(null);
 
     /// <summary>The stream could not be loaded.</summary>
     public void Fail(Exception failure) =>

@@ -17,30 +17,37 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
     /// <summary>With one more proposal, the request is still no bulk data.</summary>
     private const int MaxBytes = 32 << 10;
 
-    /// <summary>How long decided events wait for further decisions.</summary>
+    /// <summary>
+    /// How long one decision may take before the others go on, and how long decided events wait for further decisions. A turn that has
+    /// waited this long in all awaits no further slow decision.
+    /// </summary>
     private static readonly TimeSpan MaxDeciding = TimeSpan.FromMilliseconds(20);
 
-    private readonly Queue<Ticket<T>> _waiting = [];
+    private readonly List<Ticket<T>> _joined = [];
+    private readonly Stopwatch _deciding = new();
+    private Queue<Ticket<T>> _waiting = [];
 
     /// <summary>Call it only before <see cref="RunAsync"/>.</summary>
-    public void Add(Ticket<T> ticket) => _waiting.Enqueue(ticket);
+    public void Add(Ticket<T> ticket) => _joined.Add(ticket);
 
     /// <summary>Hands every failure to the commands.</summary>
     /// <param name="pace">The stream's.</param>
     /// <param name="hasNextTurn">Tells whether further commands wait.</param>
     public async Task RunAsync(TurnPace pace, Func<bool> hasNextTurn)
     {
+        // A command that has lost before goes first, so it cannot lose again through the failure of a newer one.
+        _waiting = new(_joined.OrderByDescending(ticket => ticket.Number));
         while (_waiting.Count > 0)
         {
             var began = Stopwatch.GetTimestamp();
             var bound = calls.Bound();
-            if (await TryLoadAsync(bound).ConfigureAwait(false) is not { } stream)
+            if (await TryLoadAsync(bound).ConfigureAwait(false) is not var (stream, state))
             {
                 return;
             }
 
-            var decisions = _waiting.Max(ticket => ticket.Number);
-            var proposals = await DecideAsync(bound, stream).ConfigureAwait(false);
+            var decisions = _waiting.Peek().Number;
+            var proposals = await DecideAsync(bound, stream, state).ConfigureAwait(false);
             if (proposals.Count == 0)
             {
                 continue;
@@ -61,7 +68,7 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         }
     }
 
-    private async Task<FoldedStream<T>?> TryLoadAsync(ClusterCalls bound)
+    private async Task<(FoldedStream<T> Stream, T? State)?> TryLoadAsync(ClusterCalls bound)
     {
         using var abandoned = new SharedCancellation([.. _waiting.Select(ticket => ticket.Cancellation)]);
         try
@@ -80,7 +87,7 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         }
     }
 
-    private async Task<List<Proposal>> DecideAsync(ClusterCalls bound, FoldedStream<T> loaded)
+    private async Task<List<Proposal>> DecideAsync(ClusterCalls bound, FoldedStream<T> loaded, T? state)
     {
         List<Proposal> proposals = [];
         var began = Stopwatch.GetTimestamp();
@@ -88,8 +95,9 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         var bytes = 0;
         while (stream is not null && _waiting.TryDequeue(out var ticket))
         {
-            var basis = new Basis<T>(bound, stream, proposals.LastOrDefault()?.Task, HasSuccessor: _waiting.Count > 0);
-            if (await ticket.OfferAsync(basis).ConfigureAwait(false) is { } proposal)
+            var basis = new Basis<T>(bound, stream, proposals.LastOrDefault()?.Task) { State = state, HasSuccessor = _waiting.Count > 0 };
+            state = null;
+            if (await OfferAsync(ticket, basis).ConfigureAwait(false) is { } proposal)
             {
                 proposals.Add(proposal);
                 bytes += proposal.Request.CalculateSize();
@@ -103,5 +111,20 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         }
 
         return proposals;
+    }
+
+    private async Task<Proposal?> OfferAsync(Ticket<T> ticket, Basis<T> basis)
+    {
+        var hasTime = _deciding.Elapsed < MaxDeciding;
+        if (!hasTime && ticket.Hold > TimeSpan.Zero)
+        {
+            ticket.Postpone();
+            return null;
+        }
+
+        _deciding.Start();
+        var proposal = await ticket.OfferAsync(basis with { AwaitsDecision = hasTime }, MaxDeciding + ticket.Hold).ConfigureAwait(false);
+        _deciding.Stop();
+        return proposal;
     }
 }

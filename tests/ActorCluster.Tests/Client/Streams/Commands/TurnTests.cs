@@ -1,5 +1,8 @@
 using System.Diagnostics;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Streams;
+using ActorCluster.Client.Topics.Streams.Commands;
 using Xunit;
 using static ActorCluster.Tests.Client.Streams.Tills;
 
@@ -146,6 +149,47 @@ public sealed class TurnTests : StreamsSuite, IDisposable
         _mayGoOn.SetResult();
 
         Assert.Equal(11, (await slow).State!.Cash);
+    }
+
+    /// <summary>At 20 ms for each, the last decision would begin after the test's timeout.</summary>
+    [Fact]
+    public async Task Slow_decisions_do_not_wait_for_each_other()
+    {
+        const int Commands = 10_000;
+        _isHeld.SetResult();
+        var deciding = 0;
+
+        await Task.WhenAll(Enumerable.Range(0, Commands).Select(_ => Tills.UpdateAsync("k", async _ =>
+        {
+            if (Interlocked.Increment(ref deciding) == Commands)
+            {
+                _mayGoOn.SetResult();
+            }
+
+            await _mayGoOn.Task;
+            return [];
+        })));
+
+        Assert.Equal(Commands, deciding);
+    }
+
+    [Fact]
+    public async Task A_command_that_is_canceled_before_its_turns_append_is_not_stored()
+    {
+        _isHeld.SetResult();
+        List<Proposal> proposals = [ProposalAt(0, isCanceled: false), ProposalAt(1, isCanceled: true), ProposalAt(2, isCanceled: false)];
+
+        var results = await new StreamAppender(_client.Calls, logId: 0).AppendAsync(proposals);
+
+        Assert.Equal([AppendOutcome.Appended, AppendOutcome.Failed, AppendOutcome.Overtaken], results.Select(each => each.Outcome));
+        Assert.Empty(await StoredAsync());
+
+        Proposal ProposalAt(long version, bool isCanceled) =>
+            new(EventWire.RequestOf(StreamEvents.BatchOf(Topic, "k", version, [new Rung(1)])), new(isCanceled))
+            {
+                HasOwnIds = false,
+                IsAlone = false,
+            };
     }
 
     [Fact]
