@@ -4,6 +4,7 @@ using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Spaces;
 using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
 using ActorCluster.EntityFrameworkCore.Deduplication;
 using ActorCluster.EntityFrameworkCore.Projecting;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
@@ -82,8 +83,11 @@ public static class DbContextServices
         {
             var tables = new AggregateTables<TContext>([]);
             DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern)));
+            var values = (ClusterOf(host) as ActorClusterClient)?.Calls.Values ?? ValueSerializer.Default;
+            tables.All.ForEach(table => JsonColumn.Use(table.Class, values));
             return tables;
         });
+        services.ConfigureDbContext<TContext>(options => QueryGuard.AddTo(options.AddInterceptors(RowWrites.Guard)));
         return services.RunProjections<TContext>(pattern, host => host.GetRequiredService<AggregateTables<TContext>>().All);
     }
 

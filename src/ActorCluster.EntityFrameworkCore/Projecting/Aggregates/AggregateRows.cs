@@ -22,6 +22,7 @@ internal sealed class AggregateRows<T>(DbContext db)
     {
         get
         {
+            RowWrites.Allow(db);
             var space = SpaceScope.Current;
             var column = SpaceColumn.NameIn(db.TypeOf<T>());
             return column is null ? db.Rows<T>() : db.Rows<T>().Where(row => EF.Property<string>(row, column) == space);

@@ -1,29 +1,37 @@
-using ActorCluster.Client.Values.Serialization;
+using System.Linq.Expressions;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
-/// <summary>Converts the members of an aggregate that not every database can store as they are.</summary>
+/// <summary>
+/// Converts the members of an aggregate that not every database can store as they are. A compiled model repeats these expressions in the
+/// application's source, so they may use only public members.
+/// </summary>
 internal static class ColumnConverters
 {
+    private static readonly Expression<Func<DateTime, DateTime>> InUtc =
+        time => time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : DateTime.SpecifyKind(time, DateTimeKind.Utc);
+
     private static readonly Dictionary<Type, ValueConverter> Times = new()
     {
-        [typeof(DateTime)] = new ValueConverter<DateTime, DateTime>(time => InUtc(time), stored => InUtc(stored)),
-        [typeof(DateTimeOffset)] = new ValueConverter<DateTimeOffset, DateTime>(time => time.UtcDateTime, stored => new(InUtc(stored))),
+        [typeof(DateTime)] = new ValueConverter<DateTime, DateTime>(InUtc, InUtc),
+        [typeof(DateTimeOffset)] = new ValueConverter<DateTimeOffset, DateTime>(
+            time => time.UtcDateTime,
+            time => new(time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : DateTime.SpecifyKind(time, DateTimeKind.Utc))),
     };
 
     /// <summary>PostgreSQL's provider accepts only UTC, and SQLite's cannot compare a DateTimeOffset. Null for other types.</summary>
     public static ValueConverter? ForTime(Type type) => Times.GetValueOrDefault(Nullable.GetUnderlyingType(type) ?? type);
 
-    public static ValueConverter ToJson(Type type) => (ValueConverter)Activator.CreateInstance(typeof(JsonText<>).MakeGenericType(type))!;
+    public static ValueConverter ToJson(Type aggregate, Type member) =>
+        (ValueConverter)Activator.CreateInstance(typeof(JsonText<,>).MakeGenericType(aggregate, member))!;
 
-    private static DateTime InUtc(DateTime time) =>
-        time.Kind == DateTimeKind.Local ? time.ToUniversalTime() : DateTime.SpecifyKind(time, DateTimeKind.Utc);
+    /// <summary>Goes by the expression, because a compiled model has converters of another class.</summary>
+    public static bool IsJsonText(IReadOnlyProperty column) =>
+        column.GetValueConverter()?.ConvertToProviderExpression.Body is MethodCallExpression call
+        && call.Method.DeclaringType == typeof(JsonColumn);
 
-    /// <summary>Lets the serializer verify that a value comes back as its member's declared type.</summary>
-    private sealed record Member<T>(T Value);
-
-    private sealed class JsonText<T>() : ValueConverter<T, string>(
-        value => ValueSerializer.Default.WriteReadable(new Member<T>(value)).ToString(),
-        json => ValueSerializer.Default.Read<Member<T>>(json)!.Value);
+    private sealed class JsonText<TAggregate, TMember>() : ValueConverter<TMember, string>(
+        value => JsonColumn.Write<TAggregate, TMember>(value), json => JsonColumn.Read<TAggregate, TMember>(json));
 }

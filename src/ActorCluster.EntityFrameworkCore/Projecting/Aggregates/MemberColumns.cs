@@ -68,9 +68,19 @@ internal static class MemberColumns
         }
         else
         {
-            var comparer = ValueComparer.CreateDefault(type, favorStructuralComparisons: false);
-            Complete(entity.Property(type, name).HasConversion(ColumnConverters.ToJson(type), comparer).Metadata);
+            Complete(AddJsonText(entity, type, name));
         }
+    }
+
+    /// <summary>The column ranks as an attribute's would, so that the application's <c>ComplexProperty</c> replaces it.</summary>
+    private static IMutableProperty AddJsonText(EntityTypeBuilder entity, Type type, string name)
+    {
+        entity.Metadata.RemoveIgnored(name);
+        var replaceable = ((IConventionEntityType)entity.Metadata).Builder.Property(type, name, fromDataAnnotation: true);
+        var column = (IMutableProperty?)replaceable?.Metadata ?? entity.Property(type, name).Metadata;
+        column.SetValueConverter(ColumnConverters.ToJson(entity.Metadata.ClrType, type));
+        column.SetValueComparer(ValueComparer.CreateDefault(type, favorStructuralComparisons: false));
+        return column;
     }
 
     /// <summary>EF Core adds a document's items to the constructor's list, and does not assign a null document.</summary>

@@ -1,0 +1,182 @@
+using System.Linq.Expressions;
+using ActorCluster.Client.Values.Serialization;
+using Microsoft.EntityFrameworkCore.Metadata;
+using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.ExpressionNodes;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+
+/// <summary>
+/// Finds the places where the database would compare or order a column of JSON text. It compares characters, so 9 would come after 100,
+/// and 20 would differ from 20.00. A query may select such a column, and compare it with null.
+/// </summary>
+/// <param name="model">The context's model.</param>
+/// <param name="columns">The query's columns of JSON text by their types. A value that a <c>Select</c> passes on has only its type.</param>
+internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> columns) : ExpressionVisitor
+{
+    private static readonly Type[] IdValues = [typeof(string), typeof(Guid), typeof(int), typeof(long)];
+
+    private Use _use = Use.Select;
+
+    private enum Use
+    {
+        Select,
+        Match,
+        Order,
+    }
+
+    /// <exception cref="InvalidOperationException">The query would compare or order JSON text.</exception>
+    public static void Refuse(IModel model, Expression query)
+    {
+        var columns = Of(query).Select(MemberOf)
+            .Select(member => member is var (owner, name) ? model.FindEntityType(owner.Type)?.FindProperty(name) : null)
+            .OfType<IProperty>().Where(ColumnConverters.IsJsonText)
+            .DistinctBy(column => Plain(column.ClrType)).ToDictionary(column => Plain(column.ClrType));
+        if (columns.Count > 0)
+        {
+            new JsonTextUses(model, columns).Visit(query);
+        }
+    }
+
+    public override Expression? Visit(Expression? node)
+    {
+        if (node is null || IsNullTest(node))
+        {
+            return node;
+        }
+
+        Check(node, _use);
+        return base.Visit(node);
+    }
+
+    /// <summary>The declaration of a parameter is no use of it.</summary>
+    protected override Expression VisitLambda<T>(Expression<T> node)
+    {
+        Visit(node.Body);
+        return node;
+    }
+
+    protected override Expression VisitBinary(BinaryExpression node)
+    {
+        var use = node.NodeType switch
+        {
+            ExpressionType.Coalesce => Use.Select,
+            ExpressionType.Equal or ExpressionType.NotEqual => Use.Match,
+            _ => Use.Order,
+        };
+        Check(node.Left, use);
+        Check(node.Right, use);
+        return base.VisitBinary(node);
+    }
+
+    /// <summary>EF Core translates an operator that the type defines, such as a conversion to decimal, as if it were built in.</summary>
+    protected override Expression VisitUnary(UnaryExpression node)
+    {
+        Check(node.Operand, node.Method is null ? Use.Select : Use.Order);
+        return base.VisitUnary(node);
+    }
+
+    protected override Expression VisitMethodCall(MethodCallExpression node)
+    {
+        if (node.Method.DeclaringType == typeof(Queryable) || node.Method.DeclaringType == typeof(Enumerable))
+        {
+            VisitOperator(node);
+            return node;
+        }
+
+        var (operands, use) = node.Method.Name switch
+        {
+            "Equals" => (node.Arguments.Append(node.Object), Use.Match),
+            "Compare" or "CompareTo" => (node.Arguments.Append(node.Object), Use.Order),
+            "Contains" => (node.Arguments.TakeLast(1), Use.Match),
+            _ => (Enumerable.Empty<Expression?>(), Use.Select),
+        };
+        operands.OfType<Expression>().ToList().ForEach(operand => Check(operand, use));
+        return base.VisitMethodCall(node);
+    }
+
+    private static bool IsNull(Expression node) => WithoutCasts(node) is ConstantExpression { Value: null };
+
+    private static Type Plain(Type type) => Nullable.GetUnderlyingType(type) ?? type;
+
+    /// <summary>
+    /// Two values of a record such as <c>CustomerId(Guid Value)</c> are equal if their texts are. That holds only with the default
+    /// options, because the rows of release 0.8 have those.
+    /// </summary>
+    private static bool IsTypedId(IProperty column)
+    {
+        var type = Plain(column.ClrType);
+        return TypeFields.All(type).ToList() is [var only] && IdValues.Contains(only.FieldType)
+            && type.GetMethod(nameof(Equals), [type]) is { } equals && TypeFields.IsGenerated(equals)
+            && JsonColumn.ValuesOf(column.DeclaringType.ClrType) == ValueSerializer.Default;
+    }
+
+    private static void Check(IProperty? column, Use use)
+    {
+        if (column is null || use == Use.Select || (use == Use.Match && IsTypedId(column)))
+        {
+            return;
+        }
+
+        throw new InvalidOperationException(
+            $"{column.DeclaringType.ClrType.Name}.{column.Name} is stored as JSON text, which the database cannot compare or order: "
+            + "map it with ComplexProperty or HasConversion on the result of AggregateTable, or filter after AsEnumerable()");
+    }
+
+    private void Check(Expression operand, Use use) => Check(ColumnOf(operand), use);
+
+    private void VisitOperator(MethodCallExpression call)
+    {
+        var name = call.Method.Name;
+        var isOrdering = name is "Min" or "Max" or "MinBy" or "MaxBy" or "Sum" or "Average"
+            || name.StartsWith("Order", StringComparison.Ordinal) || name.StartsWith("ThenBy", StringComparison.Ordinal);
+        var comparison = isOrdering ? Use.Order : Use.Match;
+        var takesWholeItems = (isOrdering && call.Arguments.Count == 1)
+            || name is "Distinct" or "Union" or "Intersect" or "Except" or "Contains";
+        if (takesWholeItems && call.Method.IsGenericMethod)
+        {
+            CheckItems(call.Method.GetGenericArguments()[0], comparison);
+        }
+
+        var outer = _use;
+        foreach (var (parameter, argument) in call.Method.GetParameters().Zip(call.Arguments))
+        {
+            var selects = name is "Select" or "SelectMany" || parameter.Name is "resultSelector" or "elementSelector";
+            _use = WithoutCasts(argument) is LambdaExpression && !selects ? comparison : outer;
+            Visit(argument);
+        }
+
+        _use = outer;
+    }
+
+    /// <summary>The items may be the values themselves, or objects that a <c>Select</c> has made of them.</summary>
+    private void CheckItems(Type item, Use use)
+    {
+        var parts = model.FindEntityType(item) is null ? item.GetProperties().Select(property => property.PropertyType) : [];
+        foreach (var type in parts.Prepend(item))
+        {
+            Check(columns.GetValueOrDefault(Plain(type)), use);
+        }
+    }
+
+    private bool IsNullTest(Expression node) => node switch
+    {
+        BinaryExpression { NodeType: ExpressionType.Equal or ExpressionType.NotEqual } test =>
+            (IsNull(test.Left) && ColumnOf(test.Right) is not null) || (IsNull(test.Right) && ColumnOf(test.Left) is not null),
+        MemberExpression { Member.Name: nameof(Nullable<>.HasValue), Expression: { } owner } =>
+            Nullable.GetUnderlyingType(owner.Type) is not null && ColumnOf(owner) is not null,
+        _ => false,
+    };
+
+    /// <summary>The column of JSON text from which a value comes; null for any other value.</summary>
+    private IProperty? ColumnOf(Expression operand)
+    {
+        var node = WithoutCasts(operand);
+        if (MemberOf(node) is var (owner, name) && model.FindEntityType(owner.Type) is { } entity)
+        {
+            return entity.FindProperty(name) is { } column && ColumnConverters.IsJsonText(column) ? column : null;
+        }
+
+        // The caller's variables are extensions.
+        return node.NodeType is ExpressionType.Constant or ExpressionType.Extension ? null : columns.GetValueOrDefault(Plain(node.Type));
+    }
+}
