@@ -1,4 +1,5 @@
 using ActorCluster.ActorStores;
+using ActorCluster.AppTables;
 using ActorCluster.Archive;
 using ActorCluster.Audit;
 using ActorCluster.Auth;
@@ -48,6 +49,7 @@ internal static class FeatureList
         new SchedulesFeature(),
         new SubscriptionsFeature(),
         new CommitsFeature(),
+        new AppTablesFeature(),
         new TimelinesFeature(),
         new ReadModelsFeature(),
         new ActorStoresFeature(),

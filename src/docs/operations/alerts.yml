@@ -94,6 +94,16 @@ groups:
         expr: max by (kind, name) (actorcluster_workflow_queue_age_seconds) > 300
         annotations:
           summary: "{{ $labels.name }} has waited for a worker for {{ $value }} seconds: actorcluster workflow workers"
+      - alert: TableStands
+        expr: max by (table, space, state) (actorcluster_table_state{state=~"failing|silent"}) > 0
+        for: 5m
+        annotations:
+          summary: "Table {{ $labels.table }} is {{ $labels.state }}: actorcluster table list"
+      - alert: TableHasParkedStreams
+        expr: max by (table, space) (actorcluster_table_parked_streams) > 0
+        for: 5m
+        annotations:
+          summary: "{{ $value }} rows are missing or outdated: actorcluster table show {{ $labels.table }}"
       - alert: ArchiveLags
         expr: max(actorcluster_archive_lag_seconds) > 60
         for: 2m

@@ -57,7 +57,7 @@ public sealed class DirectionTests
     [
         ["Audit", "Auth", "Breakers", "Keys"],
         ["ActorStores", "Events", "Sagas"],
-        ["ReadModels", "Workflows"],
+        ["AppTables", "ReadModels", "Workflows"],
         ["Schedules", "Subscriptions", "Commits", "Timelines"],
     ];
 

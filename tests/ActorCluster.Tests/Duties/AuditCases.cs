@@ -12,6 +12,9 @@ internal static class AuditCases
         DELETE /v1/topics/{topic} | topic.delete other
         POST /v1/topics/{topic}/transactions/abort | topic.abort-transaction topic/x
         DELETE /v1/topics/{topic}/stream | stream.erase topic
+        POST /v1/topics/{topic}/tables/{table}/rebuild | table.rebuild topic/table
+        POST /v1/topics/{topic}/tables/{table}/retry | table.retry topic/table
+        DELETE /v1/topics/{topic}/tables/{table} | table.forget topic/table
         PUT /v1/topics/{topic}/groups/{group} | group.configure topic/other
         PATCH /v1/topics/{topic}/groups/{group} | group.configure topic/other
         DELETE /v1/topics/{topic}/groups/{group} | group.delete topic/group

@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using ActorCluster.Client.Administration;
 using ActorCluster.Runtime;
 using ActorCluster.Server.Cli.Administration;
+using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Terminal;
 
 namespace ActorCluster.Server.Cli;
@@ -28,9 +29,12 @@ internal static class StatusCommand
 
             var members = new MembersClient(client);
             ClusterMemberStatus[] rows = [.. (await members.GetStatusAsync(cancellation)).Select(WithAdvice)];
+            var hasLeader = rows.Any(row => row.Leader.Length > 0);
+            var (tables, tablesProblem) = hasLeader ? await TableCommand.TryListAsync(client, cancellation) : default;
             if (parsed.GetValue(output) == "json")
             {
-                Stdio.Out.WriteLine(JsonSerializer.Serialize(new { members = rows.Select(JsonOf) }, JsonSerializerOptions.Web));
+                var status = new { members = rows.Select(JsonOf), tables = tables?.Tables };
+                Stdio.Out.WriteLine(JsonSerializer.Serialize(status, JsonSerializerOptions.Web));
             }
             else
             {
@@ -39,6 +43,15 @@ internal static class StatusCommand
                 if (client.Space is not (null or "default"))
                 {
                     Stdio.Out.WriteLine($"These figures are the default space's. For {client.Space}, add --watch, or run 'space list'.");
+                }
+
+                if (tables is { Tables.Count: > 0 } or { SpacesWithProblems.Count: > 0 })
+                {
+                    TableCommand.Print(tables);
+                }
+                else if (tablesProblem is not null)
+                {
+                    Stdio.Out.WriteLine($"The applications' tables are not shown: {PlainText.OneLine(tablesProblem)}");
                 }
             }
 
@@ -49,7 +62,7 @@ internal static class StatusCommand
                 Stdio.Error.WriteLine(string.Join(Environment.NewLine, reasons.DefaultIfEmpty(Starting)));
             }
 
-            return rows.Any(row => row.Leader.Length > 0) ? ExitCodes.Ok : ExitCodes.Failed;
+            return hasLeader ? ExitCodes.Ok : ExitCodes.Failed;
         });
     }
 

@@ -6,7 +6,7 @@ using ActorCluster.Core.Timelines;
 
 namespace ActorCluster.Timelines;
 
-/// <summary>An event. Its cause is a commit, or the group whose dead letter it is. Its effects are its groups.</summary>
+/// <summary>An event. Its cause is a commit, or the group whose dead letter it is. Its effects are its groups and tables.</summary>
 internal sealed class EventStep : TimelineStep
 {
     private readonly TimelineSource _source;
@@ -63,7 +63,8 @@ internal sealed class EventStep : TimelineStep
         return linked.Event is { } found ? await CauseOfDeadLetterAsync(found) : null;
     }
 
-    public override async Task<List<TimelineStep>> EffectsAsync() => [.. Limited(await GroupsAsync(only: null))];
+    public override async Task<List<TimelineStep>> EffectsAsync() =>
+        [.. Limited(await GroupsAsync(only: null)), .. Limited(await TablesAsync())];
 
     /// <summary>A group that is known to have handled the event, even if the event or the group is gone.</summary>
     public async Task<GroupStep> GroupAsync(string name) =>
@@ -77,6 +78,11 @@ internal sealed class EventStep : TimelineStep
         long[] numbers = [.. linked.Links.Where(link => link.IsHandler == ofHandlers).Select(link => link.Commit)];
         return numbers is [] ? [] : (await _source.AskAsync<FoundCommits>(new LinkedCommitsQuery(numbers))).Commits;
     }
+
+    private async Task<List<TimelineStep>> TablesAsync() =>
+        _source.Tables.Any(table => table.Topic == Topic) && (await ReadAsync()).Event is { } found
+            ? [.. TableItems.Of(_source.Tables, Topic, Offset, found.Key, _source.HidesReasons).Select(item => new TimelineStep(item))]
+            : [];
 
     private async Task<List<GroupStep>> GroupsAsync(string? only)
     {

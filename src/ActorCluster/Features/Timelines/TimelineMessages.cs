@@ -15,6 +15,8 @@ internal enum ItemKind
     Saga,
     Schedule,
     Entity,
+    Table,
+    Projection,
     Note,
 }
 
@@ -60,7 +62,7 @@ internal sealed record TimelineItem(string Kind, string Title)
     /// <summary>An event's offset. A group has that of the event which holds it up, and a signal that of its cause.</summary>
     public long? Offset { get; init; }
 
-    /// <summary>The ID or name of a workflow instance, saga, entity, schedule or group. A key is in Base64.</summary>
+    /// <summary>The ID or name of a workflow instance, saga, entity, schedule, group or table. A key is in Base64.</summary>
     public string? Id { get; init; }
 
     public string? TraceId { get; init; }

@@ -1,4 +1,5 @@
 using ActorCluster.Access;
+using ActorCluster.AppTables;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kv;
@@ -15,6 +16,9 @@ internal sealed class TimelineSource(Func<Query, Task<QueryResult?>> ask, Grants
 
     /// <summary>Whether to leave out why a handler has failed, as a group's status does for the same caller.</summary>
     public bool HidesReasons { get; init; }
+
+    /// <summary>The applications' tables in this space.</summary>
+    public IReadOnlyList<KnownTable> Tables { get; init; } = [];
 
     public bool MayRead(KeyRange keys) => grants is null || grants.Allow(KeyAccess.Read, keys);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using ActorCluster.Access;
+using ActorCluster.AppTables;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
@@ -13,7 +14,7 @@ using Microsoft.AspNetCore.Http;
 namespace ActorCluster.Timelines;
 
 /// <summary>The routes of timelines. The first read has the caller's level, and the others read this node's state after it.</summary>
-internal sealed class TimelinesApi(IReplica replica, AccessGate gate, string traceUrl)
+internal sealed class TimelinesApi(IReplica replica, AccessGate gate, Func<List<KnownTable>> tables, string traceUrl)
 {
     private static readonly QueryParameter Effects = new("effects", typeof(bool)) { Description = "false: only the chain of causes" };
 
@@ -69,6 +70,7 @@ internal sealed class TimelinesApi(IReplica replica, AccessGate gate, string tra
         new(query => AskAsync(query, context.RequestAborted), gate.GrantsOf(context), traceUrl)
         {
             HidesReasons = gate.HidesSpaceDetails(context),
+            Tables = tables(),
         };
 
     private async Task<QueryResult?> AskAsync(Query query, CancellationToken cancellation)

@@ -1,3 +1,4 @@
+using ActorCluster.AppTables;
 using ActorCluster.Routing;
 using ActorCluster.Serving;
 
@@ -10,8 +11,8 @@ internal sealed class TimelinesFeature : ServedFeature
     {
     }
 
-    public override void Declare(RouteTable routes) =>
-        TimelinesApi.Declare(routes.Http(RouteScope.Space, replica => new TimelinesApi(replica, replica.Gate, replica.Settings.TraceUrl)));
+    public override void Declare(RouteTable routes) => TimelinesApi.Declare(routes.Http(RouteScope.Space, replica =>
+        new TimelinesApi(replica, replica.Gate, () => replica.KnownTables, replica.Settings.TraceUrl)));
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

@@ -8,7 +8,7 @@ import { badge, code, heading, link, toneOf } from './parts.js';
 import { value } from './values.js';
 
 const effectsKeptInOrder = 8;
-const tones = { done: 'good', retrying: 'warn', dead: 'bad', lost: 'bad' };
+const tones = { done: 'good', retrying: 'warn', dead: 'bad', lost: 'bad', silent: 'bad' };
 
 function titleOf({ kind, title, state, topic, offset, id }) {
   const text = visible(title);
@@ -18,6 +18,9 @@ function titleOf({ kind, title, state, topic, offset, id }) {
     case 'group':
     case 'delayed':
       return link(text, 'topic', { name: topic });
+    case 'table':
+    case 'projection':
+      return link(text, 'tables');
     case 'key':
       return binaryKeyLink(id);
     case 'signal':

@@ -17,6 +17,7 @@ import { saga } from './saga.js';
 import { sagas } from './sagas.js';
 import { schedule, schedules } from './schedules.js';
 import { spaces } from './spaces.js';
+import { tables } from './tables.js';
 import { stream, topic, topics } from './topics.js';
 import { workflow } from './workflow.js';
 import { workers, workflows } from './workflows.js';
@@ -26,6 +27,7 @@ export const views = new Map(Object.entries({
   find,
   keys, key,
   topics, topic, stream, groups,
+  tables,
   workflows, workflow, workers, entities, entity,
   sagas, saga,
   explain,
@@ -37,4 +39,4 @@ export const views = new Map(Object.entries({
 }));
 
 /** The views that have a tab while they are in use, in order. */
-export const tabs = ['', 'keys', 'topics', 'workflows', 'sagas', 'schedules', 'breakers', 'models', 'query', 'spaces', 'audit'];
+export const tabs = ['', 'keys', 'topics', 'tables', 'workflows', 'sagas', 'schedules', 'breakers', 'models', 'query', 'spaces', 'audit'];

@@ -1,0 +1,52 @@
+using ActorCluster.Core.Spaces;
+using ActorCluster.Peers;
+
+namespace ActorCluster.AppTables;
+
+/// <summary>Keeps the boards of all nodes alike. A node that misses a report gets the next one.</summary>
+/// <param name="board">This node's board.</param>
+/// <param name="peers">The members of the default space, which are all nodes.</param>
+/// <param name="arePeersCurrent">False while a member runs release 0.8, which has no board.</param>
+internal sealed class BoardSharing(TableBoard board, IPeerCalls peers, Func<bool> arePeersCurrent)
+{
+    public static readonly Question<Change, object> Question = new("actorcluster-tables", TimeSpan.FromSeconds(1));
+
+    public TableBoard Board => board;
+
+    public Task AddAsync(ReportedTable table) => ShareAsync(new(table, IsForgotten: false));
+
+    public Task ForgetAsync(KnownTable table) => ShareAsync(new(new(table.Space, table.Topic, table.Id, table.Report), IsForgotten: true));
+
+    /// <returns>No response.</returns>
+    public object? Apply(Change change)
+    {
+        if (change.IsForgotten)
+        {
+            board.Forget(change.Table.Space, change.Table.Id);
+        }
+        else
+        {
+            board.Add(change.Table);
+        }
+
+        return null;
+    }
+
+    public async Task SweepAsync(IReplica ofDefault, CancellationToken cancellation)
+    {
+        if (board.All.Count > 0)
+        {
+            var plan = (SpacePlan)(await ofDefault.ReadAsync(new SpacePlanQuery(), Consistency.Local, cancellation)).Result!;
+            var groups = plan.Spaces.Select(space => space.Layout.Group).Append(TableSpace.Default.Group).ToHashSet();
+            board.Sweep(space => groups.Contains(space.Group));
+        }
+    }
+
+    private Task ShareAsync(Change change)
+    {
+        Apply(change);
+        return arePeersCurrent() ? peers.AskOthersAsync(Question, change) : Task.CompletedTask;
+    }
+
+    internal sealed record Change(ReportedTable Table, bool IsForgotten);
+}
