@@ -12,7 +12,11 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// <param name="Spaces">Null for the space of the host's client.</param>
 /// <param name="Open">Makes the projection of one space.</param>
 internal sealed record ProjectionDefinition(
-    Type Class, string Name, string Topic, SpacePattern? Spaces, Func<ProjectionSite, ProjectionTable> Open);
+    Type Class, string Name, string Topic, SpacePattern? Spaces, Func<ProjectionSite, ProjectionTable> Open)
+{
+    /// <summary>The name that operators see.</summary>
+    public string ShownName { get; init; } = Name;
+}
 
 /// <summary>Where a projection of one space reads and writes.</summary>
 /// <param name="Name">The key of its row, which includes the space.</param>

@@ -3,9 +3,10 @@ using ActorCluster.Client.Hosting.Spaces;
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
 /// <summary>A projection in one of the spaces that it serves.</summary>
-internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch watch) : ISpaceJob
+internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch watch, TableReporter reporter) : ISpaceJob
 {
     private bool _hasDatabase;
+    private volatile bool _isRunning;
 
     public long Activity => runner.Batches;
 
@@ -17,6 +18,26 @@ internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch wat
             _hasDatabase = true;
         }
 
+        return await (_isRunning ? FindWorkAsync(cancellation) : reporter.AskAtRestAsync(FindWorkAsync, cancellation));
+    }
+
+    public async Task RunAsync(CancellationToken stop, CancellationToken abort)
+    {
+        _isRunning = true;
+        try
+        {
+            await Task.WhenAll(runner.RunAsync(stop), watch.RunAsync(stop), reporter.RunAsync(stop)).WaitAsync(abort);
+        }
+        finally
+        {
+            _isRunning = false;
+        }
+    }
+
+    public Task<string?> CheckAsync(CancellationToken cancellation) => Task.FromResult(runner.Problem ?? watch.Problem);
+
+    private async Task<bool> FindWorkAsync(CancellationToken cancellation)
+    {
         var table = runner.Table;
         var progress = await table.ReadProgressAsync(cancellation);
 
@@ -40,9 +61,4 @@ internal sealed class ProjectionJob(ProjectionRunner runner, ProjectionWatch wat
 
         return table.RepairsItself ? true : throw table.Source.Discontinued(progress);
     }
-
-    public Task RunAsync(CancellationToken stop, CancellationToken abort) =>
-        Task.WhenAll(runner.RunAsync(stop), watch.RunAsync(stop)).WaitAsync(abort);
-
-    public Task<string?> CheckAsync(CancellationToken cancellation) => Task.FromResult(runner.Problem ?? watch.Problem);
 }

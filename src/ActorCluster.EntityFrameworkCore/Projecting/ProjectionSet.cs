@@ -30,7 +30,8 @@ internal sealed class ProjectionSet(
     public Worker[] WorkersOf(ProjectionDefinition definition)
     {
         var runner = new ProjectionRunner(database, Open(definition, space: null), cluster, time, loggers);
-        return [runner, new ProjectionWatch(runner, time, loggers)];
+        var watch = new ProjectionWatch(runner, time, loggers);
+        return [runner, watch, new TableReporter(watch, definition.ShownName, database, cluster, time, loggers)];
     }
 
     public SpaceJobDefinition JobOf(ProjectionDefinition definition)
@@ -39,7 +40,8 @@ internal sealed class ProjectionSet(
         return new($"projection '{definition.Name}'", definition.Spaces!, space =>
         {
             var runner = new ProjectionRunner(database, Open(definition, space.Name), space.Cluster, time, loggers);
-            return new ProjectionJob(runner, new(runner, time, loggers));
+            var watch = new ProjectionWatch(runner, time, loggers);
+            return new ProjectionJob(runner, watch, new(watch, definition.ShownName, database, space.Cluster, time, loggers));
         });
     }
 }

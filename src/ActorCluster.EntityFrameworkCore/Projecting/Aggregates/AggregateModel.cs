@@ -92,7 +92,10 @@ internal static class AggregateModel
             var build = new TableBuild(entity, (string)entity[TopicAnnotation]!);
             return new ProjectionDefinition(
                 entity.ClrType, $"table:{entity.GetSchemaQualifiedTableName()}", (string)entity[TopicAnnotation]!, spaces,
-                site => (ProjectionTable)Activator.CreateInstance(table, site, build)!);
+                site => (ProjectionTable)Activator.CreateInstance(table, site, build)!)
+            {
+                ShownName = entity.GetSchemaQualifiedTableName() ?? entity.ClrType.Name,
+            };
         });
     }
 

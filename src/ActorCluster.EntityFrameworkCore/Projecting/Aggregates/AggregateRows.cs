@@ -88,6 +88,7 @@ internal sealed class AggregateRows<T>(DbContext db)
     /// <summary>EF Core and the application's interceptors may write into the states, so no other caller may have them.</summary>
     public async Task InsertBySaveAsync(List<StreamRow> rows, CancellationToken cancellation)
     {
+        RowWrites.Allow(db);
         db.ChangeTracker.Clear();
         foreach (var row in rows)
         {

@@ -40,6 +40,7 @@ function notes({ state, error, requests, reportAgeMs }) {
 }
 
 const parkedList = ({ topic, parked, parkedStreams }) => parkedStreams.length > 0 && [
+  h('p', {}, 'The rows of these streams are missing or outdated:'),
   table([
     ['Parked stream', each => streamLink(topic, each.key)],
     ['Error', each => each.error ? folded(each.error) : 'Only an administrator sees the error.', 'text'],

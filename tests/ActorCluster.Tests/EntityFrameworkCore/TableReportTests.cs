@@ -1,0 +1,79 @@
+using System.Net;
+using ActorCluster.Client;
+using ActorCluster.Client.Messages;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Wire;
+using ActorCluster.EntityFrameworkCore;
+using ActorCluster.Hosting;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Xunit;
+
+namespace ActorCluster.Tests.EntityFrameworkCore;
+
+/// <summary>What an application tells the nodes of its projections, and what it takes from their operators.</summary>
+public sealed class TableReportTests(SharedNode node) : DatabaseTest(node)
+{
+    private readonly ClusterNode _node = node.Host.Services.GetRequiredService<ClusterNode>();
+
+    private ClusterCalls Calls => ((ActorClusterClient)Cluster).Calls;
+
+    [Fact]
+    public async Task A_rebuild_that_is_requested_while_the_application_is_down_begins_at_its_return()
+    {
+        await Cluster.Topics.PublishAsync(Topic, [Placed(1), Placed(2)]);
+        var app = await StartAsync(AddSales);
+        await app.Projections.WaitAsync("sales");
+        await WaitForAsync(table => table is { Name: "sales", Kind: "projection", Context: nameof(ShopDb), State: "following" });
+        await app.UseAsync(db => db.Sales.ExecuteDeleteAsync());
+        await StopAllAsync();
+
+        var rebuild = new ApiRequest(HttpMethod.Post, $"/v1/topics/{Topic}/tables/sales/rebuild");
+        await Calls.SendAsync(rebuild, Repetition.OnlyIfNotDone, default);
+        await WaitForAsync(table => table.Requests is ["rebuild"]);
+        app = await StartAsync(AddSales);
+        await WaitForAsync(table => table.Requests is []);
+
+        await app.Projections.WaitAsync("sales");
+        Assert.Equal(3, await app.UseAsync(db => db.Sales.Select(sales => sales.Total).SingleAsync()));
+        Assert.Empty(Log.Lines);
+    }
+
+    [Fact]
+    public async Task A_node_of_release_0_8_refuses_the_reports_and_the_application_stays_healthy()
+    {
+        var earlier = new WithoutReports(_node.CreateTransport());
+        using var client = new ActorClusterClient(new ClusterCalls(earlier, ClusterCalls.RetryTime(null)) { FollowsScope = true });
+        await Cluster.Topics.PublishAsync(Topic, [Placed(1)]);
+        var app = await StartAsync(AddSales, client);
+        await app.Projections.WaitAsync("sales");
+        await earlier.Refused.Task.WaitAsync(LocalCluster.Patience);
+
+        Assert.Equal(HealthStatus.Healthy, (await app.HealthAsync()).Status);
+        await StopAllAsync();
+        Assert.Empty(Log.Lines);
+    }
+
+    private void AddSales(IServiceCollection services) => services.AddDbProjection<ShopDb, SalesProjection>("sales", Topic);
+
+    private Task WaitForAsync(Func<TableReply, bool> holds) => Eventually.HoldsAsync("the node shows the projection", async () =>
+        (await Calls.GetAsync(TableList.Path, default)).Read<TableList>().Tables.Any(table => table.Topic == Topic && holds(table)));
+
+    private sealed class WithoutReports(HttpMessageHandler inner) : DelegatingHandler(inner)
+    {
+        public TaskCompletionSource Refused { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (!request.RequestUri!.AbsolutePath.Contains("/tables/", StringComparison.Ordinal))
+            {
+                return base.SendAsync(request, cancellationToken);
+            }
+
+            Refused.TrySetResult();
+            var body = new StringContent("""{"error":"there is no route","code":"not_found"}""", null, "application/json");
+            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.NotFound) { Content = body });
+        }
+    }
+}
