@@ -16,6 +16,7 @@ internal static class ArchiveCommand
     public static Command Create() => new("archive", "Restores to any time from the archive, and runs a standby")
     {
         List(), Verify(), ArchiveRestoreCommands.Cluster(), ArchiveRestoreCommands.Space(), Standby(), ArchiveRestoreCommands.Promote(),
+        ProductionCommand.Create(),
     };
 
     private static Command List()
@@ -29,13 +30,28 @@ internal static class ArchiveCommand
             using var store = parsed.OpenStore();
             var catalog = await parsed.ReadCatalogAsync(store, stop);
             var most = parsed.GetValue(limit);
+            var sinceUnixMs = parsed.UnixMsOf(since);
+            var untilUnixMs = parsed.UnixMsOf(until) ?? long.MaxValue;
             List<ListedHistory> histories = [];
-            foreach (var history in catalog.Selected)
+            var unreadable = catalog.Unreadable.ToDictionary();
+            foreach (var history in catalog.Chosen is null ? catalog.All : catalog.Selected)
             {
-                var reader = await catalog.OpenAsync(history, stop);
-                var search = new DeletionSearch(reader, FeatureList.Operations, parsed.UnixMsOf(until) ?? long.MaxValue, most);
-                var deletions = await search.RunAsync(parsed.UnixMsOf(since), stop);
-                histories.Add(ListedHistory.Of(reader, await reader.RangesAsync(stop), deletions));
+                try
+                {
+                    var reader = await catalog.OpenAsync(history, stop);
+                    var search = new DeletionSearch(reader, FeatureList.Operations, untilUnixMs, most);
+                    var deletions = await search.RunAsync(sinceUnixMs, stop);
+                    histories.Add(ListedHistory.Of(reader, catalog.Production, await reader.RangesAsync(stop), deletions));
+                }
+                catch (Exception cause) when (History.IsUnreadable(cause) && !catalog.Selected.Contains(history))
+                {
+                    unreadable[history.Cluster] = cause;
+                }
+            }
+
+            foreach (var (cluster, cause) in unreadable)
+            {
+                Warn($"cluster {cluster} cannot be read: {cause.Message}");
             }
 
             return new Printout(new { histories }, histories.SelectMany(history => history.Lines(most)));
@@ -50,6 +66,12 @@ internal static class ArchiveCommand
         {
             using var store = parsed.OpenStore();
             var catalog = await parsed.ReadCatalogAsync(store, stop);
+            await ProductionCommand.WarnOfRivalAsync(catalog, stop);
+            if (!catalog.Selected.Any())
+            {
+                throw new IOException($"production's objects under histories/{catalog.Production.Cluster} are missing");
+            }
+
             List<VerifiedHistory> histories = [];
             List<string> errors = [];
             foreach (var history in catalog.Selected)
@@ -84,7 +106,7 @@ internal static class ArchiveCommand
         {
             using var store = parsed.OpenStore();
             using var local = parsed.OpenStore(parsed.GetValue(folder));
-            var cluster = await StandbyFollower.ClaimAsync(local, await parsed.ReadCatalogAsync(store, cancellation), cancellation);
+            var cluster = await StandbyFolder.ClaimAsync(local, await parsed.ReadCatalogAsync(store, cancellation), cancellation);
             var follower = new StandbyFollower(store, local, cluster, TimeProvider.System, Stdio.Out.WriteLine, Warn);
             await follower.FollowOnceAsync(cancellation);
             while (!follower.IsPromoted)
@@ -103,10 +125,10 @@ internal static class ArchiveCommand
     private sealed record ListedOperation(long Index, string Time, string Operation, long IndexBefore, string TimeBefore);
 
     private sealed record ListedHistory(
-        string Space, string History, string Cluster, string? Parent, bool IsSealed, List<ListedRange> Ranges,
+        string Space, string History, string Cluster, string? Role, string? Parent, bool IsSealed, List<ListedRange> Ranges,
         List<ListedOperation> Operations)
     {
-        public static ListedHistory Of(HistoryReader reader, List<RestorableRange> ranges, List<Deletion> deletions)
+        public static ListedHistory Of(HistoryReader reader, Production production, List<RestorableRange> ranges, List<Deletion> deletions)
         {
             var history = reader.Store.History;
             var text = RestorePoint.TimeText;
@@ -114,6 +136,7 @@ internal static class ArchiveCommand
                 history.Space,
                 history.Id,
                 history.Cluster,
+                RoleOf(history.Cluster, production),
                 history.Ancestors is [.., var parent] ? parent : null,
                 reader.End.Kind == LogObjectKind.Seal,
                 ranges.ConvertAll<ListedRange>(each => new(each.FirstIndex, text(each.FromUnixMs), each.LastIndex, text(each.ToUnixMs))),
@@ -124,7 +147,8 @@ internal static class ArchiveCommand
         public IEnumerable<string> Lines(int limit)
         {
             var origin = Parent is null ? "" : $", restored from {Parent}";
-            yield return $"space {Space}: history {History} of cluster {Cluster}{origin}{(IsSealed ? ", ended by a promotion" : "")}";
+            var end = IsSealed ? ", ended by a promotion or a restore" : "";
+            yield return $"space {Space}: history {History} of cluster {Cluster}{(Role is null ? "" : $" ({Role})")}{origin}{end}";
             var ranges = Ranges.Select((each, number) => $"  {(number == 0 ? "restorable" : "after a gap")} "
                 + $"from {each.From} to {each.To} (entries {each.FirstIndex} to {each.LastIndex})");
             var operations = Operations.Select(each =>
@@ -139,5 +163,10 @@ internal static class ArchiveCommand
                 yield return "  there may be more operations: see --until and --limit";
             }
         }
+
+        private static string? RoleOf(string cluster, Production production) => !production.IsKnown ? null
+            : production.Cluster == cluster ? "production"
+            : production.HasSuperseded(cluster) ? "superseded"
+            : "copy";
     }
 }

@@ -14,9 +14,9 @@ internal static class ArchiveOptions
     private static readonly Argument<string> Location =
         new("location") { Description = "The archive: a folder, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX" };
     private static readonly Option<FileInfo?> KeyFile = new("--key-file") { Description = "The keys of an encrypted archive" };
-    private static readonly Option<string?> History = new("--history")
+    private static readonly Option<string?> HistoryId = new("--history")
     {
-        Description = "A cluster's or a space's history from 'archive list', if there are several",
+        Description = "A cluster's or a space's history from 'archive list'. Default: production",
         HelpName = "ID",
     };
 
@@ -25,7 +25,7 @@ internal static class ArchiveOptions
 
     public static Command CommandOf(string name, string description, params Option[] options)
     {
-        var command = new Command(name, description) { Location, KeyFile, History };
+        var command = new Command(name, description) { Location, KeyFile, HistoryId };
         Array.ForEach(options, command.Options.Add);
         return command;
     }
@@ -44,7 +44,7 @@ internal static class ArchiveOptions
         ObjectStore.Open(folder?.FullName ?? parsed.GetValue(Location)!, parsed.GetValue(KeyFile)?.FullName);
 
     public static Task<ArchiveCatalog> ReadCatalogAsync(this ParseResult parsed, IObjectStore store, CancellationToken cancellation) =>
-        ArchiveCatalog.ReadAsync(store, parsed.GetValue(History), cancellation);
+        ArchiveCatalog.ReadAsync(store, parsed.GetValue(HistoryId), cancellation);
 
     public static Option<string?> TimeOption(string name, string description) => new(name) { Description = description, HelpName = "TIME" };
 

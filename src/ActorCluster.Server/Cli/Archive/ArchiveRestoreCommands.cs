@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ActorCluster.Archive.Restoring;
 using ActorCluster.Archive.Standby;
+using ActorCluster.Archive.Succession;
 using ActorCluster.Backups;
 using ActorCluster.Client.Administration;
 using ActorCluster.Core.Machine.Restoring;
@@ -15,8 +16,8 @@ namespace ActorCluster.Server.Cli.Archive;
 /// <summary><c>actorcluster archive restore|restore-space|promote</c>.</summary>
 internal static class ArchiveRestoreCommands
 {
-    private const long DefaultBump = 1_000_000_000;
     private const string NoCopy = "none";
+    private const string OldPrimary = "the old primary refuses writes within 30 s. If it cannot reach the archive, stop it yourself";
 
     private static readonly Option<DirectoryInfo> Data =
         new("--data") { Description = "The data directory of the new cluster", Required = true };
@@ -38,16 +39,40 @@ internal static class ArchiveRestoreCommands
 
     public static Command Cluster()
     {
+        var production = new Option<bool>("--production")
+        {
+            Description = "End the present production, and let the new cluster take its place. Default: a drill",
+        };
         var command = CommandOf(
             "restore", "Prepares an empty data directory with the cluster as it was", Data, Time, Index, Resume, Bump, Partial, ErasuresOf,
-            Scratch);
+            Scratch, production, Confirmation.Yes);
         return command.Offline(async (parsed, stop) =>
         {
             var point = PointIn(parsed);
             using var store = parsed.OpenStore();
-            var catalog = await parsed.ReadCatalogAsync(store, stop);
+            var listed = await parsed.ReadCatalogAsync(store, stop);
+            var catalog = listed.At(point);
             PrepareFolder(parsed, catalog);
-            return await RestoreClusterAsync(parsed, catalog, point, stop);
+            if (!parsed.GetValue(production))
+            {
+                await ProductionCommand.WarnOfRivalAsync(listed, stop);
+                return await RestoreClusterAsync(parsed, catalog, point, takeOver: null, stop);
+            }
+
+            var source = catalog.Cluster().Id;
+            await ProductionCommand.RequireCurrentAsync(listed, listed.Cluster().Id, stop);
+            ProductionCommand.ConfirmEnd(parsed, listed.Production.IsKnown ? [listed.Production.Cluster, source] : [source]);
+            if (point is { Index: null, UnixMs: null })
+            {
+                // The seal fixes the end. An earlier point is restored first, so that a wrong one leaves production running.
+                await Handover.ToRestoreAsync(catalog, isPromotion: false, stop);
+                catalog = await ArchiveCatalog.ReadAsync(store, source, stop);
+            }
+
+            var printout = await RestoreClusterAsync(
+                parsed, catalog, point, () => Handover.ToRestoreAsync(catalog, isPromotion: false, stop), stop);
+            Warn(OldPrimary);
+            return printout;
         });
     }
 
@@ -62,19 +87,31 @@ internal static class ArchiveRestoreCommands
             using var local = parsed.GetValue(folder) is { } given ? parsed.OpenStore(given) : null;
             using var archive = parsed.OpenStore();
             var store = local is null ? archive : new MirroredStore(archive, local);
-            var catalog = await parsed.ReadCatalogAsync(store, stop);
-            var cluster = local is null ? catalog.Cluster() : await StandbyFollower.FindClusterAsync(local, catalog, stop)
+            var listed = await parsed.ReadCatalogAsync(store, stop);
+            var id = local is null ? listed.Cluster().Id : await StandbyFolder.FindClusterAsync(local, listed.Production, stop)
                 ?? throw new FormatException($"{local.Location} is not the folder of a standby");
-            PrepareFolder(parsed, catalog with { Chosen = catalog.Chosen ?? cluster });
-            if (Confirmation.IsNeeded(parsed))
+            await ProductionCommand.RequireCurrentAsync(listed, id, stop);
+            var cluster = listed.All.Find(history => history.Id == id && (listed.Chosen?.Cluster ?? id) == id)
+                ?? throw new FormatException($"{local?.Location} follows another cluster, {id}");
+            var catalog = listed with { Chosen = listed.Chosen ?? cluster };
+            PrepareFolder(parsed, catalog);
+            ProductionCommand.ConfirmEnd(parsed, id);
+
+            // The promotion of a drill is a drill.
+            Func<Task<Takeover>>? takeOver = null;
+            if (listed.Production.IsKnown ? listed.Production.Cluster == id : listed.HasOnly(id))
             {
-                Confirmation.Require(cluster.Space, $"Cluster {cluster.Id} will refuse writes for good, in space default and all others.");
+                var takeover = await Handover.ToRestoreAsync(catalog, isPromotion: true, stop);
+                takeOver = () => Task.FromResult(takeover);
+            }
+            else
+            {
+                await Promotion.SealClusterAsync(store, cluster, stop);
             }
 
-            await Promotion.SealClusterAsync(store, cluster, stop);
-            Warn("the old primary refuses writes after its next upload. If it cannot reach the archive, stop it yourself");
             var point = new RestorePoint { AllowsEarlier = parsed.GetValue(Partial) };
-            return await RestoreClusterAsync(parsed, await ArchiveCatalog.ReadAsync(store, cluster.Id, stop), point, stop);
+            Warn(OldPrimary);
+            return await RestoreClusterAsync(parsed, await ArchiveCatalog.ReadAsync(store, id, stop), point, takeOver, stop);
         });
     }
 
@@ -91,9 +128,11 @@ internal static class ArchiveRestoreCommands
             var target = parsed.GetValue(name)!;
             var point = PointIn(parsed);
             using var store = parsed.OpenStore();
-            var catalog = await parsed.ReadCatalogAsync(store, stop);
+            var listed = await parsed.ReadCatalogAsync(store, stop);
+            await ProductionCommand.WarnOfRivalAsync(listed, stop);
+            var catalog = listed.At(point);
             var history = catalog.Space(parsed.GetValue(from) ?? target, point);
-            var bump = BumpIn(parsed) ?? (history.Space == target ? DefaultBump : 0);
+            var bump = BumpIn(parsed) ?? (history.Space == target ? ArchiveRestore.DefaultBump : 0);
             var options = SpaceRecoveryCommands.ConfirmedOptions(parsed, target, history.Space, !parsed.GetValue(Resume), bump);
             return await parsed.WithScratchAsync(Path.GetTempPath(), async tools =>
             {
@@ -129,7 +168,7 @@ internal static class ArchiveRestoreCommands
     }
 
     private static Task<Printout> RestoreClusterAsync(
-        ParseResult parsed, ArchiveCatalog catalog, RestorePoint point, CancellationToken stop)
+        ParseResult parsed, ArchiveCatalog catalog, RestorePoint point, Func<Task<Takeover>>? takeOver, CancellationToken stop)
     {
         var folder = parsed.GetValue(Data)!;
         var isPaused = !parsed.GetValue(Resume);
@@ -142,16 +181,26 @@ internal static class ArchiveRestoreCommands
             {
                 var restore = new ArchiveRestore(catalog, tools, CopiesIn(parsed, catalog), stop);
                 var progress = new ProgressLines("restored");
-                var backup = RestoreSource.Of(await restore.ClusterAsync(point, isPaused, BumpIn(parsed) ?? DefaultBump, blocks =>
+                var bump = BumpIn(parsed) ?? ArchiveRestore.DefaultBump;
+                var backup = RestoreSource.Of(await restore.ClusterAsync(point, isPaused, bump, blocks =>
                     RestoreFolder.WriteAsync(folder.FullName, blocks, progress.Show, stop)));
+                if (takeOver is not null)
+                {
+                    var takeover = await takeOver() with { Spaces = restore.NamedSpaces };
+                    takeover.Save(path);
+                }
+
                 return new Printout(
-                    new { Spaces = restore.Restored, backup.Revision, backup.Checksum, isPaused },
+                    new { Spaces = restore.Restored, backup.Revision, backup.Checksum, isPaused, IsProduction = takeOver is not null },
                     [
                         .. restore.Restored.Select(LineOf),
                         $"revision {backup.Revision}, checksum {backup.Checksum}",
                         "On several machines, run the same command on each, or copy the directory. The checksums must be equal.",
                         $"Now start the new cluster's nodes with --data {ShellWord.Of(folder.ToString())}",
                         isPaused ? "The cluster is paused until 'actorcluster resume'." : "The cluster runs its automatic work at once.",
+                        takeOver is null
+                            ? "It is a copy, and not the archive's production: see 'archive restore --production' and 'set-production'."
+                            : "It becomes the archive's production when it has uploaded its first bases.",
                     ]);
             }
             finally

@@ -1,4 +1,5 @@
 using ActorCluster.Admission;
+using ActorCluster.Archive.Succession;
 using ActorCluster.Archive.Writing;
 using ActorCluster.Backups;
 using ActorCluster.Core.Spaces;
@@ -26,9 +27,18 @@ internal sealed class ArchiveFeature : Feature
         }
     }
 
-    public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => replica.IsDefault && replica.Node.Fence.IsRaised
-        ? [PromotionFence.Refusal]
-        : replica.Services.Find<NodeArchive>()?.Warnings(withCauses) ?? [];
+    public override IEnumerable<string> Warnings(Replica replica, bool withCauses)
+    {
+        if (replica.IsDefault && replica.Node.Fence.IsRaised)
+        {
+            return [PromotionFence.Refusal];
+        }
+
+        var warnings = replica.Services.Find<NodeArchive>()?.Warnings(withCauses) ?? [];
+        return replica.Services.Find<ProductionWatch>()?.Warning is { } standing ? warnings.Prepend(standing) : warnings;
+    }
+
+    public override string? Unreadiness(LocalNode node) => node.Fence.IsRaised ? PromotionFence.Refusal : null;
 
     public override BackupAges? Copies(Replica replica) =>
         new(ArchiveLagMs: replica.Node.Default.Services.Find<NodeArchive>()?.Lag.TotalMilliseconds);
@@ -51,9 +61,21 @@ internal sealed class ArchiveFeature : Feature
         demotion.Start(root.Background);
         if (root.Settings.Archive is { } settings)
         {
-            var archive = root.Services.Add(new NodeArchive(settings, group => node.HostedSpaces.Find(group) is not null, root.UpkeepTime));
+            var archive = root.Services.Add(
+                new NodeArchive(settings, group => node.HostedSpaces.Find(group) is not null, WakeSpaces, root.UpkeepTime));
             root.Scope.OnStop(archive.Store.Dispose);
             root.Background.Add(new EndedHistories(archive, node.Plan, root.Group, demotion).Declaration);
+            var backupPath = BackupRestore.PathOf(root.Settings);
+            var watch = root.Services.Add(new ProductionWatch(archive, root.Log, root.Group, node.Plan, root.Pause, demotion, backupPath));
+            watch.Start(root.Background);
+        }
+
+        void WakeSpaces()
+        {
+            foreach (var hosted in node.HostedSpaces.All)
+            {
+                hosted.Sleep.BeginCheck();
+            }
         }
     }
 

@@ -8,8 +8,9 @@ namespace ActorCluster.Archive;
 /// <summary>The archive's store at a node, and the progress of the spaces that the node holds.</summary>
 /// <param name="settings">The settings.</param>
 /// <param name="isHosted">Whether the node still holds a group.</param>
+/// <param name="wakeSpaces">Wakes the node's sleeping spaces.</param>
 /// <param name="time">The real time.</param>
-internal sealed class NodeArchive(ArchiveSettings settings, Func<ulong, bool> isHosted, TimeProvider time)
+internal sealed class NodeArchive(ArchiveSettings settings, Func<ulong, bool> isHosted, Action wakeSpaces, TimeProvider time)
 {
     private const int MaxNamed = 5;
 
@@ -17,12 +18,16 @@ internal sealed class NodeArchive(ArchiveSettings settings, Func<ulong, bool> is
     private static readonly TimeSpan GapWarningLasts = TimeSpan.FromDays(1);
 
     private readonly ConcurrentDictionary<(string Space, ulong? Group), ProgressTracker> _trackers = [];
+    private long _emptiedUnixMs;
 
     public IObjectStore Store { get; } = ObjectStore.Open(settings.Location, settings.KeyFile);
 
     public ArchiveSettings Settings => settings;
 
     public TimeProvider Time => time;
+
+    /// <summary>When the node last found the archive emptied; 0 if it never has.</summary>
+    public long EmptiedUnixMs => Volatile.Read(ref _emptiedUnixMs);
 
     public long NowUnixMs => time.GetUtcNow().ToUnixTimeMilliseconds();
 
@@ -38,8 +43,25 @@ internal sealed class NodeArchive(ArchiveSettings settings, Func<ulong, bool> is
 
     public bool IsLate(ProgressTracker tracker) => tracker.Lag > LateAfter + (2 * settings.Every);
 
+    /// <summary>Forgets what the store had, so that each space's leader looks again and writes what is missing.</summary>
+    public void BeginAgain()
+    {
+        Volatile.Write(ref _emptiedUnixMs, NowUnixMs);
+        foreach (var (_, tracker) in Hosted())
+        {
+            tracker.Update(_ => new());
+        }
+
+        wakeSpaces();
+    }
+
     public IEnumerable<string> Warnings(bool withCauses)
     {
+        if (NowUnixMs - EmptiedUnixMs < GapWarningLasts.TotalMilliseconds)
+        {
+            yield return "the archive was emptied or replaced, and is written anew: 'archive list' shows the times that can be restored";
+        }
+
         if (Name(IsLate) is { } late)
         {
             yield return $"the archive lags by more than {LateAfter.TotalSeconds} s{late}: a restore would lack the latest writes";

@@ -14,7 +14,7 @@ using static ActorCluster.Routing.AccessRule;
 namespace ActorCluster.Health;
 
 /// <summary>Whether the node lives and serves.</summary>
-internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms alarms, NodeReadiness readiness)
+internal sealed class HealthApi(ReplicaGroup group, MemberAlarms alarms, NodeReadiness readiness)
 {
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(1);
     private static readonly Query Anything = new RangeQuery(KvTranslation.ToCore(new RangeRequest { Key = ByteString.CopyFrom(0), CountOnly = true }));
@@ -56,7 +56,7 @@ internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms a
         var excluded = context.Request.Query["exclude"];
         var problem = alarms.IsCorrupt && !excluded.Contains("data_corruption") ? "alarm activated: CORRUPT" : null;
         problem ??= excluded.Contains("replicas")
-            ? await ProblemAsync(log, context.RequestAborted)
+            ? await readiness.ServingProblemAsync(context.RequestAborted)
             : await readiness.ProblemAsync(context.RequestAborted);
         if (problem is not null)
         {
@@ -73,7 +73,7 @@ internal sealed class HealthApi(IReplica log, ReplicaGroup group, MemberAlarms a
         var query = context.Request.Query;
         var alarm = alarms.All().Select(MemberAlarms.NameOf).Except(query["exclude"]).FirstOrDefault();
         var reason = alarm is not null ? $"ALARM {alarm}"
-            : query["serializable"] == "true" ? null : await ProblemAsync(log, context.RequestAborted);
+            : query["serializable"] == "true" ? null : await readiness.ServingProblemAsync(context.RequestAborted);
         var status = reason is null ? StatusCodes.Status200OK : StatusCodes.Status503ServiceUnavailable;
         await HttpReplies.WriteAsync(context, new RouteShapes.HealthReply(reason is null ? "true" : "false", reason ?? ""), status);
     }

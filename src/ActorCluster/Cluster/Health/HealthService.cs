@@ -8,7 +8,8 @@ using static Grpc.Health.V1.HealthCheckResponse.Types;
 namespace ActorCluster.Health;
 
 /// <summary>gRPC's health checks, for the server as a whole: it serves while it knows a leader.</summary>
-internal sealed class HealthService(ReplicaGroup group, Task whenServing) : global::Grpc.Health.V1.Health.HealthBase
+internal sealed class HealthService(ReplicaGroup group, Task whenServing, Func<string?> objection)
+    : global::Grpc.Health.V1.Health.HealthBase
 {
     public static void Declare(GrpcRoutes<HealthService> grpc)
     {
@@ -37,6 +38,6 @@ internal sealed class HealthService(ReplicaGroup group, Task whenServing) : glob
 
     private ServingStatus StatusOf(HealthCheckRequest request) =>
         request.Service.Length > 0 ? ServingStatus.ServiceUnknown
-        : whenServing.IsCompletedSuccessfully && group.Leader is not null ? ServingStatus.Serving
+        : whenServing.IsCompletedSuccessfully && group.Leader is not null && objection() is null ? ServingStatus.Serving
         : ServingStatus.NotServing;
 }

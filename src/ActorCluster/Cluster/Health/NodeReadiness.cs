@@ -10,10 +10,17 @@ internal sealed class NodeReadiness(IReplica log, ReplicaGroup group, SpaceReadi
 {
     private const string Advice = ". A load balancer should probe /readyz?exclude=replicas";
 
+    /// <summary>Returns a feature's reason why clients must not be sent to the node.</summary>
+    public Func<string?> Objection { get; init; } = () => null;
+
+    /// <summary>Why the node does not serve clients; null if it does.</summary>
+    public async Task<string?> ServingProblemAsync(CancellationToken cancellation) =>
+        Objection() ?? await HealthApi.ProblemAsync(log, cancellation);
+
     /// <summary>Why the node is not ready; null if it is.</summary>
     public async Task<string?> ProblemAsync(CancellationToken cancellation)
     {
-        if (await HealthApi.ProblemAsync(log, cancellation) is { } problem)
+        if (await ServingProblemAsync(cancellation) is { } problem)
         {
             return problem;
         }

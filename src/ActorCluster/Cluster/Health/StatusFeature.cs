@@ -36,15 +36,19 @@ internal sealed class StatusFeature : ServedFeature
     public override void Declare(RouteTable routes)
     {
         HealthApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica =>
-            new HealthApi(replica, replica.Group, replica.Alarms, ReadinessOf(replica))));
+            new HealthApi(replica.Group, replica.Alarms, ReadinessOf(replica))));
         StatusApi.Declare(routes.Http(RouteScope.NodeUnlessNamed, replica =>
             new StatusApi(replica.Status, replica.Group, replica.Metrics, replica.QueryService, replica.Breakers, replica.Gate)));
         HealthService.Declare(routes.Grpc(
-            RouteScope.Cluster, "grpc.health.v1.Health", replica => new HealthService(replica.Group, replica.WhenServing),
+            RouteScope.Cluster, "grpc.health.v1.Health",
+            replica => new HealthService(replica.Group, replica.WhenServing, ReadinessOf(replica).Objection),
             () => global::Grpc.Health.V1.Health.Descriptor));
     }
 
-    public static NodeReadiness ReadinessOf(Replica replica) => new(replica, replica.Group, replica.Services.Find<SpaceReadiness>());
+    public static NodeReadiness ReadinessOf(Replica replica) => new(replica, replica.Group, replica.Services.Find<SpaceReadiness>())
+    {
+        Objection = () => replica.Node.Features.Select(feature => feature.Unreadiness(replica.Node)).OfType<string>().FirstOrDefault(),
+    };
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) => [];
 }

@@ -137,6 +137,11 @@ internal sealed class FolderStore(string folder) : IObjectStore
 
     private IEnumerable<StoredObject> List(string parent, string prefix)
     {
+        if (File.Exists(Location))
+        {
+            throw new IOException("it is a file, not a folder");
+        }
+
         foreach (var entry in EntriesOf(PathOf(parent)))
         {
             var name = parent + entry.Name;

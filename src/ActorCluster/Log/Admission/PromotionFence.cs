@@ -1,9 +1,10 @@
 namespace ActorCluster.Admission;
 
-/// <summary>Refuses all writes at a node whose cluster was replaced by its standby. A file keeps that across restarts.</summary>
+/// <summary>Refuses all writes at a node whose cluster was replaced by a standby or a restore. A file keeps that across restarts.</summary>
 internal sealed class PromotionFence(string nodeFolder)
 {
-    public const string Refusal = "a standby was promoted in place of this cluster, which takes no more writes: use the new cluster";
+    public const string Refusal =
+        "a standby was promoted or the archive was restored in place of this cluster, which takes no more writes: use the new cluster";
 
     private const string FileName = "superseded";
 

@@ -25,6 +25,9 @@ internal abstract class Feature
     /// <param name="withCauses">False if the caller may have no login. A cause can quote data.</param>
     public abstract IEnumerable<string> Warnings(Replica replica, bool withCauses);
 
+    /// <summary>Why clients must not be sent to a node although it can read; null if they may. Like a warning, it must not block.</summary>
+    public virtual string? Unreadiness(LocalNode node) => null;
+
     /// <summary>This replica's lines in the dashboard, with links. A line replaces the warning that has the same text.</summary>
     public virtual IEnumerable<Concern> Concerns(Replica replica) => [];
 

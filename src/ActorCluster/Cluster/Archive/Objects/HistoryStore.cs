@@ -32,6 +32,8 @@ internal sealed class HistoryStore(IObjectStore store, History history)
 
     public string Ended => Prefix + "ended";
 
+    public string Resumed => Prefix + "resumed";
+
     /// <summary>Names of this form sort by their numbers.</summary>
     public static string NameOf(params IEnumerable<long> numbers) =>
         string.Join('-', numbers.Select(number => number.ToString("D19", CultureInfo.InvariantCulture)));

@@ -17,7 +17,11 @@ internal sealed record RestoredSpace(string Space, string History, long Index, s
 internal sealed class ArchiveRestore(
     ArchiveCatalog catalog, ReplayTools tools, IReadOnlyList<string>? erasuresOf, CancellationToken cancellation)
 {
+    public const long DefaultBump = 1_000_000_000;
+
     public List<RestoredSpace> Restored { get; } = [];
+
+    public IReadOnlyList<string> NamedSpaces => [.. Restored.Select(each => each.Space).Where(name => name != Space.Default)];
 
     public async Task<ReplayedState> SpaceAsync(History history, RestorePoint point) =>
         await RestoreAsync(await catalog.OpenAsync(history, cancellation), point);

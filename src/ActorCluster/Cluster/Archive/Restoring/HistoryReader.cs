@@ -16,6 +16,9 @@ internal sealed record HistoryReader(HistoryStore Store, List<BaseName> Bases, L
     /// <summary>A base that is ahead of the log: its writer has not uploaded the entries before it yet, or they were deleted.</summary>
     public BaseName? Ahead { get; private init; }
 
+    /// <summary>Whether a base and the log after it lead to the end, also once that is sealed.</summary>
+    public bool IsRestorable => Bases is [.., var newest] && newest.Index >= End.MissingThrough;
+
     private string Space => Store.History.Space;
 
     public static async Task<HistoryReader> OpenAsync(HistoryStore store, CancellationToken cancellation)

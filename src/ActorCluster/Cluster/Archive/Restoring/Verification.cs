@@ -65,7 +65,7 @@ internal static class Verification
 
     private static async Task RequireSpacesAsync(ArchiveCatalog catalog, ReplayedState root, CancellationToken cancellation)
     {
-        var known = (await History.ListAsync(catalog.Store, "", cancellation)).Select(each => each.Id).ToHashSet();
+        var known = (await History.ListIdsAsync(catalog.Store, cancellation)).SelectMany(ids => ids).ToHashSet();
         var spaces = SpaceTable.Plan(root.State.Context.Store).Spaces.Where(space => space.Layout.HasData);
         if (spaces.FirstOrDefault(space => !known.Contains(History.IdOf(space.Layout.Group))) is { } lacking)
         {

@@ -1,60 +1,37 @@
 using ActorCluster.Archive.Objects;
 using ActorCluster.Archive.Restoring;
+using ActorCluster.Archive.Succession;
 using ActorCluster.Archive.Writing;
 using ActorCluster.ObjectStores;
 
 namespace ActorCluster.Archive.Standby;
 
-/// <summary>Mirrors all histories of one cluster. A problem with one space is reported, and does not stop the others.</summary>
+/// <summary>
+/// Mirrors all histories of one cluster, and after a restore those of its successor. A problem with one space is reported, and does not
+/// stop the others.
+/// </summary>
 internal sealed class StandbyFollower(
-    IObjectStore archive, IObjectStore folder, History cluster, TimeProvider time, Action<string> report, Action<string> warn)
+    IObjectStore archive, IObjectStore folder, string cluster, TimeProvider time, Action<string> report, Action<string> warn)
 {
     /// <summary>A survey lists the whole log, so it is rare.</summary>
     private const int SurveyEveryMs = 300_000;
 
     private const int RepeatLinesAfterMs = 10_000;
-    private const string OwnerPrefix = "standby-";
 
     private readonly Dictionary<string, HistoryMirror> _mirrors = [];
     private readonly Dictionary<string, (string Text, long AtMs)> _lines = [];
     private long _surveyDueMs;
+    private bool _mayHaveSuperseded = true;
 
-    public bool IsPromoted => _mirrors.GetValueOrDefault(cluster.Id)?.End?.Kind == LogObjectKind.Seal;
+    public string Cluster { get; private set; } = cluster;
 
-    /// <summary>The cluster that a folder follows, whatever other clusters the archive has by now; null for another folder.</summary>
-    public static async Task<History?> FindClusterAsync(IObjectStore folder, ArchiveCatalog catalog, CancellationToken cancellation)
-    {
-        if ((await folder.ListAsync(OwnerPrefix, cancellation).FirstOrDefaultAsync(cancellation)).Name is not { } owner)
-        {
-            return null;
-        }
-
-        return catalog.Selected.FirstOrDefault(history => OwnerPrefix + history.Id == owner)
-            ?? throw new FormatException($"{folder.Location} follows another cluster, {owner[OwnerPrefix.Length..]}");
-    }
-
-    /// <summary>A standby deletes old objects in its folder, so it must never be given an archive.</summary>
-    public static async Task<History> ClaimAsync(IObjectStore folder, ArchiveCatalog catalog, CancellationToken cancellation)
-    {
-        if (await FindClusterAsync(folder, catalog, cancellation) is { } followed)
-        {
-            return followed;
-        }
-
-        if (await History.ListAsync(folder, "", cancellation) is [_, ..])
-        {
-            throw new FormatException($"{folder.Location} is an archive: give the standby a folder of its own");
-        }
-
-        var cluster = catalog.Cluster();
-        await folder.CreateJsonAsync(OwnerPrefix + cluster.Id, cluster.Id, cancellation);
-        return cluster;
-    }
+    public bool IsPromoted { get; private set; }
 
     public async Task FollowOnceAsync(CancellationToken cancellation)
     {
         var surveys = time.NowMs >= _surveyDueMs;
-        var isComplete = await TryAsync("the archive", () => ListAsync(surveys, cancellation));
+        var isListed = await TryAsync("the archive", () => ListAsync(surveys, cancellation));
+        var isComplete = isListed && _mirrors.ContainsKey(Cluster);
         foreach (var mirror in _mirrors.Values)
         {
             var subject = $"space {mirror.History.Space} ({mirror.History.Id})";
@@ -62,24 +39,72 @@ internal sealed class StandbyFollower(
             {
                 Print(report, subject, $"{subject} is at entry {mirror.End!.Last}, {RestorePoint.TimeText(mirror.End.ClockUnixMs)}");
             }
+            else
+            {
+                isComplete = false;
+            }
         }
 
-        if (surveys && isComplete)
+        if (surveys && isListed)
         {
             _surveyDueMs = time.NowMs + SurveyEveryMs;
+            await TryAsync("the archive", () => WarnOfRivalAsync(cancellation));
+        }
+
+        await TryAsync("production", () => FollowProductionAsync(isComplete, cancellation));
+    }
+
+    /// <summary>Reads the record after the log, because a seal comes after the record that explains it.</summary>
+    private async Task FollowProductionAsync(bool isComplete, CancellationToken cancellation)
+    {
+        var production = await Production.ReadAsync(archive, cancellation);
+        if (production.Promoted.Contains(Cluster) || !production.Ended.Contains(Cluster))
+        {
+            IsPromoted = _mirrors.GetValueOrDefault(Cluster)?.End?.Kind == LogObjectKind.Seal;
+        }
+        else if (production.HasSuperseded(Cluster))
+        {
+            await StandbyFolder.FollowAsync(folder, production.Cluster, cancellation);
+            report($"cluster {production.Cluster} has superseded {Cluster}, and is followed from now on");
+            Cluster = production.Cluster;
+            _mirrors.Clear();
+            _surveyDueMs = 0;
+            _mayHaveSuperseded = true;
+            return;
+        }
+
+        if (production.IsKnown && !production.IsOrWas(Cluster))
+        {
+            Print(warn, "production", $"the followed cluster {Cluster} is not production, which is {production.Cluster}");
+        }
+
+        // Until now, the old copy was the only complete one in the folder.
+        if (_mayHaveSuperseded && isComplete && production.Cluster == Cluster)
+        {
+            await StandbyFolder.DropSupersededAsync(folder, production, cancellation);
+            _mayHaveSuperseded = false;
+        }
+    }
+
+    private async Task WarnOfRivalAsync(CancellationToken cancellation)
+    {
+        if ((await History.ListIdsAsync(archive, cancellation)).Any(ids => ids.Contains(Cluster))
+            && await Rivals.FindAsync(await ArchiveCatalog.ReadAsync(archive, Cluster, cancellation), Cluster, cancellation) is { } rival)
+        {
+            warn(rival);
         }
     }
 
     private async Task ListAsync(bool surveys, CancellationToken cancellation)
     {
-        var listed = await History.ListAsync(archive, cluster.Id, cancellation, id => surveys || !_mirrors.ContainsKey(id));
+        var listed = await History.ListAsync(archive, Cluster, cancellation, id => surveys || !_mirrors.ContainsKey(id));
         listed.ForEach(history => _mirrors.TryAdd(history.Id, new(new(archive, history), new(folder, history))));
         if (!surveys)
         {
             return;
         }
 
-        foreach (var history in await History.ListAsync(folder, cluster.Id, cancellation))
+        foreach (var history in await History.ListAsync(folder, Cluster, cancellation))
         {
             // Only the mark of a deleted space ends its copy. If the archive loses a history, this may be the last one.
             var local = new HistoryStore(folder, history);

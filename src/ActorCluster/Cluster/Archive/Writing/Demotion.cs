@@ -5,7 +5,7 @@ using ActorCluster.Peers;
 namespace ActorCluster.Archive.Writing;
 
 /// <summary>
-/// Retires a cluster when one of its spaces meets a seal. All nodes then refuse writes, and the cluster is paused, so that it does not
+/// Retires a cluster that the archive has ended. All nodes then refuse writes, and the cluster is paused, so that it does not
 /// call the same services as its successor. A node keeps telling the others, because one may be down or join later.
 /// </summary>
 internal sealed class Demotion(PromotionFence fence, PeerCalls peers, Func<CancellationToken, Task> pause)

@@ -67,9 +67,9 @@ internal static class Retention
 
         // A restore of an ancestor needs this history's erasures.
         if (await history.ListAsync(history.Erasures, cancellation) is [_, ..]
-            && await History.ListAsync(history.Store, "", cancellation, history.History.Ancestors.Contains) is [_, ..])
+            && (await History.ListIdsAsync(history.Store, cancellation)).Any(ids => ids.Intersect(history.History.Ancestors).Any()))
         {
-            await DeleteUnderAsync(history, [history.Bases, history.Chunks, history.Log, history.Deletions], cancellation);
+            await DeleteUnderAsync(history.Store, [history.Bases, history.Chunks, history.Log, history.Deletions], cancellation);
             return nowUnixMs + keepMs;
         }
 
@@ -78,13 +78,16 @@ internal static class Retention
     }
 
     public static Task DeleteHistoryAsync(HistoryStore history, CancellationToken cancellation) =>
-        DeleteUnderAsync(history, [history.Bases, history.Chunks, history.Log, history.Prefix, history.History.Name], cancellation);
+        DeleteUnderAsync(history.Store, [history.Bases, history.Chunks, history.Log, history.Prefix, history.History.Name], cancellation);
 
-    private static async Task DeleteUnderAsync(HistoryStore history, string[] prefixes, CancellationToken cancellation)
+    public static Task DeleteClusterAsync(IObjectStore store, string cluster, CancellationToken cancellation) =>
+        DeleteUnderAsync(store, [$"{cluster}/", $"{History.Registry}{cluster}/"], cancellation);
+
+    private static async Task DeleteUnderAsync(IObjectStore store, string[] prefixes, CancellationToken cancellation)
     {
         foreach (var prefix in prefixes)
         {
-            await DeleteAsync(history.Store, await history.ListAsync(prefix, cancellation), cancellation);
+            await DeleteAsync(store, await store.ListAsync(prefix, cancellation).ToListAsync(cancellation), cancellation);
         }
     }
 

@@ -28,6 +28,7 @@ internal sealed class SpaceArchiver(
     private LogUploader? _uploader;
     private CancellationToken _term;
     private long _advancedMs;
+    private long _emptiedUnixMs = archive.EmptiedUnixMs;
     private int _flushes;
 
     public bool IsEmpty => !tracker.IsBehind || demotion.HasHappened;
@@ -81,6 +82,14 @@ internal sealed class SpaceArchiver(
 
         var beganMs = archive.Time.NowMs;
         var applied = source.Applied;
+        if (archive.EmptiedUnixMs is var emptiedUnixMs && emptiedUnixMs != _emptiedUnixMs)
+        {
+            // An upload that was in flight may have brought back the old progress.
+            _emptiedUnixMs = emptiedUnixMs;
+            _uploader = null;
+            tracker.Update(_ => new());
+        }
+
         if (await HasNewsAsync(applied, term))
         {
             // After a long silence, retention may have freed the slot that this writer would try.
