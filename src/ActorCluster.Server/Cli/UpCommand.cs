@@ -61,6 +61,6 @@ internal static class UpCommand
 
         lines.Print("up", "stopping the nodes");
         await cluster.StopAsync();
-        return ExitCodes.Ok;
+        return cluster.HasStopFailed ? CommandRun.Fail(ExitCodes.Failed, "a node has failed to stop; see its lines above") : ExitCodes.Ok;
     }
 }

@@ -31,6 +31,8 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
     /// <summary>How each node encrypts for its clients, by its name; empty without TLS.</summary>
     internal IReadOnlyDictionary<string, ClientTls> Tls { get; init; } = new Dictionary<string, ClientTls>();
 
+    internal bool HasArchive { get; init; }
+
     private string? UserFile { get; init; }
 
     private bool HasJournalsInServer { get; init; }
@@ -138,6 +140,7 @@ public sealed partial record ClusterLayout(IReadOnlyList<RunningNode> Nodes, str
         {
             UserFile = userFile is null ? null : Path.GetFullPath(userFile),
             HasNamedMembers = user.GetValue("actorcluster.members") is { IsEmpty: false },
+            HasArchive = settings.Archive is not null,
             HasJournalsInServer = !settings.Journal.IsFile,
             Tls = settings.Tls.Clients is null
                 ? []

@@ -85,6 +85,9 @@ public sealed class ClusterProcesses : IAsyncDisposable
         lock (state) return children[name].TellAsync(line);
     }
 
+    /// <summary>Whether a node with an archive has failed at its stop.</summary>
+    internal bool HasStopFailed { get; private set; }
+
     /// <summary>Stops every node gracefully and waits for the last one.</summary>
     public async Task StopAsync()
     {
@@ -95,7 +98,10 @@ public sealed class ClusterProcesses : IAsyncDisposable
             running = [.. children.Values];
         }
 
-        await Task.WhenAll(running.Select(child => child.StopAsync(Patience)));
+        // A node waits for the archive while its uploads advance, and gives up by itself.
+        await Task.WhenAll(running.Select(child => child.StopAsync(layout.HasArchive ? Timeout.InfiniteTimeSpan : Patience)));
+        var exitCodes = await Task.WhenAll(running.Select(child => child.WhenEndedAsync()));
+        HasStopFailed |= layout.HasArchive && exitCodes.Contains(ExitCodes.Failed);
         await WhenAllEnded;
     }
 

@@ -63,7 +63,7 @@ internal static class NodeHost
             await Task.WhenAll(clients.StopAsync(), kafka?.DisposeAsync().AsTask() ?? Task.CompletedTask);
             telemetry?.Dispose();
             await node.StopAsync();
-            if (!failed) return ExitCodes.Ok;
+            if (!failed) return node.HasUnarchivedWrites ? ExitCodes.Failed : ExitCodes.Ok;
             if (mayRejoin && await RejoinAsync(node.RejoinUntil(stop.WhenSignalled)))
             {
                 // A disk that damages the new data too needs an operator.

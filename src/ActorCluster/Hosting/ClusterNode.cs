@@ -1,4 +1,5 @@
 using System.ComponentModel;
+using ActorCluster.Archive;
 using ActorCluster.Breakers;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Compatibility;
@@ -69,6 +70,11 @@ public sealed partial class ClusterNode : IReplica
 
     /// <summary>Unlike this facade, it ignores the caller's <see cref="Client.SpaceScope"/>.</summary>
     internal Health.NodeReadiness Readiness => Health.StatusFeature.ReadinessOf(Replica);
+
+    internal IEnumerable<string> Degradations => Replica.Node.Features.SelectMany(feature => feature.Degradations(Replica.Node));
+
+    /// <summary>Whether a stop has left writes out of the archive. The process must then exit with a nonzero code.</summary>
+    internal bool HasUnarchivedWrites => Replica.Services.Find<FinalUpload>()?.Failure is not null;
 
     internal ServedReplica Served => Replica.Served;
 
@@ -174,12 +180,16 @@ public sealed partial class ClusterNode : IReplica
 
     /// <summary>
     /// Transfers leadership if this node is the leader and there is another voter. This is the first step of a stop that clients do not
-    /// notice.
+    /// notice. With an archive, it first waits for the latest writes while their upload advances, and logs an error if that fails.
     /// </summary>
     public async Task StepAsideAsync()
     {
         await Replica.Node.FlushAuditAsync();
-        await Replica.Node.FlushArchiveAsync();
+        if (Replica.Services.Find<FinalUpload>() is { } upload && !Replica.Scope.WhenStopped.IsCompleted)
+        {
+            await upload.RunAsync();
+        }
+
         await Replica.Node.StepAsideAsync();
     }
 

@@ -37,6 +37,11 @@ internal sealed partial class NodeService(
     public async Task StoppedAsync(CancellationToken cancellationToken)
     {
         await node.StopAsync();
+        if (node.HasUnarchivedWrites)
+        {
+            Environment.ExitCode = 1;
+        }
+
         if (node.SagaCalls.Running is { Count: > 0 } steps)
         {
             LogWaiting(node.Name.Name, steps.Count);

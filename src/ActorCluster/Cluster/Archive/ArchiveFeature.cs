@@ -40,6 +40,12 @@ internal sealed class ArchiveFeature : Feature
 
     public override string? Unreadiness(LocalNode node) => node.Fence.IsRaised ? PromotionFence.Refusal : null;
 
+    public override IEnumerable<string> Degradations(LocalNode node) => new[]
+    {
+        node.Default.Services.Find<NodeArchive>()?.LagWarning(withCauses: false),
+        node.Default.Services.Find<ProductionWatch>()?.Problem,
+    }.OfType<string>();
+
     public override BackupAges? Copies(Replica replica) =>
         new(ArchiveLagMs: replica.Node.Default.Services.Find<NodeArchive>()?.Lag.TotalMilliseconds);
 
@@ -68,7 +74,11 @@ internal sealed class ArchiveFeature : Feature
             var backupPath = BackupRestore.PathOf(root.Settings);
             var watch = root.Services.Add(new ProductionWatch(archive, root.Log, root.Group, node.Plan, root.Pause, demotion, backupPath));
             watch.Start(root.Background);
+            root.Services.Add(new FinalUpload(archive, Archivers, watch, demotion, root.Scope.Log));
         }
+
+        IEnumerable<SpaceArchiver> Archivers() =>
+            node.Replicas.Select(replica => replica.Services.Find<IArchiveBacklog>()).OfType<SpaceArchiver>();
 
         void WakeSpaces()
         {

@@ -62,29 +62,34 @@ internal sealed class NodeArchive(ArchiveSettings settings, Func<ulong, bool> is
             yield return "the archive was emptied or replaced, and is written anew: 'archive list' shows the times that can be restored";
         }
 
-        if (Name(IsLate) is { } late)
+        if (LagWarning(withCauses) is { } late)
         {
-            yield return $"the archive lags by more than {LateAfter.TotalSeconds} s{late}: a restore would lack the latest writes";
+            yield return late;
         }
 
-        if (Name(tracker => GapAgeOf(tracker) < GapWarningLasts) is { } broken)
+        if (Name(tracker => GapAgeOf(tracker) < GapWarningLasts, withCauses) is { } broken)
         {
             yield return $"the archive has a gap{broken}: 'archive list' shows the times that can be restored";
         }
+    }
 
-        string? Name(Func<ProgressTracker, bool> isAffected) => Hosted().Where(each => isAffected(each.Tracker)).ToList() switch
+    public string? LagWarning(bool withCauses) => Name(IsLate, withCauses) is { } late
+        ? $"the archive lags by more than {LateAfter.TotalSeconds} s{late}: a restore would lack the latest writes"
+        : null;
+
+    private string? Name(Func<ProgressTracker, bool> isAffected, bool withCauses) =>
+        Hosted().Where(each => isAffected(each.Tracker)).ToList() switch
         {
             [] => null,
             _ when !withCauses => "",
             { Count: > MaxNamed } many => $" in {many.Count} spaces",
             var few => $" in space {string.Join(", ", few.Select(each => each.Space).Order(StringComparer.Ordinal))}",
         };
-    }
 
     private TimeSpan? GapAgeOf(ProgressTracker tracker) =>
         TimeSpan.FromMilliseconds(NowUnixMs - tracker.Progress.GapUnixMs) is var age && age < settings.Keep ? age : null;
 
-    private IEnumerable<(string Space, ProgressTracker Tracker)> Hosted()
+    public IEnumerable<(string Space, ProgressTracker Tracker)> Hosted()
     {
         foreach (var (key, tracker) in _trackers)
         {

@@ -28,6 +28,9 @@ internal abstract class Feature
     /// <summary>Why clients must not be sent to a node although it can read; null if they may. Like a warning, it must not block.</summary>
     public virtual string? Unreadiness(LocalNode node) => null;
 
+    /// <summary>The problems that degrade an application's health check, although its node serves. They quote no data.</summary>
+    public virtual IEnumerable<string> Degradations(LocalNode node) => [];
+
     /// <summary>This replica's lines in the dashboard, with links. A line replaces the warning that has the same text.</summary>
     public virtual IEnumerable<Concern> Concerns(Replica replica) => [];
 

@@ -101,13 +101,6 @@ internal sealed class LocalNode
     /// <inheritdoc cref="Audit.AuditWriter.FlushAsync"/>
     public Task FlushAuditAsync() => Task.WhenAll(Replicas.Select(replica => replica.AuditWriter.FlushAsync()));
 
-    /// <summary>Archives the latest writes before an orderly stop, because no other node may be left to do it.</summary>
-    public Task FlushArchiveAsync() => Task.WhenAll(
-        from replica in Replicas
-        let backlog = replica.Services.Find<IArchiveBacklog>()
-        where backlog is { IsEmpty: false } && replica.Group.Leader == replica.Name
-        select backlog.FlushAsync(replica.View.Machine.Applied.Index));
-
     /// <summary>Transfers the leadership of every log that this node leads.</summary>
     public Task StepAsideAsync() => Task.WhenAll(Replicas.Select(replica => replica.Control.StepAsideAsync()));
 }

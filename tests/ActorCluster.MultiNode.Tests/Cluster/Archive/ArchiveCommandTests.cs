@@ -225,7 +225,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime
         // A replica responds just before it publishes its applied index.
         var replicas = cluster.Nodes.SelectMany(node => node.Node.Replica.Node.Replicas);
         await Task.WhenAll(replicas.Select(replica => Task.WhenAny(replica.InspectAsync(state => state.Entry))));
-        await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Node.FlushArchiveAsync()));
+        await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Services.Get<FinalUpload>().RunAsync()));
         return cluster.Nodes.All(node => node.Node.Replica.Services.Get<NodeArchive>().Lag == TimeSpan.Zero);
     });
 

@@ -35,6 +35,13 @@ internal sealed class ProductionWatch(
 
     public ClusterStanding Standing => _standing;
 
+    public bool HasTakeover => _takeover is not null;
+
+    public bool IsResponsible => group.Leader == group.Self;
+
+    /// <summary>Why a restore would not get this cluster's next writes, as far as the checks show; null if it would.</summary>
+    public string? Problem => _task?.Warning(withCauses: false) ?? (_standing == ClusterStanding.Undecided ? null : Warning);
+
     public string? Warning => _standing switch
     {
         ClusterStanding.Copy => $"this cluster is not the archive's production, so a restore returns to cluster {_claim!.Record.Cluster}. "
@@ -61,8 +68,7 @@ internal sealed class ProductionWatch(
         runner.On<PauseChanged>(_ => _task.Wake());
     }
 
-    /// <summary>Checks at once. A failure is not thrown, and leaves <see cref="Standing"/> as it was.</summary>
-    public Task CheckNowAsync() => _task!.RunNowAsync();
+    public void Wake() => _task?.Wake();
 
     private async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
@@ -80,7 +86,7 @@ internal sealed class ProductionWatch(
         }
 
         await NoticeLossAsync(cancellation);
-        if (standing == ClusterStanding.Production && group.Leader == group.Self)
+        if (standing == ClusterStanding.Production && IsResponsible)
         {
             await _claim!.RenewAsync(archive.KeyId, cancellation);
         }
@@ -131,7 +137,7 @@ internal sealed class ProductionWatch(
 
     /// <summary>A promotion by 0.8.0, or of a copy, leaves only a seal. A leader with a backlog meets that in its upload.</summary>
     private async Task<bool> IsSealedAsync(CancellationToken cancellation) =>
-        group.Leader == group.Self && Tracker is { IsBehind: false, Progress.Archived: > 0 and var archived }
+        IsResponsible && Tracker is { IsBehind: false, Progress.Archived: > 0 and var archived }
         && await Own.FindAsync(archived + 1, cancellation) is { Kind: LogObjectKind.Seal };
 
     /// <summary>Another node may have registered the history again already, so an object with another time also counts as lost.</summary>

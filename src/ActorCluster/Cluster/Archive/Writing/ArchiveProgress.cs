@@ -28,6 +28,9 @@ internal sealed record ArchiveProgress
     /// <summary>The weight of the entries that a restore would replay, as far as running nodes have counted them.</summary>
     public long BytesSinceBase { get; init; }
 
+    /// <summary>Counts the chunks of bases, to show that the upload of a large one advances.</summary>
+    public long StoredChunks { get; init; }
+
     /// <summary>When retention next has something to delete.</summary>
     public long PruneAtUnixMs { get; init; }
 

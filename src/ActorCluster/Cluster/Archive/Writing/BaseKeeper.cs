@@ -45,6 +45,15 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
         }
     }
 
+    /// <summary>For a stop, which cannot wait for the long pause after a failure.</summary>
+    public void RunIfNeeded()
+    {
+        if (tracker.Progress is { Archived: > 0 } progress && progress.NeedsBase())
+        {
+            _task?.RunNowAsync().Observe("retrying a base of the archive");
+        }
+    }
+
     /// <summary>A time in the future comes from a wrong clock, and must not hold back the next base.</summary>
     private bool IsLongAgo(long unixMs) => Math.Abs(archive.NowUnixMs - unixMs) >= archive.Settings.BaseEvery.TotalMilliseconds;
 
@@ -113,7 +122,11 @@ internal sealed class BaseKeeper(NodeArchive archive, ProgressTracker tracker, R
             await source.MarkAsync(term);
         }
 
-        _uploader ??= new(history, source) { Check = RefuseNewDamage };
+        _uploader ??= new(history, source)
+        {
+            Check = RefuseNewDamage,
+            ChunkStored = () => tracker.Update(known => known with { StoredChunks = known.StoredChunks + 1 }),
+        };
         var written = await _uploader.UploadAsync(side, archive.KeyId, archive.NowUnixMs, term);
         tracker.Update(known => known with
         {

@@ -17,6 +17,8 @@ internal sealed class BaseUploader(HistoryStore history, IArchiveSource source)
     /// <summary>Runs before a base becomes visible, and throws to prevent that.</summary>
     public Action? Check { get; init; }
 
+    public Action? ChunkStored { get; init; }
+
     /// <summary>The records come in no fixed order.</summary>
     public static long HashOf(IEnumerable<SideRecord> side, string keyId) =>
         (uint)Core.StableId.Of([keyId]) + side.Sum(record => (long)Crc32C.Append(0, record.Encode().Span));
@@ -36,7 +38,7 @@ internal sealed class BaseUploader(HistoryStore history, IArchiveSource source)
         var chunks = await ChunkSet.ListAsync(history.Store, history.Chunks, cancellation);
         var reusable = previous?.Scope == keyId ? await chunks.ReusableAsync(previous, newest.Created) : [];
         reusable.AddRange(_unfinished.Where(chunks.Has));
-        var writer = new BaseWriter(chunks, keyId, reusable, Chunker.ForBucket()) { Stored = _unfinished.Add };
+        var writer = new BaseWriter(chunks, keyId, reusable, Chunker.ForBucket()) { Stored = NoteStored };
         await source.CopyStateAsync(writer, side);
         var manifest = await writer.CompleteAsync();
         Check?.Invoke();
@@ -46,5 +48,11 @@ internal sealed class BaseUploader(HistoryStore history, IArchiveSource source)
         StateBytes = manifest.StateBytes;
         _unfinished.Clear();
         return name;
+    }
+
+    private void NoteStored(Chunk chunk)
+    {
+        _unfinished.Add(chunk);
+        ChunkStored?.Invoke();
     }
 }

@@ -13,6 +13,7 @@ internal sealed class SpaceArchiver(
 {
     private const int FlushTimeoutMs = 3000;
     private const int FlushPollMs = 50;
+    private const int FlushRetryMs = 1000;
 
     /// <summary>A space that wakes with a late backlog gets this long for another attempt.</summary>
     private const int AttemptMs = 15_000;
@@ -29,7 +30,9 @@ internal sealed class SpaceArchiver(
     private CancellationToken _term;
     private long _advancedMs;
     private long _emptiedUnixMs = archive.EmptiedUnixMs;
-    private int _flushes;
+    private long _urgentThrough;
+
+    public ProgressTracker Tracker => tracker;
 
     public bool IsEmpty => !tracker.IsBehind || demotion.HasHappened;
 
@@ -61,16 +64,43 @@ internal sealed class SpaceArchiver(
             return false;
         }
 
-        Interlocked.Increment(ref _flushes);
         for (var waitedMs = 0; tracker.Progress.Restorable < through.Value && waitedMs < FlushTimeoutMs; waitedMs += FlushPollMs)
         {
-            _uploading?.Wake();
-            _following?.Wake();
+            Urge(through.Value);
             await archive.Time.DelayAsync(FlushPollMs, CancellationToken.None);
         }
 
-        Interlocked.Decrement(ref _flushes);
         return tracker.Progress.Restorable >= through.Value;
+    }
+
+    /// <param name="hasFailed">Whether an earlier flush has failed. A leader stays responsible for that after it has stepped aside.</param>
+    public Flush BeginFlush(bool hasFailed)
+    {
+        var through = source.Applied;
+        var retryAtMs = long.MinValue;
+        return new(tracker, through, group, UrgeAndRetry)
+        {
+            IsResponsible = hasFailed || group.Leader == group.Self || (group.Leader is null && archive.IsLate(tracker)),
+        };
+
+        void UrgeAndRetry()
+        {
+            Urge(through);
+            if (archive.Time.NowMs >= retryAtMs)
+            {
+                // Unlike a wake-up, this ends the pause after a failure. The tracker shows the result.
+                retryAtMs = archive.Time.NowMs + FlushRetryMs;
+                _uploading?.RunNowAsync().Observe("retrying an upload to the archive");
+                bases.RunIfNeeded();
+            }
+        }
+    }
+
+    private void Urge(long through)
+    {
+        Volatile.Write(ref _urgentThrough, through);
+        _uploading?.Wake();
+        _following?.Wake();
     }
 
     private async Task<NextRun> UploadAsync(CancellationToken term)
@@ -161,8 +191,9 @@ internal sealed class SpaceArchiver(
             tracker.NoteComplete(agoMs: 0);
         }
 
+        var isUrgent = tracker.Progress.Restorable < Volatile.Read(ref _urgentThrough);
         if (group.Leader is { } leader && leader != group.Self
-            && (await peers.AskAsync(leader, Progress, new(IsUrgent: _flushes > 0))).Value is { Progress.Restorable: > 0 } report
+            && (await peers.AskAsync(leader, Progress, new(isUrgent))).Value is { Progress.Restorable: > 0 } report
             && group.Leader == leader)
         {
             tracker.Update(_ => report.Progress);

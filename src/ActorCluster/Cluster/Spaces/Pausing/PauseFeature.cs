@@ -48,6 +48,8 @@ internal sealed class PauseFeature : ServedFeature
         }
     }
 
+    public override IEnumerable<string> Degradations(LocalNode node) => Warnings(node.Default, withCauses: false);
+
     public override IEnumerable<Concern> ClusterConcerns(Replica replica, Viewer viewer) =>
         replica is { IsDefault: false, Pause.IsPaused: true } ? [new("this space is paused: see 'actorcluster status'")] : [];
 
