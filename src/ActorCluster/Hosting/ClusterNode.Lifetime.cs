@@ -1,4 +1,5 @@
 using ActorCluster.Admission;
+using ActorCluster.Archive.Succession;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Core;
 using ActorCluster.Hosting;
@@ -39,6 +40,7 @@ public sealed partial class ClusterNode
     /// The settings are invalid, a saga file is not a valid definition, the data directory cannot be written or is in use, or a native
     /// library cannot be loaded.
     /// </exception>
+    /// <exception cref="IOException">The node is set to restore itself from its archive, and cannot.</exception>
     /// <exception cref="RemoteTransportException">Remoting cannot listen at its address.</exception>
     /// <exception cref="ArgumentException">Two saga definitions have the same name, or a definition has no steps.</exception>
     public static ClusterNode Start(Config config, NodeId name, params IEnumerable<SagaDefinition> sagas) =>
@@ -84,6 +86,7 @@ public sealed partial class ClusterNode
         try
         {
             settings = DiskReserve.Fit(settings);
+            new AutomaticRestore(settings, features.Operations, line => HostLoggerSetup.WriteEarly(setups, line)).RunIfEmpty();
             var move = new JournalMove(settings, line => HostLoggerSetup.WriteEarly(setups, line));
             settings = settings with { Journal = move.Run() };
             setups = [.. setups, settings.Journal.IsSegments ? SegmentLogs.OnDisk(settings) : new SqlMarks(settings)];

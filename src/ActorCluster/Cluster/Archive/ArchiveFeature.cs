@@ -38,7 +38,18 @@ internal sealed class ArchiveFeature : Feature
         return replica.Services.Find<ProductionWatch>()?.Warning is { } standing ? warnings.Prepend(standing) : warnings;
     }
 
-    public override string? Unreadiness(LocalNode node) => node.Fence.IsRaised ? PromotionFence.Refusal : null;
+    public override string? Unreadiness(LocalNode node)
+    {
+        if (node.Fence.IsRaised)
+        {
+            return PromotionFence.Refusal;
+        }
+
+        // Until then, the next empty start would return to the former cluster, and lose every write.
+        var isPending = node.Settings.Archive is { RestoresWhenEmpty: true }
+            && node.Default.Services.Find<ProductionWatch>() is { HasTakeover: true };
+        return isPending ? "the archive does not have this cluster's first bases yet" : null;
+    }
 
     public override IEnumerable<string> Degradations(LocalNode node) => new[]
     {
@@ -75,6 +86,10 @@ internal sealed class ArchiveFeature : Feature
             var watch = root.Services.Add(new ProductionWatch(archive, root.Log, root.Group, node.Plan, root.Pause, demotion, backupPath));
             watch.Start(root.Background);
             root.Services.Add(new FinalUpload(archive, Archivers, watch, demotion, root.Scope.Log));
+            if (settings.RestoresWhenEmpty)
+            {
+                root.Background.Add(new FormerClusters(archive, watch).Declaration);
+            }
         }
 
         IEnumerable<SpaceArchiver> Archivers() =>

@@ -5,19 +5,37 @@ namespace ActorCluster.Settings;
 /// <summary><c>actorcluster.archive</c>.</summary>
 internal sealed record ArchiveSettings(string Location, string? KeyFile, TimeSpan Every, TimeSpan BaseEvery, TimeSpan Keep)
 {
+    public const string RestoreKey = "restore-when-empty";
+
     private static readonly TimeSpan LongestGrace = TimeSpan.FromHours(6);
+
+    public bool RestoresWhenEmpty { get; init; }
 
     /// <summary>Objects outlive the window, so that a restore from its start can finish.</summary>
     public long DeleteAfterMs => (long)(Keep + (Keep < LongestGrace ? Keep : LongestGrace)).TotalMilliseconds;
 
     /// <summary>Returns null if no location is set.</summary>
-    public static ArchiveSettings? Read(SettingsReader reader)
+    /// <param name="reader">The section.</param>
+    /// <param name="isAlone">Whether the settings name one member, and no cluster to join.</param>
+    /// <param name="journal">The node's journal.</param>
+    public static ArchiveSettings? Read(SettingsReader reader, bool isAlone, JournalSettings journal)
     {
         var every = reader.Duration("every", TimeSpan.FromMilliseconds(50), TimeSpan.FromMinutes(5));
         var baseEvery = reader.Duration("base-every", TimeSpan.FromSeconds(1), TimeSpan.FromDays(30));
         var keep = reader.Duration("keep", TimeSpan.FromSeconds(1), TimeSpan.FromDays(3660));
         var keyFile = reader.OptionalText("key-file") is null ? null : reader.FullPath("key-file");
-        if (reader.OptionalText("location") is not { } location)
+        var location = reader.OptionalText("location");
+        var restores = reader.Switch(RestoreKey);
+        var need = location is null ? "needs a location"
+            : !isAlone ? "needs a cluster of one: restore several members with 'archive restore --production'"
+            : !journal.IsFile ? "needs the journal in the data directory"
+            : null;
+        if (restores && need is not null)
+        {
+            reader.Refuse(RestoreKey, "on", need);
+        }
+
+        if (location is null)
         {
             return null;
         }
@@ -32,7 +50,7 @@ internal sealed record ArchiveSettings(string Location, string? KeyFile, TimeSpa
             reader.Refuse("location", ObjectStore.Describe(location), $"must be usable. {cause.Message.TrimEnd('.')}");
         }
 
-        return new(location, keyFile, every, baseEvery, keep);
+        return new(location, keyFile, every, baseEvery, keep) { RestoresWhenEmpty = restores };
     }
 
     /// <summary>A location can hold a secret.</summary>

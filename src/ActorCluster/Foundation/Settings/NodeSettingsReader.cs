@@ -37,11 +37,13 @@ internal static partial class NodeSettingsReader
         var members = ReadMembers(reader.Section("members"), name);
         var dataDirectory = Path.Combine(reader.FullPath("data-directory"), name.Name);
         var journal = reader.Section("journal", section => ReadJournal(section, name, dataDirectory));
+        var clusterName = reader.Text("cluster-name", "must be up to 64 letters, digits and '-', and not begin with '-'", IsClusterName);
+        var join = ReadJoin(reader);
         var settings = new NodeSettings(
             name,
-            reader.Text("cluster-name", "must be up to 64 letters, digits and '-', and not begin with '-'", IsClusterName),
+            clusterName,
             members,
-            ReadJoin(reader),
+            join,
             dataDirectory,
             journal,
             reader.Section("raft", ReadRaft),
@@ -67,7 +69,7 @@ internal static partial class NodeSettingsReader
             Kafka = reader.Section("kafka", KafkaSettings.Read),
             Audit = reader.Section("audit", AuditSettings.Read),
             Backups = reader.Section("backups", BackupSettings.Read),
-            Archive = reader.Section("archive", ArchiveSettings.Read),
+            Archive = reader.Section("archive", section => ArchiveSettings.Read(section, members.Count == 1 && join.Count == 0, journal)),
             Spaces = reader.Section("spaces", SpaceSettings.Read),
             Actors = reader.Section("actors", ReadActors),
             Auth = reader.Section("auth", ReadAuth),

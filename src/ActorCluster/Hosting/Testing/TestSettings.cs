@@ -1,4 +1,5 @@
 using ActorCluster.Hocon;
+using ActorCluster.Settings;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 
@@ -26,6 +27,12 @@ internal sealed class TestSettings : IDisposable
         foreach (var (key, value) in given.Where(setting => !OfDeployment.Contains(setting.Key)))
         {
             kept[key] = value;
+        }
+
+        // The empty test node would end production, and take its place.
+        if (application.HasPath($"{Root}.archive.{ArchiveSettings.RestoreKey}"))
+        {
+            kept.Remove("archive");
         }
 
         return confined;

@@ -21,6 +21,9 @@ internal sealed record Production(long Number, string Cluster, IReadOnlyList<str
 {
     private const string Prefix = "production/";
 
+    /// <summary>A writer that has read one of these objects must find the next number taken.</summary>
+    private const int KeptObjects = 100;
+
     public static Production None { get; } = new(0, "", [], [], "");
 
     [JsonIgnore]
@@ -50,6 +53,15 @@ internal sealed record Production(long Number, string Cluster, IReadOnlyList<str
         }
 
         return current;
+    }
+
+    public async Task DeleteEarlierAsync(IObjectStore store, CancellationToken cancellation)
+    {
+        var listed = await store.ListAsync(Prefix, cancellation).ToListAsync(cancellation);
+        foreach (var old in listed.Where(each => HistoryStore.IndexOf(each) <= Number - KeptObjects))
+        {
+            await store.DeleteAsync(old.Name, cancellation);
+        }
     }
 
     public bool IsOrWas(string cluster) => cluster == Cluster || Ended.Contains(cluster);

@@ -19,6 +19,9 @@ internal sealed class ArchiveRestore(
 {
     public const long DefaultBump = 1_000_000_000;
 
+    /// <summary>For a restore without an operator: a space that was created in the cluster's last moment must not stop it.</summary>
+    public bool LeavesOutSpacesWithoutBase { get; init; }
+
     public List<RestoredSpace> Restored { get; } = [];
 
     public IReadOnlyList<string> NamedSpaces => [.. Restored.Select(each => each.Space).Where(name => name != Space.Default)];
@@ -26,9 +29,12 @@ internal sealed class ArchiveRestore(
     public async Task<ReplayedState> SpaceAsync(History history, RestorePoint point) =>
         await RestoreAsync(await catalog.OpenAsync(history, cancellation), point);
 
-    /// <summary>An index is one of the default space. The other spaces are restored to the time just before its next command.</summary>
+    /// <summary>
+    /// An index is one of the default space. The other spaces are restored to the time just before its next command. If
+    /// <c>isPaused</c> is null, the cluster keeps the pause that it had.
+    /// </summary>
     public async Task<T> ClusterAsync<T>(
-        RestorePoint point, bool isPaused, long bumpRevision, Func<IEnumerable<ReadOnlyMemory<byte>>, Task<T>> write)
+        RestorePoint point, bool? isPaused, long bumpRevision, Func<IEnumerable<ReadOnlyMemory<byte>>, Task<T>> write)
     {
         var reader = await catalog.OpenAsync(catalog.Cluster(), cancellation);
         using var root = await RestoreAsync(reader, point);
@@ -38,7 +44,11 @@ internal sealed class ArchiveRestore(
             point = point with { Index = null, UnixMs = await reader.CurrentUntilAsync(root, cancellation) };
         }
 
-        new SetPause(Space: null, isPaused).Apply(root.State.Context);
+        if (isPaused is { } pauses)
+        {
+            new SetPause(Space: null, pauses).Apply(root.State.Context);
+        }
+
         var ofSpaces = spaces.SelectMany(space => PiecesOf(space, point, bumpRevision));
         return await write(BlocksOf(root, bumpRevision).Concat(root.SideBlocks).Concat(ofSpaces));
     }
@@ -79,15 +89,17 @@ internal sealed class ArchiveRestore(
 
     private async Task<ReplayedState?> FindAsync(Space space, RestorePoint point)
     {
+        // A restored cluster's plan names its parent's groups until it has placed them again.
+        var cluster = catalog.Cluster().Id;
+        var history = catalog.All.Find(each => each.Cluster == cluster && each.Id == History.IdOf(space.Layout.Group));
+        var reader = history is null ? null : await catalog.OpenAsync(history, cancellation);
         try
         {
-            // A restored cluster's plan names its parent's groups until it has placed them again.
-            var cluster = catalog.Cluster().Id;
-            var history = catalog.All.Find(each => each.Cluster == cluster && each.Id == History.IdOf(space.Layout.Group))
-                ?? throw new UnreachablePointException(space.Name, point, "its object under histories/ is missing, or not written yet");
-            return await SpaceAsync(history, point);
+            return reader is null
+                ? throw new UnreachablePointException(space.Name, point, "its object under histories/ is missing, or not written yet")
+                : await RestoreAsync(reader, point);
         }
-        catch (UnreachablePointException cause) when (point.AllowsEarlier)
+        catch (UnreachablePointException cause) when (point.AllowsEarlier || (LeavesOutSpacesWithoutBase && reader?.Bases is null or []))
         {
             tools.Warn($"space '{space.Name}' is left out: {cause.Reason}");
             return null;

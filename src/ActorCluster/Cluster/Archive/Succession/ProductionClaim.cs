@@ -42,7 +42,8 @@ internal sealed class ProductionClaim(IObjectStore store, string cluster)
         Record = await Production.ReadAsync(store, cancellation);
         if (!Record.IsKnown)
         {
-            _mayBeFirst ??= (await History.ListIdsAsync(store, cancellation)).All(each => each.Key == cluster);
+            _mayBeFirst ??= takeover is { BeginsAnew: true }
+                || (await History.ListIdsAsync(store, cancellation)).All(each => each.Key == cluster);
         }
 
         if (IsEntitled(Record, takeover))
@@ -63,7 +64,8 @@ internal sealed class ProductionClaim(IObjectStore store, string cluster)
         }
 
         _mayBeFirst = Record.Cluster == cluster;
-        return Record.Ended.Contains(cluster) ? ClusterStanding.Ended
+        var hasLostRace = takeover is { IsAutomatic: true } && Record.Cluster != cluster;
+        return Record.Ended.Contains(cluster) || hasLostRace ? ClusterStanding.Ended
             : Record.Cluster == cluster ? ClusterStanding.Production
             : ClusterStanding.Copy;
     }

@@ -97,8 +97,14 @@ internal sealed class ProductionWatch(
             _isMarkedResumed = true;
         }
 
-        if (standing != ClusterStanding.Pending && _takeover is not null)
+        if (standing != ClusterStanding.Pending && _takeover is { } used)
         {
+            if (used.IsAutomatic)
+            {
+                // All spaces have loaded it, and an erasure would not reach it.
+                DiskNames.Delete(backupPath);
+            }
+
             Takeover.Delete(backupPath);
             _takeover = null;
         }
@@ -123,8 +129,7 @@ internal sealed class ProductionWatch(
     private async Task<ClusterStanding> ClaimAsync(CancellationToken cancellation)
     {
         _claim ??= new(archive.Store, Cluster);
-        if (_takeover is not { } takeover
-            || !await log.InspectAsync(state => OpenHistory.AllIn(state.Store).Exists(start => start.Id == takeover.Source)))
+        if (_takeover is not { } takeover || !(takeover.BeginsAnew || await DescendsFromAsync(takeover.Source)))
         {
             return await _claim.CheckAsync(takeover: null, spaces: [], cancellation);
         }
@@ -134,6 +139,9 @@ internal sealed class ProductionWatch(
         var spaces = layouts.TrueForAll(plans.IsServed) ? layouts.ConvertAll(layout => History.IdOf(layout.Group)) : null;
         return await _claim.CheckAsync(takeover, spaces, cancellation);
     }
+
+    private Task<bool> DescendsFromAsync(string history) =>
+        log.InspectAsync(state => OpenHistory.AllIn(state.Store).Exists(start => start.Id == history));
 
     /// <summary>A promotion by 0.8.0, or of a copy, leaves only a seal. A leader with a backlog meets that in its upload.</summary>
     private async Task<bool> IsSealedAsync(CancellationToken cancellation) =>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ActorCluster.Backups;
 
 namespace ActorCluster.Archive.Succession;
@@ -12,6 +13,15 @@ namespace ActorCluster.Archive.Succession;
 internal sealed record Takeover(string Replaced, string Source)
 {
     private const string Suffix = ".production";
+
+    /// <summary>For a node that has found nothing to restore.</summary>
+    public static Takeover OfEmptyArchive { get; } = new(Replaced: "", Source: "") { IsAutomatic = true };
+
+    /// <summary>Whether a starting node has written it. Its cluster is never a drill: it becomes production, or it ends.</summary>
+    public bool IsAutomatic { get; init; }
+
+    [JsonIgnore]
+    public bool BeginsAnew => Source.Length == 0;
 
     /// <summary>The restored named spaces. Each needs a base in the new history first.</summary>
     public IReadOnlyList<string> Spaces { get; init; } = [];
