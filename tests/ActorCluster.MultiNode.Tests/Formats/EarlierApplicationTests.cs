@@ -90,6 +90,19 @@ public sealed class EarlierApplicationTests : IAsyncLifetime
         await CompareAsync([.. _answers.Where(answer => answer[0] == "tenant")]);
     }
 
+    [Fact]
+    public async Task Commands_need_no_history_once_production_is_named()
+    {
+        string[] verify = ["archive", "verify", PathOf("archive"), "--key-file", PathOf("archive.key")];
+        var refused = await CommandLine.RunAsync(["archive", "restore", .. verify[2..], "--data", PathOf("d")]);
+        Assert.Contains("several clusters", refused.Error);
+
+        await ArchiveAsync("set-production", "second");
+
+        Assert.Equal(await ArchiveAsync("verify", "second"), await RunAsync(verify));
+        Assert.Contains("(superseded)", await ArchiveAsync("list", "first"));
+    }
+
     private static async Task<string> RunAsync(params string[] arguments)
     {
         var result = await CommandLine.RunAsync(arguments);

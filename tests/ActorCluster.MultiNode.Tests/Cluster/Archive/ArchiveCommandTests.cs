@@ -1,33 +1,16 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using ActorCluster.Archive;
 using ActorCluster.Client;
-using ActorCluster.Hocon;
-using ActorCluster.MultiNode.Tests.Spaces;
 using ActorCluster.Spaces;
 using ActorCluster.Tests.Client;
-using ActorCluster.Upkeep;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Archive;
 
 /// <summary>The operator's procedures, with nodes in this process and an archive in a folder.</summary>
-public sealed class ArchiveCommandTests : IAsyncLifetime
+public sealed class ArchiveCommandTests : ArchiveTestBase
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
-    private readonly List<SpaceCluster> _clusters = [];
-
-    private string Location => Path.Combine(_folder, "archive");
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public async Task DisposeAsync()
-    {
-        await Task.WhenAll(_clusters.Select(cluster => cluster.DisposeAsync()));
-        Directory.Delete(_folder, recursive: true);
-    }
-
     [Fact]
     public async Task A_deleted_topic_comes_back_in_a_paused_copy_and_in_a_drill()
     {
@@ -46,9 +29,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime
         Assert.Equal("after", await LastAsync(drill));
 
         var before = $"{deletion.GetProperty("indexBefore")}";
-        string[] copy = ["copy", "--from-space", "shop", "--index", before, "-e", live.Endpoints];
-        Assert.Contains("several clusters", await RunAsync(2, "restore-space", copy));
-        await RunAsync(0, "restore-space", [.. copy, "--history", $"{histories[0].GetProperty("history")}"]);
+        await RunAsync(0, "restore-space", "copy", "--from-space", "shop", "--index", before, "-e", live.Endpoints);
         Assert.Equal("before", await LastAsync(live, "copy"));
         Assert.Single(await live.Client.InSpace("copy").Topics.ReadAsync("orders").ToListAsync());
         Assert.True((await live.FindAsync("copy")).IsPaused);
@@ -59,7 +40,7 @@ public sealed class ArchiveCommandTests : IAsyncLifetime
     public async Task A_promoted_standby_has_the_writes_of_all_leaders_and_the_primary_refuses_more()
     {
         var live = await StartWithShopAsync(count: 3, "base-every = 1s");
-        var folder = Path.Combine(_folder, "standby");
+        var folder = PathOf("standby");
         Assert.Contains("folder of its own", await RunAsync(2, "standby", "--folder", Location));
         var standby = RunAsync(0, "standby", "--folder", folder);
         foreach (var node in live.Nodes)
@@ -78,7 +59,6 @@ public sealed class ArchiveCommandTests : IAsyncLifetime
         await standby;
         Assert.Equal(3, await promoted.Client.InSpace("shop").Topics.ReadAsync("orders").CountAsync());
 
-        await live.Nodes[0].PostAsync("/v1/topics/late/events", """{"type":"t","data":1}""");
         await Eventually.HoldsAsync("the primary is paused", () => live.Nodes.All(node => node.Node.Replica.Pause.IsPaused));
         await live.Nodes[1].StopAsync();
         await live.Nodes[1].StartAsync();
@@ -186,70 +166,27 @@ public sealed class ArchiveCommandTests : IAsyncLifetime
 
         Assert.Contains("after a gap", await RunAsync(0, "list"));
         Assert.Matches(@"(?m)^actorcluster_archive_gap_age_seconds", await node.GetAsync("/metrics"));
-        Assert.Contains("without 1 events", await RunAsync(0, "restore", "--data", Path.Combine(_folder, "d"), "--index", beforeErasure));
+        Assert.Contains("without 1 events", await RunAsync(0, "restore", "--data", PathOf("d"), "--index", beforeErasure));
         var restored = await StartAsync(prepare: each => RunAsync(0, "restore", "--data", each.Folder));
         Assert.Equal("in the outage", await LastAsync(restored));
     }
 
     [Fact]
     [Long]
-    public async Task A_space_that_wakes_without_a_write_needs_no_store()
+    public async Task A_space_that_wakes_without_a_write_uploads_nothing()
     {
         var live = await StartWithShopAsync(other: "actorcluster.spaces.sleep-after = 1s");
         await OrderAsync(live, "only");
         await Eventually.HoldsAsync("the space sleeps", () => live.Nodes[0].Node.Replica.Node.Replicas.Count() == 1);
         await WhenArchivedAsync(live);
-        Directory.Move(Location, Location + ".away");
+        var objects = ObjectsOfShop();
 
         Assert.Equal("only", await LastAsync(live));
         await WhenArchivedAsync(live);
 
-        Assert.False(Directory.Exists(Location));
-    }
+        Assert.Equal(objects, ObjectsOfShop());
 
-    private static async Task OrderAsync(SpaceCluster cluster, string text)
-    {
-        await LastAsync(cluster);
-        await cluster.Client.InSpace("shop").CommitAsync(new AtomicCommit().Put("last", text).Publish("orders", NewEvent.Of("t", "k", 1)));
-    }
-
-    private static async Task<string?> LastAsync(SpaceCluster cluster, string space = "shop")
-    {
-        await Eventually.HoldsAsync("the space serves", () => cluster.Nodes.Select(node => node.Node.Replica.Node.Plan)
-            .All(plan => plan.Current.Find(space) is { } found && plan.IsServed(found.Layout)));
-        return (await cluster.Client.InSpace(space).Keys.GetAsync("last"))?.Value.ToString();
-    }
-
-    private static Task WhenArchivedAsync(SpaceCluster cluster) => Eventually.HoldsAsync("the archive has all writes", async () =>
-    {
-        // A replica responds just before it publishes its applied index.
-        var replicas = cluster.Nodes.SelectMany(node => node.Node.Replica.Node.Replicas);
-        await Task.WhenAll(replicas.Select(replica => Task.WhenAny(replica.InspectAsync(state => state.Entry))));
-        await Task.WhenAll(cluster.Nodes.Select(node => node.Node.Replica.Services.Get<FinalUpload>().RunAsync()));
-        return cluster.Nodes.All(node => node.Node.Replica.Services.Get<NodeArchive>().Lag == TimeSpan.Zero);
-    });
-
-    private async Task<SpaceCluster> StartWithShopAsync(int count = 1, string settings = "", string other = "")
-    {
-        var cluster = await StartAsync(count, $"actorcluster.archive {{ {settings} }}\n{other}");
-        await cluster.Client.Spaces.CreateAsync("shop");
-        await WhenArchivedAsync(cluster);
-        return cluster;
-    }
-
-    private async Task<SpaceCluster> StartAsync(int count = 1, string settings = "", Func<ServedNode, Task>? prepare = null)
-    {
-        var archive = $"actorcluster.archive {{ location = {HoconWriter.Quote(Location)}, every = 100ms }}\n";
-        var cluster = new SpaceCluster { Count = count, Settings = archive + settings };
-        await cluster.StartAsync(prepare ?? (_ => Task.CompletedTask));
-        _clusters.Add(cluster);
-        return cluster;
-    }
-
-    private async Task<string> RunAsync(int exitCode, string command, params string[] arguments)
-    {
-        var result = await CommandLine.RunAsync(["archive", command, Location, .. arguments]);
-        Assert.True(result.ExitCode == exitCode, $"{result}");
-        return exitCode == 0 ? result.Output : result.Error;
+        string[] ObjectsOfShop() =>
+            [.. Directory.GetFiles(Location, "*", SearchOption.AllDirectories).Where(path => path.Contains("shop-")).Order()];
     }
 }

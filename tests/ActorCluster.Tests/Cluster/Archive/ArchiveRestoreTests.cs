@@ -1,6 +1,7 @@
 using ActorCluster.Archive.Objects;
 using ActorCluster.Archive.Restoring;
 using ActorCluster.Archive.Standby;
+using ActorCluster.Archive.Succession;
 using ActorCluster.Archive.Writing;
 using ActorCluster.Backups;
 using ActorCluster.Core.Events;
@@ -55,6 +56,46 @@ public sealed class ArchiveRestoreTests : IDisposable
         Assert.Contains("--erasures-of", (await Assert.ThrowsAsync<FormatException>(() => _log.RestoreAsync(new()))).Message);
         Assert.True(HasSecret(await _log.RestoreAsync(new(), erasuresOf: ["none"])));
         Assert.False(HasSecret(await _log.RestoreAsync(new(), erasuresOf: ["c2"])));
+    }
+
+    [Fact]
+    public async Task An_erasure_in_a_later_production_counts_without_a_question()
+    {
+        var successor = new ArchivedLog(_log, await PublishSecretAsync(), "c2", _log.NowUnixMs);
+        successor.Commit(Index("t"));
+        successor.Commit(Erase("t", "ann"));
+        await successor.WriteBaseAsync();
+        await Handover.ToRunningAsync(await ArchiveCatalog.ReadAsync(_log.History.Store, "c2", default), default);
+
+        Assert.False(HasSecret(await _log.RestoreAsync(new())));
+    }
+
+    [Fact]
+    public async Task Production_repeats_its_record_under_a_new_key()
+    {
+        var log = new ArchivedLog(new CheckedStore(_bucket, _keyFile));
+        var claim = new ProductionClaim(log.History.Store, "c1");
+        await File.WriteAllTextAsync(_keyFile, new string('a', 64));
+        await log.WriteBaseAsync();
+        Assert.Equal(ClusterStanding.Production, await claim.CheckAsync(takeover: null, [], default));
+
+        await File.WriteAllLinesAsync(_keyFile, [new string('b', 64), new string('a', 64)]);
+        await claim.RenewAsync("b", default);
+
+        await File.WriteAllTextAsync(_keyFile, new string('b', 64));
+        Assert.Equal("c1", (await Production.ReadAsync(log.History.Store, default)).Cluster);
+    }
+
+    [Fact]
+    public async Task No_cluster_names_itself_in_an_archive_that_has_several_and_no_record()
+    {
+        var drill = new ArchivedLog(_log, await PublishSecretAsync(), "c2", _log.NowUnixMs);
+        await drill.WriteBaseAsync();
+
+        foreach (var cluster in new[] { "c1", "c2" })
+        {
+            Assert.Equal(ClusterStanding.Undecided, await new ProductionClaim(_log.History.Store, cluster).CheckAsync(null, [], default));
+        }
     }
 
     [Fact]

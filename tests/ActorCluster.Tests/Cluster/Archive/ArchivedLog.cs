@@ -31,6 +31,17 @@ internal sealed class ArchivedLog
         History = new(store, new(id, id, "default", Live.Applied, NowUnixMs, ancestors));
     }
 
+    /// <summary>A cluster that is restored from an entry of another one.</summary>
+    public ArchivedLog(ArchivedLog source, long index, string id, long nowUnixMs)
+    {
+        Entries.AddRange(source.Entries[..(int)index]);
+        Live = new(Entries, new(1));
+        NowUnixMs = nowUnixMs;
+        Commit(ArchiveKinds.ToWire(new(id)));
+        var parent = source.History.History;
+        History = new(source.History.Store, new(id, id, "default", Live.Applied, NowUnixMs, [.. parent.Ancestors, parent.Id]));
+    }
+
     public List<Entry> Entries { get; } = [];
 
     public SimulatedMember Live { get; }
