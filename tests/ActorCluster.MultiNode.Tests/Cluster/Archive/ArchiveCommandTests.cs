@@ -149,16 +149,14 @@ public sealed class ArchiveCommandTests : ArchiveTestBase
         await live.Client.Streams.AppendAsync("people", "ann", 0, [NewEvent.Of("type", "ann", 1)]);
         await WhenArchivedAsync(live);
         var beforeErasure = $"{node.Node.Replica.View.Machine.Applied.Index}";
-        Directory.Move(Location, Location + ".away");
-        await File.WriteAllTextAsync(Location, "not a folder");
+        await BreakStoreAsync();
 
         await live.Client.Streams.EraseAsync("people", "ann");
         await OrderAsync(live, "in the outage");
         await node.ShowsAsync("the archive lags");
         await Eventually.HoldsAsync("the erasure ends", () => File.Exists(Path.Combine(node.Node.Settings.DataDirectory, "erased")));
         await node.StopAsync();
-        File.Delete(Location);
-        Directory.Move(Location + ".away", Location);
+        FixStore();
         await node.StartAsync();
         await LastAsync(live);
         await node.ShowsAsync("the archive has a gap");

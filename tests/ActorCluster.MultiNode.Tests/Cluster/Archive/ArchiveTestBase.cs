@@ -57,6 +57,19 @@ public abstract class ArchiveTestBase : IAsyncLifetime
 
     private protected string PathOf(string name) => Path.Combine(_folder, name);
 
+    /// <summary>Puts a file in the archive's place.</summary>
+    private protected async Task BreakStoreAsync()
+    {
+        Directory.Move(Location, PathOf("away"));
+        await File.WriteAllTextAsync(Location, "not a folder");
+    }
+
+    private protected void FixStore()
+    {
+        File.Delete(Location);
+        Directory.Move(PathOf("away"), Location);
+    }
+
     private protected async Task<SpaceCluster> StartWithShopAsync(int count = 1, string settings = "", string other = "")
     {
         var cluster = await StartAsync(count, $"actorcluster.archive {{ {settings} }}\n{other}");
