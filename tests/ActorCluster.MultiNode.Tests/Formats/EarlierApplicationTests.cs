@@ -103,6 +103,23 @@ public sealed class EarlierApplicationTests : IAsyncLifetime
         Assert.Contains("(superseded)", await ArchiveAsync("list", "first"));
     }
 
+    [Fact]
+    public async Task An_empty_node_restores_itself_once_production_is_named()
+    {
+        var settings = $"""
+            actorcluster.archive.location = {HoconWriter.Quote(PathOf("archive"))}
+            actorcluster.archive.key-file = {HoconWriter.Quote(PathOf("archive.key"))}
+            actorcluster.archive.restore-when-empty = on
+            """;
+        Assert.Contains("several clusters", (await Assert.ThrowsAsync<IOException>(() => StartAsync(settings))).Message);
+        await ArchiveAsync("set-production", "second");
+
+        await StartAsync(settings);
+
+        await CompareAsync([.. _answers.Where(answer => answer[0] == "tenant")]);
+        await Eventually.HoldsAsync("it is production", async () => (await ArchiveAsync("list", "second")).Contains("(superseded)"));
+    }
+
     private static async Task<string> RunAsync(params string[] arguments)
     {
         var result = await CommandLine.RunAsync(arguments);

@@ -49,6 +49,8 @@ public sealed class TestHostTests
             ["ActorCluster:Members:a:Client"] = "not an address",
             ["ActorCluster:Members:b:Client"] = "not an address",
             ["ActorCluster:Journal:Database"] = "postgresql",
+            ["ActorCluster:Archive:Location"] = "production",
+            ["ActorCluster:Archive:RestoreWhenEmpty"] = "true",
             ["ActorCluster:Sagas:MaxAttempts"] = "7",
             ["ActorCluster:Events:MaxFetchEvents"] = "9",
         });
@@ -60,5 +62,6 @@ public sealed class TestHostTests
         var settings = host.Services.GetRequiredService<ClusterNode>().Settings;
         Assert.Equal((7, 3, 9), (settings.Sagas.MaxAttempts, settings.Sagas.StepTimeout.Seconds, settings.Events.MaxFetchEvents));
         Assert.Single(settings.Members);
+        Assert.Null(settings.Archive);
     }
 }
