@@ -47,6 +47,16 @@ backups:
   # cluster starts from it.
   restore: ""
 
+archive:
+  # s3://BUCKET/PREFIX, azure://CONTAINER/PREFIX, or a folder from `volumeMounts` that all pods share. Empty: no archive.
+  location: ""
+  # The path of a key file from `volumeMounts`. Empty: no encryption.
+  keyFile: ""
+  # Production's cluster ID from `actorcluster archive list`. A pod with an empty volume ends that cluster for good, and restores it.
+  restore: ""
+  # The time to restore, such as 2027-01-04T06:30:00Z. Empty: the archive's end.
+  time: ""
+
 # The pods start no node, so that you can work on their volumes with kubectl exec.
 maintenance: false
 

@@ -65,6 +65,8 @@ public sealed class ChartTests
     [InlineData("shop", "replicas=0", "replicas")]
     [InlineData("shop", "tls.clientCertificates=required", "clientCertificates")]
     [InlineData("shop", "backups.restore=last.backup", "needs backups.volume")]
+    [InlineData("shop", "archive.restore=9b27d0c4e6a1f358", "needs archive.location")]
+    [InlineData("shop", "archive.location=/mnt/archive,archive.restore=latest", "restore")]
     [InlineData("shop.eu", "replicas=3", "The release's name")]
     public async Task Values_with_which_no_cluster_would_serve_are_refused(string release, string value, string error)
     {

@@ -1,4 +1,6 @@
 using System.Text.Json.Nodes;
+using ActorCluster.Archive.Objects;
+using ActorCluster.ObjectStores;
 using Xunit;
 
 namespace ActorCluster.MultiNode.Tests.Deployment;
@@ -109,6 +111,32 @@ public sealed class PodTests
         // The value is still set, and must not keep a pod with data from starting.
         await cluster.DeleteAsync(1);
         await cluster.StartAsync(1);
+    }
+
+    [FactNeeding("helm", "kubectl", "ip", "mount")]
+    public async Task Pods_that_have_all_lost_their_volumes_become_production_from_the_archive()
+    {
+        const string Location = "/mnt/backups/archive";
+        await using var cluster = new PodCluster();
+        await cluster.RenderAsync($"archive.location={Location}");
+        await cluster.StartAsync(0, 1, 2);
+        await cluster[0].ExecAsync("actorcluster", "kv", "put", "order", "paid");
+        var first = await ProductionAsync();
+        await Task.WhenAll(cluster.Pods.Select(pod => pod.TerminateAsync()));
+        await Task.WhenAll(Enumerable.Range(0, 3).Select(ordinal => cluster.DeleteAsync(ordinal, withVolume: true)));
+
+        await cluster.RenderAsync($"archive.location={Location}", $"archive.restore={first}");
+        await cluster.StartAsync(0, 1, 2);
+
+        Assert.Contains("paid", await cluster[0].ExecAsync("actorcluster", "kv", "get", "order"));
+        await cluster.UntilAsync("the new cluster is production", async () => await ProductionAsync() != first);
+
+        async Task<string> ProductionAsync()
+        {
+            using var store = ObjectStore.Open($"{cluster.Backups}/archive", keyFile: null);
+            return (await Eventually.GetAsync("the archive has a record", async () =>
+                await Production.ReadAsync(store, default) is { IsKnown: true } known ? known : null)).Cluster;
+        }
     }
 
     /// <summary>Waits until the cluster has this number of members, all of them voters.</summary>

@@ -19,6 +19,9 @@ actorcluster {
   {{- if .Values.backups.volume }}
   backups { folder = "/mnt/backups", every = {{ .Values.backups.every | quote }}, keep = {{ int .Values.backups.keep }} }
   {{- end }}
+  {{- with .Values.archive }}{{ if .location }}
+  archive { location = {{ quote .location }}, key-file = {{ quote (.keyFile | default "") }} }
+  {{- end }}{{ end }}
 }
 {{ .Values.settings }}
 {{- end }}

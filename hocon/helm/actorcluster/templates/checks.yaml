@@ -8,6 +8,14 @@
   {{- fail "backups.restore needs backups.volume" }}
 {{- end }}
 
+{{- with .Values.archive }}
+  {{- if and .restore (not .location) }}
+    {{- fail "archive.restore needs archive.location" }}
+  {{- else if and .restore $.Values.backups.restore }}
+    {{- fail "Set archive.restore or backups.restore, not both" }}
+  {{- end }}
+{{- end }}
+
 {{- /* A member whose pod is deleted still counts toward the majority. */}}
 {{- $before := lookup "apps/v1" "StatefulSet" .Release.Namespace .Release.Name | dig "metadata" "annotations" "actorcluster/members" "0" }}
 {{- range $ordinal := untilStep (int .Values.replicas) (int $before) 1 }}
