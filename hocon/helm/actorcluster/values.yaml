@@ -69,6 +69,9 @@ resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
 
+# An existing service account, such as one with a cloud role for the archive. Empty: the namespace's default.
+serviceAccountName: ""
+
 # On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true

@@ -87,6 +87,14 @@ public sealed class ChartTests
         Assert.Equal("west", settings.GetString("actorcluster.spaces.zone"));
     }
 
+    [FactNeeding("helm", "kubectl")]
+    [Long]
+    public async Task The_pods_run_under_the_named_service_account()
+    {
+        Assert.Null((await RenderedChart.OfAsync()).Pod["serviceAccountName"]);
+        Assert.Equal("archiver", $"{(await RenderedChart.OfAsync("serviceAccountName=archiver")).Pod["serviceAccountName"]}");
+    }
+
     /// <summary>The server checks mounts and pod security only for a pod, which the controller would create like this.</summary>
     private static async Task AssertPodIsAdmittedAsync(KubeApiServer api)
     {
