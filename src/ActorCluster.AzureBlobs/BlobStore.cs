@@ -57,6 +57,10 @@ internal sealed class BlobStore(BlobContainerClient container, string root) : IO
         _ => null,
     };
 
+    /// <summary>An immutable container takes new blobs, so its policy can only refuse to replace one.</summary>
+    private static bool SaysThatBlobExists(RequestFailedException refusal) =>
+        refusal.ErrorCode is "BlobAlreadyExists" or "ConditionNotMet" or "BlobImmutableDueToPolicy" or "BlobImmutableDueToLegalHold";
+
     private static async Task<bool> UploadAsync(BlobClient blob, ReadOnlyMemory<byte> content, CancellationToken cancellation)
     {
         try
@@ -64,7 +68,7 @@ internal sealed class BlobStore(BlobContainerClient container, string root) : IO
             await blob.UploadAsync(StoreRequests.StreamOf(content), overwrite: false, cancellation);
             return true;
         }
-        catch (RequestFailedException refusal) when (refusal.ErrorCode is "BlobAlreadyExists" or "ConditionNotMet")
+        catch (RequestFailedException refusal) when (SaysThatBlobExists(refusal))
         {
             return false;
         }

@@ -86,6 +86,11 @@ internal sealed class S3Store(IAmazonS3 client, string bucket, string root) : IO
                 // Another write to the key is in flight, and may still fail.
                 await Task.Delay(TimeSpan.FromMilliseconds(100 * attempt), cancellation);
             }
+            catch (AmazonS3Exception busy) when (busy.StatusCode == HttpStatusCode.TooManyRequests && attempt <= StoreRequests.Retries)
+            {
+                // Some stores take one write to a key in a second, and only then say that the key exists.
+                await Task.Delay(TimeSpan.FromSeconds(attempt), cancellation);
+            }
         }
     }
 

@@ -72,6 +72,9 @@ internal sealed class ObjectServer : IAsyncDisposable
         }
     }
 
+    /// <summary>A bucket at a test's own mock. Calling this has replaced the machine's cloud settings.</summary>
+    public static string MockLocation(string endpoint) => $"s3://{Bucket}?endpoint={endpoint}";
+
     /// <param name="path">A bucket or container, and any prefix.</param>
     public string LocationOf(string path) => _isS3 ? $"s3://{path}?endpoint={Endpoint}" : $"{Endpoint}/{Account}/{path}";
 

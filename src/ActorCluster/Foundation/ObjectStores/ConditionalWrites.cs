@@ -15,7 +15,7 @@ internal static class ConditionalWrites
         var hasWon = await Task.WhenAll(Enumerable.Range(0, Racers).Select(WriteAsync));
         var hasLateWriterWon = await WriteAsync(Racers);
         var stored = await store.GetAsync(name, cancellation);
-        await store.DeleteAsync(name, cancellation);
+        await DeleteIfAllowedAsync(store, name, cancellation);
 
         // The writer of the stored object may have been refused too, if its request was repeated.
         var isSound = !hasLateWriterWon && stored is [< Racers] && hasWon.Index().All(racer => !racer.Item || racer.Index == stored[0]);
@@ -31,4 +31,16 @@ internal static class ConditionalWrites
         ObjectStoreFault.Unusable,
         $"The store {location} does not support conditional writes (If-None-Match), so one writer could replace another's objects. "
         + "Upgrade its server, or use another store.");
+
+    private static async Task DeleteIfAllowedAsync(IObjectStore store, string name, CancellationToken cancellation)
+    {
+        try
+        {
+            await store.DeleteAsync(name, cancellation);
+        }
+        catch (ObjectStoreException refusal) when (refusal.Fault == ObjectStoreFault.Unavailable)
+        {
+            // Immutable storage keeps a young object. This one has one byte, and no listing shows it. Retention reports its own failures.
+        }
+    }
 }
