@@ -85,6 +85,18 @@ internal sealed class GroupTable(RuleContext context) : IStatePart<GroupTable>
         }
     }
 
+    /// <summary>
+    /// For a restored state that no node runs yet. A consumer that has outlived the restore would go on at offsets that now mean other
+    /// events. Its session expires at the group's next operation, so it joins again and reads from the restored offsets.
+    /// </summary>
+    public void EndSessions()
+    {
+        foreach (var group in Names.All.Order(StringComparer.Ordinal).Select(Find).Where(group => !group.Members.IsEmpty))
+        {
+            Save(group, group.WithAll(member => member with { HeardUnixMs = 0 }));
+        }
+    }
+
     private static StoreKey KeyOf(string group) => new StoreKey().Text(group);
 
     private static KafkaGroup Load(IStoreReader rows, string name, byte[] row)

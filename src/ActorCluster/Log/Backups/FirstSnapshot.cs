@@ -1,4 +1,5 @@
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Machine;
 using ActorCluster.Core.Raft;
 using ActorCluster.Core.StateMachine;
@@ -37,7 +38,9 @@ internal static class FirstSnapshot
         }
 
         FileEvents(loader.EventArchive, folder);
-        Write(loader.State ?? throw new FormatException("its state ends too early"), folder);
+        var state = loader.State ?? throw new FormatException("its state ends too early");
+        state.Context.Open<GroupTable>().EndSessions();
+        Write(state, folder);
     }
 
     private static void FileEvents(EventArchive archive, ISnapshotFolder folder)
