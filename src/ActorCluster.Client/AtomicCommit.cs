@@ -30,6 +30,7 @@ public sealed class AtomicCommit
     private readonly List<EventBatch> _batches = [];
     private readonly Dictionary<(string Topic, string Key, Type Aggregate), Func<ClusterCalls, CancellationToken, Task>> _appendChecks = [];
     private readonly CommitOrigins _origins = new();
+    private readonly List<string> _randomIds = [];
     private volatile bool _isClosed;
 
     /// <summary>How many conditions, key writes, publishes and starts were added.</summary>
@@ -48,6 +49,10 @@ public sealed class AtomicCommit
 
     /// <summary>Whether <see cref="VerifyAsync"/> has anything to do.</summary>
     internal bool HasChecks => _appendChecks.Count > 0 || !_origins.IsEmpty;
+
+    /// <summary>The cluster compares such a commit with earlier ones by its message IDs, so none of them may be derived.</summary>
+    internal bool HasOwnMessageIds =>
+        _batches.Exists(batch => !batch.HasRandomIds && batch.Events.Any(each => each.MessageId is { Length: > 0 }));
 
     /// <summary>The cluster recognizes a repeated commit by its events' message IDs.</summary>
     internal Repetition Repetition => _batches.Count == 0 ? Repetition.OnlyIfNotDone : PublishBodies.RepetitionOf(_batches);
@@ -177,7 +182,9 @@ public sealed class AtomicCommit
     /// <summary>Starts a saga. One that exists with the same definition and input is left alone; any other is a conflict.</summary>
     /// <param name="definition">The name of a definition that the nodes know.</param>
     /// <param name="input">The saga's input; null: an empty object.</param>
-    /// <param name="id">The saga's ID; null: a random one, which stays the same if this object is committed again.</param>
+    /// <param name="id">
+    /// The saga's ID. Null: one that is derived from a handler's event, or else a random one that stays if this object is committed again.
+    /// </param>
     public AtomicCommit StartSaga(string definition, object? input = null, string? id = null) => StartSaga(definition, input, id, default);
 
     /// <summary>Starts a saga in a trace other than the commit's, as an outbox does. Nodes of release 0.6 refuse that.</summary>
@@ -185,7 +192,7 @@ public sealed class AtomicCommit
     public AtomicCommit StartSaga(string definition, object? input, string? id, ActivityContext trace)
     {
         ArgumentNullException.ThrowIfNull(definition);
-        id ??= $"{Guid.NewGuid():N}";
+        id ??= NewRandomId();
         var captured = input is null or string ? null : new CapturedValue(input);
         return Add((request, values) => request.Start.Add(new P.SagaStart
         {
@@ -200,7 +207,10 @@ public sealed class AtomicCommit
     /// <summary>Starts an instance of a workflow. An ID that is taken is a conflict, unless the whole commit is a repeat.</summary>
     /// <param name="name">The workflow's name.</param>
     /// <param name="input">The input; null for none. A string becomes a JSON string.</param>
-    /// <param name="id">The instance's ID; null: a random one, which stays the same if this object is committed again.</param>
+    /// <param name="id">
+    /// The instance's ID. Null: one that is derived from a handler's event, or else a random one that stays if this object is committed
+    /// again.
+    /// </param>
     /// <param name="version">The workflow's version; null for none.</param>
     public AtomicCommit StartWorkflow(string name, object? input = null, string? id = null, string? version = null) =>
         StartWorkflow(name, input, id, version, default);
@@ -210,7 +220,7 @@ public sealed class AtomicCommit
     public AtomicCommit StartWorkflow(string name, object? input, string? id, string? version, ActivityContext trace)
     {
         ArgumentNullException.ThrowIfNull(name);
-        id ??= $"{Guid.NewGuid():N}";
+        id ??= NewRandomId();
         var captured = input is null ? null : new CapturedValue(input);
         return Add((request, values) =>
         {
@@ -297,6 +307,9 @@ public sealed class AtomicCommit
         _batches[index] = _batches[index] with { ExpectedVersions = versions };
     }
 
+    /// <summary>Whether the application has left out the ID of this saga or workflow.</summary>
+    internal bool IsRandomId(string id) => _randomIds.Contains(id);
+
     /// <summary>The handler has returned, so a later addition would be lost.</summary>
     internal void Close() => _isClosed = true;
 
@@ -339,6 +352,12 @@ public sealed class AtomicCommit
 
     private List<NewEvent> EventsOfStream(string topic, string key) =>
         [.. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)];
+
+    private string NewRandomId()
+    {
+        _randomIds.Add($"{Guid.NewGuid():N}");
+        return _randomIds[^1];
+    }
 
     private AtomicCommit If(Bytes key, P.KeyCondition condition) =>
         Add((request, _) => request.Conditions.Add(new P.KeyCondition(condition) { Key = CopyOf(key) }));

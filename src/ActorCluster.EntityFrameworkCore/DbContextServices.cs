@@ -63,7 +63,9 @@ public static class DbContextServices
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(age, TimeSpan.Zero, nameof(keepFor));
         services.GuardTenants<TContext>();
         services.AddOnce(provider => new Inbox<TContext>(
-            new(() => ClusterOf(provider).Topics, TimeOf(provider), LogOf(provider)), () => new SpaceRule(ClusterOf(provider), null).Own));
+            new(() => ClusterOf(provider).Topics, TimeOf(provider), LogOf(provider)),
+            new(() => ClusterOf(provider), age, TimeOf(provider)),
+            () => new SpaceRule(ClusterOf(provider), null).Own));
         return services.AddWorker((provider, loggers) =>
             new InboxCleaner(DatabaseOf<TContext>(provider), ClusterOf(provider), age, TimeOf(provider), loggers));
     }

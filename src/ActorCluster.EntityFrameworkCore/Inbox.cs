@@ -17,11 +17,13 @@ public sealed class Inbox<TContext>
     private const int MaxConflicts = 2;
 
     private readonly InboxTable _table;
+    private readonly MessageRecords _messages;
     private readonly Func<string> _ownSpace;
 
-    internal Inbox(InboxTable table, Func<string> ownSpace)
+    internal Inbox(InboxTable table, MessageRecords messages, Func<string> ownSpace)
     {
         _table = table;
+        _messages = messages;
         _ownSpace = ownSpace;
     }
 
@@ -53,7 +55,9 @@ public sealed class Inbox<TContext>
     {
         ArgumentNullException.ThrowIfNull(received);
         ArgumentNullException.ThrowIfNull(handle);
-        var delivered = new InboxEvent(received.Topic, group, received.Offset, received.At).DeliveredBy(received.Group);
+        var message = MessageName.Of(received.MessageId, received.Type, received.Key);
+        var delivered = new InboxEvent(received.Topic, group, received.Offset, received.At) { Message = message }
+            .DeliveredBy(received.Group);
         return HandleOnceAsync(db, InSpace(delivered, received.Space), HandleWithoutCommitAsync, cancellationToken);
 
         // The database commits before the cluster does. If the event then comes again, the skipped callback would add nothing.
@@ -86,7 +90,8 @@ public sealed class Inbox<TContext>
     {
         ArgumentNullException.ThrowIfNull(received);
         var deliveredBy = received is ReceivedEvent held && held.Topic == topic ? held.Group : null;
-        var delivered = new InboxEvent(topic, group, received.Offset, received.At).DeliveredBy(deliveredBy);
+        var message = MessageName.Of(received.MessageId, received.Type, received.Key);
+        var delivered = new InboxEvent(topic, group, received.Offset, received.At) { Message = message }.DeliveredBy(deliveredBy);
         return HandleOnceAsync(db, InSpace(delivered, (received as ReceivedEvent)?.Space), handle, cancellationToken);
     }
 
@@ -106,11 +111,13 @@ public sealed class Inbox<TContext>
         for (var conflicts = 0; await _table.GetMissingRowsAsync(db, received, cancellation).ConfigureAwait(false) is [_, ..] rows;)
         {
             var isRecorded = false;
+            var isRepeat = false;
             try
             {
-                return await SingleAttempt.InTransactionAsync(
+                await SingleAttempt.InTransactionAsync(
                     db, $"offset {received.Offset} of topic '{received.Topic}'", RecordAndHandleAsync,
                     () => InboxTable.ContainsAsync(db, received, cancellation), cancellation).ConfigureAwait(false);
+                return !isRepeat;
             }
             catch (Exception failure)
             {
@@ -126,8 +133,14 @@ public sealed class Inbox<TContext>
             {
                 await _table.InsertAsync(db, rows, cancellation).ConfigureAwait(false);
                 isRecorded = true;
-                await handle().ConfigureAwait(false);
-                await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
+                (var ofMessage, isRepeat) = await _messages.ReplaceAsync(db, received, cancellation).ConfigureAwait(false);
+                await _table.InsertAsync(db, ofMessage, cancellation).ConfigureAwait(false);
+                if (!isRepeat)
+                {
+                    await handle().ConfigureAwait(false);
+                    await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
+                }
+
                 return true;
             }
         }

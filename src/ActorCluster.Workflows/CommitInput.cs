@@ -22,6 +22,15 @@ internal sealed class CommitInput(AtomicCommit commit)
     {
         commit.RequireNotOfHandler();
         var request = commit.ToRequest(values);
+        if (isTyped && !commit.HasOwnMessageIds)
+        {
+            // A cluster that takes this form derives the IDs that appends would otherwise pick at random.
+            foreach (var each in request.Publish.SelectMany(batch => batch.Events))
+            {
+                each.MessageId = "";
+            }
+        }
+
         return isTyped ? $"\"{request.ToByteString().ToBase64()}\"" : Encoding.UTF8.GetString(CommitBodies.Of(request).Span);
     }
 

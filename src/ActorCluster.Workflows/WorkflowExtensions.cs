@@ -21,7 +21,7 @@ public static class WorkflowExtensions
 
     /// <summary>
     /// Checks conditions, writes keys and publishes events in the log entry that records the workflow's progress. The commit happens
-    /// exactly once, without message IDs.
+    /// exactly once, and needs no message IDs.
     /// </summary>
     /// <param name="context">The orchestrator's context.</param>
     /// <param name="commit">The changes, which need the permissions of the worker's user. They may not start sagas or workflows.</param>

@@ -31,10 +31,26 @@ public static class ReceivedEventCommits
     internal static async Task<CommitResult> SendAsync(
         ReceivedEvent received, AtomicCommit commit, NextEvent? next, CancellationToken cancellation)
     {
+        var ids = commit.Count > 0 ? DerivedIds.For(received) : null;
+        try
+        {
+            return await SendAsync(received, commit, ids, next, cancellation).ConfigureAwait(false);
+        }
+        catch (ActorClusterException refusal) when (ids?.IsTakenIn(refusal) == true)
+        {
+            // A restore would have taken the earlier start back too. So this is another event, whose publisher has reused an ID.
+            return await SendAsync(received, commit, DerivedIds.ForPlaceOf(received), next, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task<CommitResult> SendAsync(
+        ReceivedEvent received, AtomicCommit commit, DerivedIds? ids, NextEvent? next, CancellationToken cancellation)
+    {
         // A node's own members are wrapped in types that cannot commit.
         var group = (GroupCalls)received.Batch.Calls;
         var calls = group.Cluster;
         var request = commit.ToRequest(calls.Values);
+        ids?.WriteInto(request, commit);
         request.Acknowledge = new()
         {
             Topic = received.Topic,

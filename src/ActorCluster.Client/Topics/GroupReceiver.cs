@@ -110,6 +110,9 @@ internal sealed class GroupReceiver(IGroupCalls calls, TimeProvider time, Func<i
 
         public long Generation => answer.Generation;
 
+        /// <summary>Null until the cluster has agreed on log format 9.</summary>
+        public long? Epoch => answer.Epoch == 0 ? null : answer.Epoch;
+
         /// <summary>Joins the acknowledgements of each generation into one call.</summary>
         public static Task SendAllAsync(List<Acknowledgement> all)
         {

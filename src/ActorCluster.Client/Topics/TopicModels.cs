@@ -17,6 +17,9 @@ public sealed record EventBatch(string Topic, IReadOnlyCollection<NewEvent> Even
 
     /// <summary>The same after a delay, by the cluster's clock.</summary>
     public TimeSpan? Delay { get; init; }
+
+    /// <summary>Whether the client has chosen all message IDs, and the application none.</summary>
+    internal bool HasRandomIds { get; init; }
 }
 
 /// <summary>

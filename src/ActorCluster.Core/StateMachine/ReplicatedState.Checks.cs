@@ -1,6 +1,7 @@
 using ActorCluster.Core.ActorStores;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Sagas;
 using ActorCluster.Core.StateMachine;
@@ -46,7 +47,24 @@ public sealed partial class ReplicatedState
             }
         }
 
+        MarkPublishesOfHandler(prepared);
         return (prepared, DecideTogether(prepared, out var isRepeat) ?? (isRepeat ? null : unlessRepeat));
+    }
+
+    private static void MarkPublishesOfHandler(Operation[] prepared)
+    {
+        if (prepared is not [_, RequireDelivery, ..])
+        {
+            return;
+        }
+
+        for (var i = 0; i < prepared.Length; i++)
+        {
+            if (prepared[i] is Publish publish)
+            {
+                prepared[i] = publish with { IsAppliedOnce = true };
+            }
+        }
     }
 
     /// <summary>A repeat is recognized before conditions are checked, because its first copy has usually made them false.</summary>

@@ -16,7 +16,12 @@ internal sealed class InboxCleaner(Database database, IActorCluster cluster, Tim
     /// <summary>Short statements keep handlers from waiting for locks.</summary>
     private const int RowsPerDelete = 1000;
 
+    /// <summary>The cleaner samples the rows of message IDs until fewer than one in this many is old.</summary>
+    private const int RowsPerOldRow = 8;
+
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(1);
+
+    private long CutoffUnixMs => Time.GetUtcNow().ToUnixTimeMilliseconds() - (long)keepFor.TotalMilliseconds;
 
     protected override async Task WorkAsync(CancellationToken stop)
     {
@@ -26,6 +31,8 @@ internal sealed class InboxCleaner(Database database, IActorCluster cluster, Tim
             {
                 hasMore = await Database.UseAsync(db => DeleteOldestAsync(db, next, stop));
             }
+
+            await Database.UseAsync(db => DeleteOldMessageRowsAsync(db, next, stop));
         }
 
         Succeeded();
@@ -40,8 +47,8 @@ internal sealed class InboxCleaner(Database database, IActorCluster cluster, Tim
     /// <returns>Whether any row was deleted.</returns>
     private async Task<bool> DeleteOldestAsync(DbContext db, string consumer, CancellationToken stop)
     {
-        var rows = db.Rows<InboxRow>().Where(row => row.Consumer == consumer);
-        var cutoffUnixMs = Time.GetUtcNow().ToUnixTimeMilliseconds() - (long)keepFor.TotalMilliseconds;
+        var rows = db.Rows<InboxRow>().Where(row => row.Consumer == consumer && row.Offset >= 0);
+        var cutoffUnixMs = CutoffUnixMs;
 
         // Asking about rows that are too young would keep an idle space awake.
         var oldest = rows.OrderBy(row => row.Offset).Take(RowsPerDelete).Where(row => row.HandledAtUnixMs < cutoffUnixMs);
@@ -56,6 +63,37 @@ internal sealed class InboxCleaner(Database database, IActorCluster cluster, Tim
         }
 
         return await rows.Where(row => row.Offset <= upTo && row.HandledAtUnixMs < cutoffUnixMs).ExecuteDeleteAsync(stop) > 0;
+    }
+
+    /// <summary>
+    /// The rows of <see cref="MessageRecords"/> are ordered by a hash, so any range of them is a fair sample. Finding all old rows in each
+    /// run would read the whole table.
+    /// </summary>
+    /// <returns>How many rows were deleted.</returns>
+    private async Task<int> DeleteOldMessageRowsAsync(DbContext db, string consumer, CancellationToken stop)
+    {
+        var cutoffUnixMs = CutoffUnixMs;
+        var total = 0;
+        for (var sample = 0; ; sample++)
+        {
+            var first = sample == 0 ? long.MinValue : Random.Shared.NextInt64(long.MinValue, 0);
+            var rows = db.Rows<InboxRow>().Where(row => row.Consumer == consumer && row.Offset >= first && row.Offset < 0);
+            var hashes = await rows.OrderBy(row => row.Offset).Select(row => row.Offset).Take(RowsPerDelete).ToListAsync(stop);
+            if (hashes is not [.., var last])
+            {
+                return total;
+            }
+
+            var deleted = await rows.Where(row => row.Offset <= last && row.HandledAtUnixMs < cutoffUnixMs).ExecuteDeleteAsync(stop);
+            total += deleted;
+
+            // The first sample holds all rows of a small table. In a large one, each run cleans that range, so it says nothing of the rest.
+            var isDone = sample == 0 ? hashes.Count < RowsPerDelete : deleted * RowsPerOldRow < hashes.Count;
+            if (isDone)
+            {
+                return total;
+            }
+        }
     }
 
     private async Task<long> PositionOfAsync(string consumer, CancellationToken stop)

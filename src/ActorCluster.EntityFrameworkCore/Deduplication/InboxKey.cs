@@ -41,8 +41,8 @@ internal sealed record InboxKey(string Consumer, long Offset, long PublishedAtUn
     /// <summary>Rows that release 0.6.0 takes for a record of this consumer, and this release does not.</summary>
     public InboxRow[] CopyFor(InboxRecord found) => found.IsKeyTaken ? [] : [RowAt(PublishedAtUnixMs), RowAt(CopyMark)];
 
-    /// <summary>Negative, so it is no event's publish time.</summary>
-    private static long HashOf(string text) =>
+    /// <summary>Negative, so it is no event's offset or publish time.</summary>
+    public static long HashOf(string text) =>
         BinaryPrimitives.ReadInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text))) | long.MinValue;
 
     private InboxRow RowAt(long time) => new() { Consumer = Consumer, Offset = Offset, PublishedAtUnixMs = time };

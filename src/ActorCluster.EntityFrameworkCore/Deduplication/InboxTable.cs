@@ -7,6 +7,12 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Deduplication;
 
+/// <summary>Identifies an event across a restore.</summary>
+internal sealed record MessageName(string Id, string Type, string Key)
+{
+    public static MessageName? Of(string? id, string type, string key) => string.IsNullOrEmpty(id) ? null : new(id, type, key);
+}
+
 /// <summary>An event that a group has delivered.</summary>
 internal sealed record InboxEvent(string Topic, string Group, long Offset, DateTimeOffset PublishedAt)
 {
@@ -15,6 +21,9 @@ internal sealed record InboxEvent(string Topic, string Group, long Offset, DateT
 
     /// <summary>Null for the space of the host's client.</summary>
     public string? Space { get; init; }
+
+    /// <summary>Null for an event without a message ID.</summary>
+    public MessageName? Message { get; init; }
 
     /// <param name="group">The group of the delivery; null or empty if the event does not say.</param>
     public InboxEvent DeliveredBy(string? group) =>

@@ -38,6 +38,43 @@ public sealed class InboxTests(SharedNode node) : DatabaseTest(node)
         Assert.True(await BillAsync(app, "billing", First with { At = First.At.AddDays(1) }));
     }
 
+    /// <summary>The topic now has another event at offset 1, and ends at offset 2.</summary>
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public async Task An_event_that_a_restore_has_lost_is_a_duplicate_when_it_is_published_again(long lostOffset)
+    {
+        await Cluster.Topics.PublishAsync(Topic, [Placed(1), Placed(2) with { MessageId = "m" }]);
+        var app = await StartAsync(services => services.AddInbox<ShopDb>());
+        var lost = First with { Offset = lostOffset, Type = "placed", Key = "ann", MessageId = "m" };
+        var again = lost with { Offset = 2, At = lost.At.AddMinutes(1) };
+        Assert.True(await BillAsync(app, "billing", lost));
+
+        Assert.False(await BillAsync(app, "billing", again));
+        Assert.False(await BillAsync(app, "billing", again with { Delivery = 2 }));
+        Assert.Equal(1, await app.UseAsync(db => db.Invoices.CountAsync()));
+        Assert.True(await BillAsync(app, "audit", again));
+        Assert.True(await BillAsync(app, "billing", again with { At = again.At.AddMinutes(1), Key = "bob" }));
+
+        // The topic still has the second copy, so a third one is a publisher's new use of the ID.
+        Assert.True(await BillAsync(app, "billing", again with { Offset = 4 }));
+    }
+
+    [Fact]
+    public async Task The_row_of_a_message_id_is_deleted_when_it_is_old()
+    {
+        var past = await BuildAsync(services => services.AddInbox<ShopDb>().AddSingleton<TimeProvider>(new EightDaysAgo()));
+        var app = await BuildAsync(services => services.AddInbox<ShopDb>());
+        await BillAsync(past, "deleted", First with { MessageId = "old" });
+        await BillAsync(app, "deleted", First with { Offset = 2, MessageId = "young" });
+        Assert.Equal(4, await app.UseAsync(db => db.CountAsync("ActorClusterInbox")));
+
+        await app.Host.StartAsync();
+        await Eventually.HoldsAsync("two rows are left", async () => await app.UseAsync(db => db.CountAsync("ActorClusterInbox")) <= 2);
+        Assert.False(await BillAsync(app, "deleted", First with { Offset = 2, MessageId = "young", At = First.At.AddMinutes(1) }));
+    }
+
     [Fact]
     public async Task A_failed_handler_leaves_nothing_behind_and_is_not_repeated_on_its_context()
     {

@@ -37,6 +37,7 @@ internal static class StreamEvents
         return new EventBatch(topic, WithMessageIds(made))
         {
             ExpectedVersions = new Dictionary<string, long> { [key] = expectedVersion ?? AnyVersion },
+            HasRandomIds = Array.TrueForAll(made, each => string.IsNullOrEmpty(each.MessageId)),
         };
     }
 

@@ -49,6 +49,9 @@ public sealed record Publish(string Topic, IReadOnlyList<NewEvent> Events) : Eve
     /// <summary>The <see cref="EventDigest.Command"/> to store with its message IDs; 0 for none.</summary>
     internal ulong CommandDigest { get; init; }
 
+    /// <summary>Whether a handler or a workflow commits it. See <see cref="DerivedMessageId"/>.</summary>
+    internal bool IsAppliedOnce { get; init; }
+
     /// <summary>When the events enter the topic if they are published now.</summary>
     internal long DueAt(long nowUnixMs) => Math.Max(DeliverAtUnixMs, nowUnixMs + DelayMs);
 }

@@ -287,11 +287,12 @@ public sealed partial class EventStore
     {
         var isNew = !topic.Groups.TryGetValue(change.Group, out var group);
         var start = (change as ConfigureGroup)?.From ?? (change as ReceiveEvents)?.CreateAt;
-        group ??= topic.AddGroup(change.Group, topic.Log.OffsetOf(start ?? StartAt.First) - 1);
+        group ??= topic.CreateGroup(change.Group, topic.Log.OffsetOf(start ?? StartAt.First) - 1);
         switch (change)
         {
             case ReceiveEvents receive:
-                return group.Receive(receive, nowUnixMs);
+                var received = group.Receive(receive, nowUnixMs);
+                return received with { Epoch = received.Events.Count > 0 ? GroupEpochs.Of(topic.Store, topic.Name, group.Name) : 0 };
             case SettleEvents settle:
                 return group.Settle(settle, nowUnixMs);
             case RedriveGroup redrive:
@@ -320,7 +321,7 @@ public sealed partial class EventStore
         var topic = TopicOf(fetch.Topic);
         if (topic.Log.First <= topic.Log.Last && !topic.Groups.ContainsKey(fetch.Group))
         {
-            topic.AddGroup(fetch.Group, topic.Log.First - 1);
+            topic.CreateGroup(fetch.Group, topic.Log.First - 1);
         }
 
         return GroupOf(fetch.Topic, fetch.Group).Fetch(fetch, nowUnixMs);

@@ -43,6 +43,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>An erasure does not list the events that it leaves as long as they were.</summary>
     public bool OmitsUnshortenedEvents => agreedFormat < LogFormat.Archives;
 
+    /// <summary>Groups have no epochs, and the events of a workflow's commit get no message IDs.</summary>
+    public bool DerivesNoIds => agreedFormat < LogFormat.RunningWork;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

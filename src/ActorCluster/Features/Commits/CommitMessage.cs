@@ -116,6 +116,7 @@ internal static class CommitMessage
             Definition = NotEmpty(wire.Definition, "definition"),
             Id = NotEmpty(wire.Id, "id"),
             Input = Given(wire.Input, "input") ?? ByteString.Empty,
+            MustBeNew = wire.MustBeNew,
             Traceparent = trace?.Parent ?? "",
             Tracestate = trace?.State ?? "",
         };

@@ -61,6 +61,7 @@ internal static class ClientMessages
     {
         Generation = received.Generation,
         RedeliverAfterMs = received.RedeliverAfterMs,
+        Epoch = received.Epoch,
         Events = { received.Events.Select(each => Of(each.Event, each.Delivery)) },
     };
 }

@@ -109,6 +109,7 @@ internal static class TopicChangeTranslation
     {
         Generation = received.Generation,
         RedeliverAfterMs = received.RedeliverAfterMs,
+        Epoch = received.Epoch,
         Events = { received.Events.Select(each => EventsTranslation.ToWire(each.Event)) },
         Deliveries = { received.Events.Select(each => each.Delivery) },
     };
@@ -116,7 +117,10 @@ internal static class TopicChangeTranslation
     public static Received ToCore(Wire.Received wire) => new(
         wire.Generation,
         [.. wire.Events.Zip(wire.Deliveries, (each, delivery) => new DeliveredEvent(EventsTranslation.ToCore(each), delivery))],
-        wire.RedeliverAfterMs);
+        wire.RedeliverAfterMs)
+    {
+        Epoch = wire.Epoch,
+    };
 
     private static ChangedOptions OptionsOf(int flags) =>
         Enum.GetValues<ChangedOptions>().Aggregate(flags, (rest, known) => rest & ~(int)known) == 0

@@ -1,5 +1,6 @@
 using ActorCluster.Client;
 using ActorCluster.Hosting;
+using ActorCluster.Hosting.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 
@@ -8,10 +9,14 @@ namespace ActorCluster.Testing;
 /// <summary>An application's services with a real node that opens no port and keeps temporary data. Several can run side by side.</summary>
 public sealed class ActorClusterTestHost : IAsyncDisposable
 {
-    private readonly IHost _host;
-    private readonly Lazy<Task> _stop;
+    /// <summary>The time that a restore takes. The memberships and leases of the backup's consumers and workers end meanwhile.</summary>
+    private static readonly TimeSpan Outage = TimeSpan.FromMinutes(5);
 
-    private ActorClusterTestHost(IHost host) => (_host, _stop) = (host, new(StopAsync));
+    private readonly Action<IServiceCollection>? _configure;
+    private IHost _host = null!;
+    private Lazy<Task> _stop = new(Task.CompletedTask);
+
+    private ActorClusterTestHost(Action<IServiceCollection>? configure) => _configure = configure;
 
     /// <summary>The host's services.</summary>
     public IServiceProvider Services => _host.Services;
@@ -29,32 +34,53 @@ public sealed class ActorClusterTestHost : IAsyncDisposable
     public static async Task<ActorClusterTestHost> StartAsync(
         Action<IServiceCollection>? configure = null, DateTimeOffset? startTime = null, CancellationToken cancellationToken = default)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Services.AddSingleton<IHostLifetime, ClientListener.OwnedLifetime>();
-        configure?.Invoke(builder.Services);
-        builder.Services.UseActorClusterTestNode(startTime);
-        var host = new ActorClusterTestHost(builder.Build());
-        try
-        {
-            await Task.Run(() => host._host.StartAsync(cancellationToken), cancellationToken).ConfigureAwait(false);
-            await host.Clock.SettleAsync(cancellationToken).ConfigureAwait(false);
-            return host;
-        }
-        catch
-        {
-            await ((IAsyncDisposable)host._host).DisposeAsync().ConfigureAwait(false);
-            throw;
-        }
+        var host = new ActorClusterTestHost(configure);
+        await host.OpenAsync(startTime, backup: null, cancellationToken).ConfigureAwait(false);
+        return host;
     }
 
     /// <summary>Stops the host gracefully and deletes its data.</summary>
     public ValueTask DisposeAsync() => new(_stop.Value);
 
-    private async Task StopAsync()
+    /// <summary>Replaces the services and the node with new ones that begin with a backup.</summary>
+    internal async Task RestoreAsync(byte[] backup)
     {
-        await using (((IAsyncDisposable)_host).ConfigureAwait(false))
+        var time = Clock.Now + Outage;
+        await _stop.Value;
+        await OpenAsync(time, backup, CancellationToken.None);
+    }
+
+    private static async Task StopAsync(IHost host)
+    {
+        await using (((IAsyncDisposable)host).ConfigureAwait(false))
         {
-            await Task.Run(() => _host.StopAsync()).ConfigureAwait(false);
+            await Task.Run(() => host.StopAsync()).ConfigureAwait(false);
+        }
+    }
+
+    private async Task OpenAsync(DateTimeOffset? startTime, byte[]? backup, CancellationToken cancellation)
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Services.AddSingleton<IHostLifetime, ClientListener.OwnedLifetime>();
+        _configure?.Invoke(builder.Services);
+        builder.Services.UseActorClusterTestNode(startTime);
+        var host = builder.Build();
+        _host = host;
+        try
+        {
+            if (backup is not null)
+            {
+                Services.GetRequiredService<TestSettings>().BeginWith(backup);
+            }
+
+            await Task.Run(() => host.StartAsync(cancellation), cancellation).ConfigureAwait(false);
+            await Clock.SettleAsync(cancellation).ConfigureAwait(false);
+            _stop = new(() => StopAsync(host));
+        }
+        catch
+        {
+            await ((IAsyncDisposable)host).DisposeAsync().ConfigureAwait(false);
+            throw;
         }
     }
 }

@@ -1,3 +1,4 @@
+using ActorCluster.Backups;
 using ActorCluster.Hocon;
 using ActorCluster.Settings;
 using Akka.Configuration;
@@ -37,6 +38,9 @@ internal sealed class TestSettings : IDisposable
 
         return confined;
     }
+
+    /// <summary>Makes the node found its cluster with a backup. Call it before the node starts.</summary>
+    public void BeginWith(byte[] backup) => File.WriteAllBytes(Path.Combine(_folder.FullName, BackupFile.RestoreName), backup);
 
     public void Dispose() => DiskNames.DeleteFolder(_folder.FullName);
 }

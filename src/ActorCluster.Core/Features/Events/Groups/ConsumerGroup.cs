@@ -164,6 +164,11 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
 
     public void Seek(long next)
     {
+        if (next <= Backlog.Scanned)
+        {
+            GroupEpochs.NoteRewind(topic.Store, topic.Name, name);
+        }
+
         (Backlog, Exclusive) = (new GroupBacklog(next - 1, next - 1), null);
         foreach (var offset in DeadLetters.Keys.Where(offset => offset >= next).ToList())
         {

@@ -98,7 +98,7 @@ internal sealed partial class Topic
 
     private void Remember(Publish publish, NewEvent added, long offset, long nowUnixMs)
     {
-        if (added.MessageId.Length > 0)
+        if (added.MessageId.Length > 0 && !(publish.IsAppliedOnce && DerivedMessageId.IsOf(publish.Topic, added.MessageId)))
         {
             var digest = publish.CommandDigest == 0 ? default : new EventDigest(EventDigest.Of(added), publish.CommandDigest);
             Ids.Add(new SeenId(added.MessageId, offset, nowUnixMs, digest));

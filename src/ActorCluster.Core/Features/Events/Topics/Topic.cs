@@ -125,8 +125,16 @@ internal sealed partial class Topic(string name, EventStore store)
         return _groups[group];
     }
 
+    /// <summary>Unlike <see cref="AddGroup"/>, this is not for a group from a snapshot.</summary>
+    public ConsumerGroup CreateGroup(string group, long position)
+    {
+        GroupEpochs.NoteCreation(store, name, group);
+        return AddGroup(group, position);
+    }
+
     public void RemoveGroup(string group)
     {
+        GroupEpochs.NoteDeletion(store, name, group);
         _groups[group].Reweigh(isDeleted: true);
         Groups = _groups.Remove(group);
         _slowest = null;

@@ -161,7 +161,11 @@ public sealed record TopicChanged(Offset Position = default) : EventResult
 /// <param name="Events">Those of one key are in order.</param>
 /// <param name="RedeliverAfterMs">How long it may hold them.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Received(long Generation, IReadOnlyList<DeliveredEvent> Events, long RedeliverAfterMs) : EventResult;
+public sealed record Received(long Generation, IReadOnlyList<DeliveredEvent> Events, long RedeliverAfterMs) : EventResult
+{
+    /// <summary>See <see cref="GroupEpochs"/>. 0 without events.</summary>
+    internal long Epoch { get; init; }
+}
 
 /// <summary>An event, and how often the group was handed it, from 1.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

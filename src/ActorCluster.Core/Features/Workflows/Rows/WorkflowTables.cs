@@ -83,6 +83,9 @@ internal static class WorkflowTables
     /// <summary>Worker and lease → <see cref="Flow.Overrun"/>.</summary>
     public static readonly Table Overruns = new(167);
 
+    /// <summary>ID → the number of its commits with derived IDs. It lasts until a purge. See <see cref="Rules.CommitIds"/>.</summary>
+    public static readonly Table CommitCounts = new(253);
+
     public static StoreKey KeyOf(WorkToken token) => KeyOf(token.Worker).Number(token.Lease);
 
     public static StoreKey KeyOf(string id) => new StoreKey().Text(id);

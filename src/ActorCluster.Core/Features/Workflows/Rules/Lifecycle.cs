@@ -197,6 +197,7 @@ internal class Lifecycle(WorkflowStore workflows)
             }
 
             Delete(instance);
+            CommitIds.Forget(workflows.Store, instance.Id);
             count++;
         }
 

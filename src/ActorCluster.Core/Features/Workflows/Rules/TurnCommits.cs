@@ -32,13 +32,16 @@ internal sealed class TurnCommits(RuleContext context)
 
         var store = context.Get<KvStore>();
         var txn = new Txn([], [.. commit.Puts, .. commit.Deletes], []) { MaxOperations = int.MaxValue };
+        CommitIds? ids = !context.Earlier.DerivesNoIds && CommitIds.AreNeededBy(commit) ? new CommitIds(context.Store, instanceId) : null;
+        var publishes = ids?.AddTo(commit.Batches) ?? commit.Batches;
         var (results, rejection) = context.Get<INestedCommands>()
-            .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. commit.Batches], instanceId);
+            .Apply([new RequireKeys(commit.Conditions), txn, .. commit.StreamConditions, .. publishes], instanceId);
         if (rejection is not null)
         {
             return Activities.Failed(WorkflowFailure.Permanent(TypeOf(rejection.Reason), rejection.Message));
         }
 
+        ids?.NoteApplied();
         _written.UnionWith(WritesOf(commit).Select(NameOf));
 
         // A topic's name needs no escapes.
