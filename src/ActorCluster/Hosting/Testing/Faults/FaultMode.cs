@@ -98,6 +98,8 @@ public sealed class FaultMode
         return Current.Value?._injector;
     }
 
+    internal void NoteRestore() => _injector.RecordRestore();
+
     private static async Task RunEachAsync(IEnumerable<int> seeds, Func<FaultMode, Task> test)
     {
         ArgumentNullException.ThrowIfNull(test);

@@ -87,6 +87,12 @@ internal sealed class SeededInjector(FaultPlan plan) : FaultInjector
         throw new OutcomeUnknownException($"the write was done, but the test's fault mode has {loss}");
     }
 
+    public void RecordRestore()
+    {
+        _hasRunWork = true;
+        _injected["the cluster was restored from a backup, and the lost work was repeated"] = true;
+    }
+
     /// <summary>Code that takes an unknown outcome for a final failure has a bug, which a repeat would hide.</summary>
     private static bool IsVerdict(Exception failure) => failure is SagaStepFailedException or UnprocessableEventException;
 
