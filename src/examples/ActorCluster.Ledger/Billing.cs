@@ -7,13 +7,20 @@ namespace ActorCluster.Ledger;
 internal sealed record OrderPlaced(string Customer, long Total);
 
 /// <summary>If another order changes the account first, the handler runs again. So no account is overdrawn.</summary>
-internal sealed class Billing(IAggregateStore<Account> accounts) : ITopicHandler<OrderPlaced>
+internal sealed class Billing(IAggregateStore<Account> accounts, IKeysClient keys) : ITopicHandler<OrderPlaced>
 {
     public async Task HandleAsync(TopicEvent<OrderPlaced> order, CancellationToken stop)
     {
+        // A group that is renamed or sent back gets old orders too.
+        var receipt = $"billed/{order.Key}";
+        if (await keys.GetAsync(receipt, cancellationToken: stop) is not null)
+        {
+            return;
+        }
+
         var (customer, total) = order.Data;
         var account = await accounts.LoadAsync(customer, stop);
         IAccountEvent outcome = account.State?.Balance >= total ? new Charged(order.Key, total) : new ChargeDeclined(order.Key, total);
-        order.Commit.Append(account, outcome);
+        order.Commit.IfMissing(receipt).Put(receipt, customer).Append(account, outcome);
     }
 }

@@ -11,7 +11,7 @@ internal interface IDebit : IAccountEvent
 }
 
 internal sealed record Sent(string To, uint Amount) : IDebit;
-internal sealed record Withdrawn(string Owner, string Iban, uint Amount) : IDebit;
+internal sealed record Withdrawn(string Owner, string Iban, uint Amount, string Id) : IDebit;
 internal sealed record Credited(uint Amount) : IAccountEvent;
 internal sealed class OverdraftException() : Exception("the balance is too low");
 

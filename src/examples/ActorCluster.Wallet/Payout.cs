@@ -19,9 +19,9 @@ internal sealed class Payout : TaskOrchestrator<Withdrawn, bool>
     });
 }
 
-/// <summary>An activity may run twice. The workflow's ID tells the bank that both calls mean one payment.</summary>
+/// <summary>An activity may run twice, also after a restore. The request's ID tells the bank that both calls mean one payment.</summary>
 internal class PayToBank(Bank bank) : TaskActivity<Withdrawn, bool>
 {
     public override Task<bool> RunAsync(TaskActivityContext context, Withdrawn payout) =>
-        bank.PayAsync(idempotencyKey: context.InstanceId, payout.Iban, payout.Amount);
+        bank.PayAsync(idempotencyKey: $"{payout.Owner}/{payout.Id}", payout.Iban, payout.Amount);
 }

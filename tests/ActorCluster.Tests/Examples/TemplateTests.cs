@@ -30,12 +30,16 @@ public sealed class TemplateTests
 
     [Theory]
     [Long]
-    [InlineData("context.InstanceId", "The test has passed")]
-    [InlineData("Guid.NewGuid().ToString()", "activity Charge: run 1 succeeded, and was repeated")]
-    public async Task The_templates_test_passes_and_finds_a_double_charge(string idempotencyKey, string expected)
+    [InlineData("bill.OrderId", "$\"payment-{placed.Key}\"", "The test has passed")]
+    [InlineData("Guid.NewGuid().ToString()", "null", "activity Charge: run 1 succeeded, and was repeated")]
+    [InlineData("context.InstanceId", "null", "the cluster was restored from a backup")]
+    [InlineData("context.InstanceId", "placed.Offset.ToString()", "the cluster was restored from a backup")]
+    public async Task The_templates_test_passes_and_finds_a_double_charge(string idempotencyKey, string workflowId, string expected)
     {
         var sources = ServiceTemplate.SourcesOf("Service");
-        sources["Payment.cs"] = sources["Payment.cs"].Replace("context.InstanceId", idempotencyKey);
+        sources["Payment.cs"] = sources["Payment.cs"]
+            .Replace("idempotencyKey: bill.OrderId", $"idempotencyKey: {idempotencyKey}")
+            .Replace("id: $\"payment-{placed.Key}\"", $"id: {workflowId}");
         sources["Program.cs"] = """
             using var tests = new OrderTests();
             var failure = await Xunit.Record.ExceptionAsync(tests.An_order_is_charged_once_under_faults);

@@ -3,10 +3,17 @@ using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 
 /// <summary>A handler can run twice, but its commit is applied exactly once.</summary>
-public class StartPayment : ITopicHandler<OrderPlaced>
+public class StartPayment(IAggregateStore<Order> orders) : ITopicHandler<OrderPlaced>
 {
-    public async Task HandleAsync(TopicEvent<OrderPlaced> placed, CancellationToken stop) =>
-        placed.Commit.StartWorkflow(nameof(Payment), new Bill(placed.Key, placed.Data.Total));
+    public async Task HandleAsync(TopicEvent<OrderPlaced> placed, CancellationToken stop)
+    {
+        // A group that is renamed or sent back gets old orders too. The workflow's ID allows one payment for each.
+        var order = await orders.LoadAsync(placed.Key, stop);
+        if (order.State?.Status == "placed")
+        {
+            placed.Commit.StartWorkflow(nameof(Payment), new Bill(placed.Key, placed.Data.Total), id: $"payment-{placed.Key}");
+        }
+    }
 }
 
 public record Bill(string OrderId, uint Total);
@@ -27,9 +34,12 @@ public class Payment : TaskOrchestrator<Bill, bool>
     }
 }
 
-/// <summary>An activity can run twice. Pass a random key here, and the test finds the double charge.</summary>
+/// <summary>
+/// An activity can run twice, and a restore can repeat a whole payment. Only the order's own ID stays the same through both. Pass any
+/// generated key here, and the test finds the double charge.
+/// </summary>
 public class Charge(Bank bank) : TaskActivity<Bill, bool>
 {
     public override Task<bool> RunAsync(TaskActivityContext context, Bill bill) =>
-        bank.ChargeAsync(idempotencyKey: context.InstanceId, bill.Total);
+        bank.ChargeAsync(idempotencyKey: bill.OrderId, bill.Total);
 }
