@@ -50,9 +50,8 @@ public sealed partial class EphemeralDiskTests(ITestOutputHelper output) : IDisp
             // Every other start finds the earlier table, as in a database on another machine. That one is ahead of the log.
             var disk = Directory.CreateDirectory(Path.Combine(program.Folder, "disk"));
             var (process, url) = await StartServiceAsync(program, start, bank.Urls.Single(), $"orders-{start / 2}.db");
-            var restored = await ListAsync(url);
-            Assert.Empty(Enumerable.Range(1, archived).Except(restored.Select(row => row.Total)));
-            output.WriteLine($"start {start}: {restored.Count} of {_orders} orders are there");
+            await Eventually.HoldsAsync($"the first {archived} orders are restored", async () =>
+                (await ListAsync(url)).Count(row => row.Total <= archived) == archived);
 
             await PlaceAllAgainAsync(url);
             if (start == Losses)
@@ -172,13 +171,14 @@ public sealed partial class EphemeralDiskTests(ITestOutputHelper output) : IDisp
 
     private async Task AssertRowsAsync(string url)
     {
-        var rows = await Eventually.GetAsync("no order is open", EndedRowsAsync, everyMs: 500, TimeSpan.FromMinutes(3));
+        var rows = await Eventually.GetAsync("each order has a final row", FinalRowsAsync, everyMs: 500, TimeSpan.FromMinutes(3));
         var expected = Enumerable.Range(1, _orders)
             .Select(number => new Row($"{number}", $"item {number}", number, IsAccepted(number) ? "paid" : "declined"));
         Assert.Equal(expected, rows.OrderBy(row => row.Total));
 
-        async Task<List<Row>?> EndedRowsAsync() =>
-            await ListAsync(url) is var all && all.TrueForAll(row => row.Status != "placed") ? all : null;
+        // A table that was ahead of the log shows its earlier rows while it repairs them.
+        async Task<List<Row>?> FinalRowsAsync() =>
+            await ListAsync(url) is var all && all.Count(row => row.Status != "placed") >= _orders ? all : null;
     }
 
     private sealed record Row(string Id, string Item, int Total, string Status);
