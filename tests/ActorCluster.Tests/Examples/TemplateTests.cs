@@ -31,7 +31,7 @@ public sealed class TemplateTests
     [Theory]
     [Long]
     [InlineData("bill.OrderId", "$\"payment-{placed.Key}\"", "The test has passed")]
-    [InlineData("Guid.NewGuid().ToString()", "null", "activity Charge: run 1 succeeded, and was repeated")]
+    [InlineData("Guid.NewGuid().ToString()", "null", "Collection: [5, 5")]
     [InlineData("context.InstanceId", "null", "the cluster was restored from a backup")]
     [InlineData("context.InstanceId", "placed.Offset.ToString()", "the cluster was restored from a backup")]
     public async Task The_templates_test_passes_and_finds_a_double_charge(string idempotencyKey, string workflowId, string expected)
