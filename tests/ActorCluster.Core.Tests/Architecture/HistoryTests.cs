@@ -72,7 +72,7 @@ public sealed partial class HistoryTests
             "RetiredEventKinds: KafkaKinds TopicKinds",
             "RetiredWorkflowKinds: WorkflowKinds",
             "SecondRegistration: WorkerOperations",
-            "TopicRoutes: TopicsClient TopicsClient.Management",
+            "TopicRoutes: PublishCall TopicsClient",
             "UnagreedLog: FormatGate",
             "UncheckedTables: TableAdoption TablesFile",
             "UndeclaredEvents: AggregateType",
