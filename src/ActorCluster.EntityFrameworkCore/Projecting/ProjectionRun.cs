@@ -21,6 +21,9 @@ internal abstract class ProjectionRun(ProjectionProgress progress)
     {
     }
 
+    /// <summary>Gives up what it has kept of the database between two batches. It is called every second, and at the end.</summary>
+    public virtual Task ReleaseAsync() => Task.CompletedTask;
+
     /// <summary>Brings some rows up to date that are outdated for another cause than a new event.</summary>
     /// <inheritdoc cref="ApplyAsync"/>
     public virtual Task<bool> StepAsync(CancellationToken cancellation) => Task.FromResult(true);

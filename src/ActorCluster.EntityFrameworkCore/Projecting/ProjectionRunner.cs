@@ -118,12 +118,14 @@ internal sealed class ProjectionRunner(
             while (await PollAsync(run, end.Token) && await ServeAsync(run, events.Reader, wake, end.Token))
             {
                 wake = table.Local.NextWake;
+                await run.ReleaseAsync();
             }
         }
         finally
         {
             await end.CancelAsync();
             await subscription;
+            await run.ReleaseAsync();
         }
     }
 

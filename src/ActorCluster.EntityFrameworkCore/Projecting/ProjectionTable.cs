@@ -82,15 +82,8 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     /// <summary>The first statement of a transaction: it locks and updates the projection's row.</summary>
     /// <returns>False if the row has another owner or position than <paramref name="before"/>.</returns>
-    public async Task<bool> MoveAsync(DbContext db, ProjectionProgress before, ProjectionProgress after, CancellationToken cancellation)
-    {
-        var rows = Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == before.Owner && row.Position == before.Position);
-        var count = await rows.ExecuteUpdateAsync(
-            set => set.SetProperty(row => row.Owner, after.Owner).SetProperty(row => row.Position, after.Position)
-                .SetProperty(row => row.PublishedAtUnixMs, after.PublishedAtUnixMs),
-            cancellation).ConfigureAwait(false);
-        return count > 0;
-    }
+    public Task<bool> MoveAsync(DbContext db, ProjectionProgress before, ProjectionProgress after, CancellationToken cancellation) =>
+        FenceStatement.RunAsync(db, Name, before, after, cancellation);
 
     protected ProjectionProgress ProgressOf(ProjectionRow? row)
     {

@@ -36,6 +36,13 @@ internal sealed class Database(IServiceScopeFactory scopes, Type contextType)
         }
     }
 
+    /// <summary>For several uses in a row. Dispose of the scope after a failure.</summary>
+    public (AsyncServiceScope Scope, DbContext Db) Open()
+    {
+        var scope = scopes.CreateAsyncScope();
+        return (scope, (DbContext)scope.ServiceProvider.GetRequiredService(contextType));
+    }
+
     public Task<T> UseAsync<T>(Func<DbContext, Task<T>> use) => UseAsync((db, _) => use(db));
 
     public async Task<T> UseAsync<T>(Func<DbContext, IServiceProvider, Task<T>> use)

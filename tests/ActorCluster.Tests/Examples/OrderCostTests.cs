@@ -50,11 +50,10 @@ public sealed class OrderCostTests : IAsyncLifetime
           1 Publish
           1 ReceiveEvents
           1 RequireKeys + RequireDelivery + SettleEvents + StartWorkflow + ReceiveEvents
-        12 SQL statements
+        8 SQL statements
           2 BEGIN
           2 COMMIT
           2 INSERT Orders
-          4 PRAGMA
           2 UPDATE ActorClusterProjections
         """);
 

@@ -65,6 +65,8 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         return await RefreshAsync(new([.. keys.Union(due)], Progress.After(events[^1])) { Events = events }, cancellation);
     }
 
+    public override Task ReleaseAsync() => refresher.Session.CloseAsync();
+
     /// <summary>Parked streams come first: after a fix, they make room below the limit.</summary>
     public override Task<bool> StepAsync(CancellationToken cancellation) =>
         UntilRetry <= TimeSpan.Zero ? RetryAsync(Progress, cancellation)

@@ -26,7 +26,7 @@ internal sealed record Refresh(List<string> Keys, ProjectionProgress After)
 internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writer, ProjectionProgress progress, ParkedSet parked)
     where T : class
 {
-    private readonly LazyCommits _commits = new();
+    public WriteSession Session { get; } = new(table.Database, isReusable: !writer.UsesSaveChanges);
 
     public StreamLoads<T> Loads { get; } = new(table, mayShareStates: !writer.UsesSaveChanges);
 
@@ -106,13 +106,11 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
     }
 
     private Task<bool> InTransactionAsync(Func<DbContext, Task<bool>> write, ProjectionProgress after, CancellationToken cancellation) =>
-        table.Database.UseAsync(db =>
+        Session.RunAsync(db =>
         {
-            db.Database.AutoSavepointsEnabled = false;
             Func<Task<bool>>? isIntact = writer.UsesSaveChanges ? () => table.IsAtAsync(db, after, cancellation) : null;
-            return _commits.RunAsync(
-                db, () => SingleAttempt.InTransactionAsync(db, "the rows", () => write(db), isIntact, cancellation), cancellation);
-        });
+            return SingleAttempt.InTransactionAsync(db, "the rows", () => write(db), isIntact, cancellation);
+        }, cancellation);
 
     private async Task<bool> WriteRowsAsync(DbContext db, Attempt attempt, List<StreamRow> rows, CancellationToken cancellation)
     {

@@ -40,7 +40,7 @@ internal sealed class RowSql
         // In SQLite, the time to bind a parameter grows with their number.
         _rowsPerStatement = Math.Max(1, (isSqlite ? 128 : 1024) / columns.Count);
         _parameters = [.. Enumerable.Range(0, _rowsPerStatement * columns.Count).Select(index => $"@p{index}")];
-        _insert = $"INSERT INTO {Escaped(sql.DelimitIdentifier(entity.GetTableName()!, entity.GetSchema()))} AS old_row "
+        _insert = $"INSERT INTO {RawSql.Escape(sql.DelimitIdentifier(entity.GetTableName()!, entity.GetSchema()))} AS old_row "
             + $"({string.Join(", ", columns.Select(column => Named(column.Property)))}) VALUES ";
         _replace = $" ON CONFLICT ({string.Join(", ", key.Select(Named))}) DO UPDATE SET {string.Join(", ", changing.Select(Assignment))}";
 
@@ -50,7 +50,8 @@ internal sealed class RowSql
             : $"{TextOf("old_row")} <> {TextOf("excluded")}";
         _ifDifferent = $" WHERE old_row.{Named(AggregateModel.Offset)} <= 0 OR {differs}";
 
-        string Named(string property) => Escaped(sql.DelimitIdentifier(columns.Find(column => column.Property == property)!.Name));
+        string Named(string property) =>
+            RawSql.Escape(sql.DelimitIdentifier(columns.Find(column => column.Property == property)!.Name));
 
         string TextOf(string row) => $"ROW({string.Join(", ", compared.Select(name => $"{row}.{name}"))})::text";
 
@@ -63,9 +64,6 @@ internal sealed class RowSql
                 ? $"{name} = CASE WHEN old_row.{hash} = excluded.{hash} THEN excluded.{name} END"
                 : $"{name} = excluded.{name}";
         }
-
-        // EF Core takes raw SQL for a format string.
-        static string Escaped(string name) => name.Replace("{", "{{").Replace("}", "}}");
     }
 
     /// <returns>Null if the rows must pass through <c>SaveChanges</c>.</returns>
@@ -77,7 +75,7 @@ internal sealed class RowSql
     public async Task WriteAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
     {
         await using var factory = db.Database.GetDbConnection().CreateCommand();
-        var prefix = LazyCommits.PrefixFor(db);
+        var prefix = WriteSession.PrefixFor(db);
         foreach (var some in rows.Chunk(_rowsPerStatement))
         {
             var text = new StringBuilder(prefix).Append(_insert);
