@@ -81,7 +81,9 @@ public sealed class DbProjections<TContext>
             throw new ArgumentException($"'{name}' is no aggregate's table of topic '{written.Topic}'", nameof(written));
         }
 
-        if (!await table.Local.Rows.WaitAsync(written.Key, written.Version, cancellationToken).ConfigureAwait(false))
+        var isKnown = written.Source.Value?.UpdatedAfter is { } since
+            && await table.Local.Rows.WaitAsync(written.Key, new(written.Version, since), cancellationToken).ConfigureAwait(false);
+        if (!isKnown)
         {
             var own = new OwnRow(written.Key, cancellation => rows.HasRowAsync(written, cancellation));
             await WaitFor(Find(name), table, AcceptedRows.None).RunAsync(own, cancellationToken).ConfigureAwait(false);

@@ -1,6 +1,12 @@
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
-/// <summary>Tells callers that this instance has just committed their stream's row. Thread-safe.</summary>
+/// <summary>A stream's version, and when its load or its update began.</summary>
+internal readonly record struct StampedVersion(long Version, long Timestamp);
+
+/// <summary>
+/// Tells callers that this instance has just committed their stream's row. A row that was loaded before the caller's update does not count,
+/// because a deleted topic or a restored space uses the same versions again. Thread-safe.
+/// </summary>
 internal sealed class WrittenRows
 {
     private const int MaxRemembered = 4096;
@@ -9,13 +15,13 @@ internal sealed class WrittenRows
     private static readonly TimeSpan Timeout = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, long> _versions = [];
+    private readonly Dictionary<string, StampedVersion> _versions = [];
     private readonly HashSet<Waiter> _waiters = [];
     private bool _isOpen;
 
     public bool HasWaiters => _waiters.Count > 0;
 
-    /// <summary>The owner calls it every second, so that no version outlives a restore.</summary>
+    /// <summary>The owner calls it every second, so that no entry outlives the table's rows.</summary>
     /// <param name="isOpen">Whether this instance writes rows from now on.</param>
     public void Forget(bool isOpen)
     {
@@ -26,7 +32,7 @@ internal sealed class WrittenRows
         }
     }
 
-    public void Add(IEnumerable<(string Key, long Version)> rows)
+    public void Add(IEnumerable<(string Key, long Version)> rows, long loadedAt)
     {
         lock (_gate)
         {
@@ -37,7 +43,7 @@ internal sealed class WrittenRows
 
             foreach (var (key, version) in rows)
             {
-                _versions[key] = version;
+                _versions[key] = new(version, loadedAt);
             }
 
             foreach (var waiter in _waiters.Where(each => Has(each.Key, each.Version)))
@@ -48,7 +54,7 @@ internal sealed class WrittenRows
     }
 
     /// <returns>False if it is not known whether the row has this version.</returns>
-    public async Task<bool> WaitAsync(string key, long version, CancellationToken cancellation)
+    public async Task<bool> WaitAsync(string key, StampedVersion version, CancellationToken cancellation)
     {
         var waiter = new Waiter(key, version);
         lock (_gate)
@@ -70,12 +76,14 @@ internal sealed class WrittenRows
         return waiter.Task.IsCompleted;
     }
 
-    private bool Has(string key, long version) => _versions.TryGetValue(key, out var written) && written >= version;
+    private bool Has(string key, StampedVersion version) =>
+        _versions.TryGetValue(key, out var written) && written.Version >= version.Version && written.Timestamp >= version.Timestamp;
 
-    private sealed class Waiter(string key, long version) : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    private sealed class Waiter(string key, StampedVersion version)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public string Key => key;
 
-        public long Version => version;
+        public StampedVersion Version => version;
     }
 }

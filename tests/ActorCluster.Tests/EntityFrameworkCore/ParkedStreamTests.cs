@@ -127,11 +127,16 @@ public sealed class ParkedStreamTests(SharedNode node) : DatabaseTest(node)
     {
         var members = await CreateAsync(this, Cluster, Topic);
         using var scope = members.Enter();
-        await members.JoinAsync(1100, new Rewarded());
         var app = await members.StartAsync<Old>();
+        await members.AppendAsync("erased", new Joined("erased"));
+        await app.WaitAsync();
+        await members.JoinAsync(1100, new Rewarded());
         await Log.WaitForAsync("more than 1000 streams would be parked");
         var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => app.WaitAsync(AcceptedRows.ParkedAndOutdated));
         Assert.Contains("more than 1000 streams would be parked", refusal.Message);
+
+        await members.EraseAsync("erased");
+        await Eventually.HoldsAsync("the erasure is followed", async () => !(await app.ReadAsync()).Exists(row => row.Id == "erased"));
 
         await StopAllAsync();
         Assert.Equal(1100, (await (await members.StartAsync<New>()).RowsAsync()).Count);

@@ -160,6 +160,72 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal(20, (await app.FoldAsync("a"))!.Balance);
     }
 
+    [Fact]
+    public async Task A_stream_keeps_one_row_when_an_event_changes_the_applications_own_key()
+    {
+        var members = await CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        var app = await members.StartAsync<Old, OwnKeyDb>();
+        await members.AppendAsync("a", new Joined("ann"));
+        await app.WaitAsync();
+        await members.AppendAsync("a", new Moved("away"));
+        Assert.Equal(["a away 0"], await app.RowsAsync());
+    }
+
+    [Fact]
+    public async Task A_columns_default_does_not_replace_a_zero()
+    {
+        var members = await CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        await members.AppendAsync("a", new Joined("ann"));
+        Assert.Equal(["a ann 0"], await (await members.StartAsync<Old, DefaultDb>()).RowsAsync());
+    }
+
+    [Fact]
+    public async Task A_wait_for_a_write_does_not_take_the_row_of_a_deleted_topic()
+    {
+        var members = await CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        var app = await members.StartAsync<Old>();
+        var tables = app.Instance.Get<DbProjections<Db<Old>>>();
+        await app.WaitAsync();
+        await tables.WaitAsync(await Cluster.Streams.Of<Old>().UpdateAsync("a", _ => [new Joined("old"), new Paid(1)]));
+
+        await Cluster.Topics.DeleteAsync(Members.Topic);
+        await tables.WaitAsync(await Cluster.Streams.Of<Old>().UpdateAsync("a", _ => [new Joined("new")]));
+        Assert.Equal("new", Assert.Single(await app.ReadAsync()).Email);
+    }
+
+    [Fact]
+    public async Task An_event_that_waits_in_the_table_while_its_topic_is_deleted_leaves_no_row()
+    {
+        var members = await CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        var app = await members.StartAsync<Old>();
+        var store = Cluster.Streams.Of<Old>();
+        for (var round = 0; round < 4; round++)
+        {
+            await store.UpdateAsync("a", _ => [new Joined("old")]);
+            await app.Instance.Get<DbProjections<Db<Old>>>().WaitAsync(await store.UpdateAsync("a", _ => [new Paid(1)]));
+            await Cluster.Topics.DeleteAsync(Members.Topic);
+            await store.UpdateAsync("a", _ => [new Joined("new")]);
+            await Cluster.Topics.DeleteAsync(Members.Topic);
+            Assert.Empty(await app.RowsAsync());
+        }
+    }
+
+    private sealed class OwnKeyDb(DbContextOptions<OwnKeyDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().AggregateTable<Old>().HasKey(row => new { row.Email, row.Id });
+    }
+
+    private sealed class DefaultDb(DbContextOptions<DefaultDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().AggregateTable<Old>().Property(row => row.Balance).HasDefaultValue(5);
+    }
+
     private sealed class AddsOne : SaveChangesInterceptor
     {
         public override ValueTask<InterceptionResult<int>> SavingChangesAsync(

@@ -21,6 +21,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly RowChecker<T> _checker = new(table, refresher.Progress.Position);
+    private bool _hasApplied;
     private long? _noticedErasure;
 
     /// <summary>The erasure that the running pass over the erased keys will have followed, and its next page.</summary>
@@ -48,7 +49,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         if (end.LastErasure != _noticedErasure)
         {
             _noticedErasure = end.LastErasure;
-            refresher.Loads.Distrust();
+            refresher.Loads.Distrust(end.LastOffset);
         }
 
         if (stored.RetryRequest != _retryRequest)
@@ -60,6 +61,16 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
     public override async Task<bool> ApplyAsync(IReadOnlyList<Event> events, CancellationToken cancellation)
     {
+        // The earlier run may have ended at a batch that fails again, as at the limit of parked streams. Erasures must not wait for it.
+        while (!_hasApplied && HasErasures)
+        {
+            if (!await FollowErasuresAsync(cancellation))
+            {
+                return false;
+            }
+        }
+
+        _hasApplied = true;
         var keys = await FindBehindAsync(events, cancellation);
         var due = refresher.Parked.DueAt(events[^1].Offset);
         return await RefreshAsync(new([.. keys.Union(due)], Progress.After(events[^1])) { Events = events }, cancellation);

@@ -45,7 +45,6 @@ internal sealed record ParkedSet(ImmutableSortedDictionary<string, RowFailure> B
     /// <param name="attempted">The streams of a write.</param>
     /// <param name="failures">Those of them that have failed.</param>
     /// <param name="position">The table's position after the write; <see cref="long.MaxValue"/> if no events are to come.</param>
-    /// <exception cref="InvalidOperationException">Too many streams would be parked.</exception>
     public ParkedSet After(IEnumerable<string> attempted, IReadOnlyCollection<RowFailure> failures, long position)
     {
         if (ByKey.IsEmpty && failures.Count == 0)
@@ -61,14 +60,18 @@ internal sealed record ParkedSet(ImmutableSortedDictionary<string, RowFailure> B
             next = next.SetItem(failure.Stream.Key, failure with { UndecidedThrough = through > position ? through : null });
         }
 
-        if (next.Count > Limit)
+        return new(next);
+    }
+
+    /// <exception cref="InvalidOperationException">The set has grown beyond the limit.</exception>
+    public void RequireLimit(ParkedSet before)
+    {
+        if (ByKey.Count > Math.Max(Limit, before.ByKey.Count))
         {
-            var example = failures.First().Stream;
+            var example = Except(before)[0];
             throw new InvalidOperationException(
                 $"more than {Limit} streams would be parked, so the table waits for a fix. Stream '{example.Key}' {example.Error}");
         }
-
-        return new(next);
     }
 
     /// <summary>The streams that the other set lacks, or has with another error.</summary>

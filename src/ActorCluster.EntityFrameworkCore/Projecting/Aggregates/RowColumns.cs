@@ -37,6 +37,13 @@ internal static class RowColumns
             return null;
         }
 
+        // A statement finds the old row by the primary key, so no event may change that.
+        var key = entity.FindPrimaryKey()!.Properties.Where(part => part.Name != SpaceColumn.NameIn(entity)).ToList();
+        if (key is not [{ Name: AggregateModel.Key }])
+        {
+            return null;
+        }
+
         var columns = entity.GetProperties().Select(property => ColumnOf(entity, property))
             .Concat(entity.GetComplexProperties().Select(nested => ColumnOf(table, nested))).ToList();
         return columns.Contains(null) || columns.Count != table.Columns.Count() ? null : [.. columns.OfType<RowColumn>()];
@@ -45,7 +52,11 @@ internal static class RowColumns
     private static RowColumn? ColumnOf(IEntityType entity, IProperty property)
     {
         var isSpace = property.Name == SpaceColumn.NameIn(entity);
-        var isGenerated = property.ValueGenerated != ValueGenerated.Never || property.GetValueGeneratorFactory() is not null;
+
+        // A constant default is for the rows that a migration finds. It must not replace a member that is 0 or false.
+        var hasDefault = property.FindAnnotation(RelationalAnnotationNames.DefaultValue) is not null;
+        var isGenerated = (property.ValueGenerated != ValueGenerated.Never && !hasDefault)
+            || property.GetValueGeneratorFactory() is not null;
         Func<StreamRow, object?>? read = property.Name switch
         {
             _ when isSpace => _ => SpaceColumn.SpaceFor(context: null),

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.EntityFrameworkCore.Tables;
@@ -9,6 +10,8 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// <summary>Some outdated rows, and the progress that the table has made once they are written.</summary>
 internal sealed record Refresh(List<string> Keys, ProjectionProgress After)
 {
+    public long StartedAt { get; } = Stopwatch.GetTimestamp();
+
     /// <summary>The batch that has outdated the rows; null for background work.</summary>
     public IReadOnlyList<Event>? Events { get; init; }
 
@@ -71,6 +74,11 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
             .. refused.Select(each => RowFailure.OfStore(each.Key, each.Value, Loads.LoadedThrough)),
         ];
         var parked = Parked.After(refresh.Keys, failures, refresh.IsAtRest ? long.MaxValue : refresh.After.Position);
+        if (!refresh.AreErased)
+        {
+            parked.RequireLimit(Parked);
+        }
+
         var after = refresh.After with { Parked = parked.ByKey.Count, UndecidedThrough = parked.UndecidedThrough };
         var rows = load.Rows.Where(row => refresh.AreErased || !HasFailed(row))
             .Select(row => new StreamRow(row.Key, row.Version, load.Offset, HasFailed(row) ? null : row.State)).ToList();
@@ -84,7 +92,7 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
         Parked = parked;
         if (refresh.Events is not null)
         {
-            table.Local.Rows.Add(rows.Select(row => (row.Key, row.Version)));
+            table.Local.Rows.Add(rows.Select(row => (row.Key, row.Version)), refresh.StartedAt);
         }
 
         return true;

@@ -10,14 +10,17 @@ internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareState
     where T : class
 {
     private TableLoads<T> _loads = new(table.Calls.Bound(), table.Topic);
+    private long _foldsAfter = long.MaxValue;
     private bool _isIndexed;
 
     /// <summary>The highest offset that a row of this run may include. Too low a value would only cost needless loads.</summary>
     public long LoadedThrough { get; private set; }
 
     /// <summary>Call it after each erasure, which may concern cached states and events that wait in memory.</summary>
-    public void Distrust()
+    /// <param name="throughOffset">The topic's last offset when the erasure was noticed. Any later erasure is yet to be noticed.</param>
+    public void Distrust(long throughOffset)
     {
+        _foldsAfter = throughOffset;
         _loads = new(table.Calls.Bound(), table.Topic);
         _isIndexed = false;
     }
@@ -33,7 +36,7 @@ internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareState
         }
 
         var isCached = mayShareStates && events is not null;
-        if (isCached && _loads.TryFold(keys, events!) is { } folded)
+        if (isCached && events![0].Offset > _foldsAfter && _loads.TryFold(keys, events) is { } folded)
         {
             return folded;
         }

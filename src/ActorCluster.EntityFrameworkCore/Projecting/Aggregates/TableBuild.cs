@@ -1,6 +1,7 @@
 using System.Globalization;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
+using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
@@ -18,8 +19,10 @@ internal sealed class TableBuild(IEntityType entity, string topic)
 
     private long Hash(string[] code)
     {
-        var columns = entity.GetDerivedTypesInclusive().SelectMany(type => type.GetDeclaredProperties().Select(column => column.Name)
-            .Concat(type.GetDeclaredComplexProperties().Select(nested => nested.Name)));
+        var types = entity.GetDerivedTypesInclusive().ToList();
+        var nested = types.SelectMany(type => type.GetDeclaredComplexProperties()).SelectMany(each => each.ComplexType.GetProperties());
+        var columns = types.SelectMany(type => type.GetTableMappings()).SelectMany(mapping => mapping.Table.Columns)
+            .Select(column => $"{column.Name} {column.StoreType}").Concat(nested.Select(member => member.Name));
         var hash = ApplicationCode.HashOf([topic, .. code, .. columns.Order(StringComparer.Ordinal)]);
         return long.Parse(hash.AsSpan(0, 16), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
     }

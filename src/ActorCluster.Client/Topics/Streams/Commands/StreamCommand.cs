@@ -29,6 +29,7 @@ internal sealed class StreamCommand<T>(
     /// </summary>
     private static readonly TimeSpan TooSlowToHold = TimeSpan.FromMilliseconds(500);
 
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly AggregateType<T> _type = AggregateType<T>.Instance;
 
     public async Task<LoadedStream<T?>> RunAsync()
@@ -185,11 +186,15 @@ internal sealed class StreamCommand<T>(
         var version = basis.Stream.Version + (decision.Proposal?.Request.Events.Count ?? 0);
         if (decision.Proposal is null || !_type.NeedsMetadata)
         {
-            return loader.ResultOf(basis.Stream, version, decision.State);
+            return Stamped(loader.ResultOf(basis.Stream, version, decision.State));
         }
 
         var stored = new AggregateLoader<T>(basis.Calls, topic, key) { ThroughVersion = version };
-        return await stored.LoadAsync(cancellation).ConfigureAwait(false);
+        return Stamped(await stored.LoadAsync(cancellation).ConfigureAwait(false));
+
+        LoadedStream<T?> Stamped(LoadedStream<T?> loaded) => decision.Proposal is not null && loaded.Source.Value is { } source
+            ? loaded with { Source = new(source with { UpdatedAfter = _startedAt }) }
+            : loaded;
     }
 
     /// <param name="State">The caller's result, with the new events.</param>
