@@ -133,6 +133,11 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
         await db.Database.ExecuteSqlAsync($"""UPDATE "Letter" SET "Delivery" = {released}""");
         Assert.Equal(new(DayOfWeek.Monday), letters.Single().Delivery);
 
+        var ann = new Payer("ann");
+        var releasedId = """{"value":{"name":"ann"}}""";
+        await db.Database.ExecuteSqlAsync($"""UPDATE "Letter" SET "Payer" = {releasedId} WHERE "Id" = '9'""");
+        Assert.Equal(3, await db.Set<Letter>().CountAsync(letter => letter.Payer == ann));
+
         await db.Database.ExecuteSqlAsync($"""UPDATE "Letter" SET "Delivery" = {string.Empty}""");
         Assert.Equal(default, letters.Single().Delivery);
 
@@ -223,9 +228,9 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
         public string Open() => _text;
     }
 
-    internal sealed record Letter(string Id, Seal Seal, Delivery Delivery)
+    internal sealed record Letter(string Id, Seal Seal, Delivery Delivery, Payer Payer)
     {
-        public static Letter Create(Billed billed) => new("", Seal.Of(billed.Payer), new(DayOfWeek.Friday));
+        public static Letter Create(Billed billed) => new("", Seal.Of(billed.Payer), new(DayOfWeek.Friday), new(billed.Payer));
     }
 
     private sealed class SealConverter : JsonConverter<Seal>

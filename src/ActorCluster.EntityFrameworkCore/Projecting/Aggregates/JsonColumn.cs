@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 namespace ActorCluster.EntityFrameworkCore;
 
@@ -25,7 +26,7 @@ public static class JsonColumn
     {
         try
         {
-            return TextOf(value, ValuesOf(typeof(TAggregate)));
+            return TextOf(value, TypedIds.Include(typeof(TMember)) ? ValueSerializer.Default : ValuesOf(typeof(TAggregate)));
         }
         catch (Exception cause) when (cause is JsonException or NotSupportedException && IsDefault(value))
         {
@@ -63,7 +64,7 @@ public static class JsonColumn
 
     internal static void Use(Type aggregate, ValueSerializer values) => s_byAggregate[aggregate] = values;
 
-    internal static ValueSerializer ValuesOf(Type aggregate) => s_byAggregate.GetValueOrDefault(aggregate, ValueSerializer.Default);
+    private static ValueSerializer ValuesOf(Type aggregate) => s_byAggregate.GetValueOrDefault(aggregate, ValueSerializer.Default);
 
     private static bool IsDefault<TMember>(TMember value) => RuntimeHelpers.Equals(value, default(TMember));
 

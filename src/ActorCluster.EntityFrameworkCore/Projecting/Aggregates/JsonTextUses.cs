@@ -1,5 +1,4 @@
 using System.Linq.Expressions;
-using ActorCluster.Client.Values.Serialization;
 using Microsoft.EntityFrameworkCore.Metadata;
 using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.ExpressionNodes;
 
@@ -13,8 +12,6 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// <param name="columns">The query's columns of JSON text by their types. A value that a <c>Select</c> passes on has only its type.</param>
 internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> columns) : ExpressionVisitor
 {
-    private static readonly Type[] IdValues = [typeof(string), typeof(Guid), typeof(int), typeof(long)];
-
     private Use _use = Use.Select;
 
     private enum Use
@@ -98,21 +95,9 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
 
     private static Type Plain(Type type) => Nullable.GetUnderlyingType(type) ?? type;
 
-    /// <summary>
-    /// Two values of a record such as <c>CustomerId(Guid Value)</c> are equal if their texts are. That holds only with the default
-    /// options, because the rows of release 0.8 have those.
-    /// </summary>
-    private static bool IsTypedId(IProperty column)
-    {
-        var type = Plain(column.ClrType);
-        return TypeFields.All(type).ToList() is [var only] && IdValues.Contains(only.FieldType)
-            && type.GetMethod(nameof(Equals), [type]) is { } equals && TypeFields.IsGenerated(equals)
-            && JsonColumn.ValuesOf(column.DeclaringType.ClrType) == ValueSerializer.Default;
-    }
-
     private static void Check(IProperty? column, Use use)
     {
-        if (column is null || use == Use.Select || (use == Use.Match && IsTypedId(column)))
+        if (column is null || use == Use.Select || (use == Use.Match && TypedIds.Include(column.ClrType)))
         {
             return;
         }
