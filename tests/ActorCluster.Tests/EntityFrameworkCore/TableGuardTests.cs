@@ -146,9 +146,9 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public void The_converters_that_a_compiled_model_repeats_use_only_public_members_and_take_any_default()
+    public async Task The_converters_that_a_compiled_model_repeats_use_only_public_members_and_take_any_default()
     {
-        using var db = new BillDb(new DbContextOptionsBuilder<BillDb>().UseSqlite().Options);
+        await using var db = new BillDb(new DbContextOptionsBuilder<BillDb>().UseSqlite().Options);
         var converters = db.Model.FindEntityType(typeof(Bill))!.GetProperties().Select(column => column.GetValueConverter()).ToList();
         var calls = new CalledMethods();
         converters.ForEach(converter => calls.Visit(converter?.ConvertToProviderExpression));
