@@ -16,7 +16,7 @@ internal sealed class TableReplies(IReplica replica, TimeProvider time)
         var report = table.Report;
         var state = await HasMissedEventAsync(table, cancellation) ? TableState.Silent : table.State;
         var isSilent = state == TableState.Silent;
-        var last = state is TableState.Silent or TableState.Idle
+        var last = state is TableState.Silent or TableState.Idle or TableState.Failing
             ? (await FindTopicAsync(table.Topic, cancellation))?.LastOffset ?? 0
             : report.LastOffset;
         List<TableParkedStream> parked = [];

@@ -78,6 +78,7 @@ public sealed class TableRoutesTests
         Assert.True(await replies.OfAsync(resting, hidesErrors: false, default) is { State: "idle", Lag: 0, Requests: ["rebuild"] });
         await node.RequireAsync("POST /v1/topics/orders/events", "{data:1}");
         Assert.True(await replies.OfAsync(resting, hidesErrors: false, default) is { State: "silent", Lag: 1 });
+        Assert.Equal(1, (await replies.OfAsync(resting with { State = TableState.Failing }, hidesErrors: false, default)).Lag);
 
         await node.RequireAsync($"PUT /v1/topics/orders/tables/{new string('a', 32)}", $"{{{Valid}}}");
         Assert.Equal(400, await StatusOfAsync("DELETE /v1/topics/orders/tables/Days"));
