@@ -7,6 +7,11 @@ builder.Services.AddOrders(builder.Configuration.GetConnectionString("Orders") ?
 var app = builder.Build();
 app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService orders) =>
 {
+    if (id.Length > 100 || id.Any(char.IsControl))
+    {
+        return Results.BadRequest("an order's ID has at most 100 characters, and no control characters");
+    }
+
     if (string.IsNullOrWhiteSpace(order.Item) || order.Total == 0)
     {
         return Results.BadRequest("an order needs an item and a total");
