@@ -24,8 +24,9 @@ internal sealed class DerivedIds
         received.Space ?? SpaceScope.Default, received.Topic, received.Group, TextOf(epoch), received.Type, received.Key, identity);
 
     /// <summary>Null if the cluster reports no epoch. A seek would then look like a restore, so the IDs stay random.</summary>
-    public static DerivedIds? For(ReceivedEvent received) =>
-        received is { MessageId: { } id, Batch.Epoch: { } epoch } ? new(received, epoch, $"id {id}") : ForPlaceOf(received);
+    public static DerivedIds? For(ReceivedEvent received) => received is { MessageId: { } id, Batch.Epoch: { } epoch }
+        ? new(received, epoch, IdentityOf(received, id))
+        : ForPlaceOf(received);
 
     /// <summary>For an event that has no ID, or shares it. A restore reuses an offset, but not with the same time.</summary>
     public static DerivedIds? ForPlaceOf(ReceivedEvent received) => received.Batch.Epoch is { } epoch
@@ -65,6 +66,12 @@ internal sealed class DerivedIds
     /// <summary>Whether the cluster has refused the commit because one of these IDs has an instance or a saga.</summary>
     public bool IsTakenIn(ActorClusterException refusal) =>
         refusal.Code == ErrorCodes.Conflict && _startIds.Exists(id => refusal.Message.Contains(id, StringComparison.Ordinal));
+
+    /// <summary>A publisher may use its ID again for other data. A derived ID stands for one event, even if a time in it differs.</summary>
+    private static string IdentityOf(ReceivedEvent received, string id) =>
+        id.Length == 2 * IdBytes && id.EndsWith(HashOf(received.Topic, MarkBytes), StringComparison.Ordinal)
+            ? $"derived {id}"
+            : $"data {Convert.ToHexString(SHA256.HashData(received.RawData.Span))} id {id}";
 
     private static string TextOf(long number) => number.ToString(CultureInfo.InvariantCulture);
 

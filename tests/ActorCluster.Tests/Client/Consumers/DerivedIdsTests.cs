@@ -78,6 +78,38 @@ public sealed class DerivedIdsTests : ConsumerTestBase
     }
 
     [Fact]
+    public async Task Other_data_and_a_purged_instance_never_get_an_earlier_id()
+    {
+        await using var host = await StartAsync(services => ScriptedHandler
+            .Add(services, (received, _) => Task.FromResult(received.Commit.Publish("notices", "ann", new Credited(1))))
+            .AddWorkflows(tasks => tasks.AddOrchestratorFunc<int>("deposit", async (context, amount) =>
+            {
+                await context.CommitAsync(new AtomicCommit().Publish("notices", "ann", new Credited(amount)));
+            })));
+        using var backup = new MemoryStream();
+        await host.Cluster.Backups.SaveAsync(backup);
+        var known = await WorkAsync(10);
+
+        await host.RestoreAsync(backup.ToArray());
+        var ofOtherData = await WorkAsync(99);
+        Assert.Empty(ofOtherData.Intersect(known));
+
+        // The topic drops the second publish, so only the workflow adds an event.
+        Assert.Single((await WorkAsync(99)).Except(ofOtherData));
+
+        async Task<List<string?>> WorkAsync(int amount)
+        {
+            var workflows = host.Services.GetRequiredService<DurableTaskClient>();
+            await host.Cluster.Topics.PublishAsync("t", NewEvent.Of("", "k", amount) with { MessageId = "reused" });
+            await workflows.ScheduleNewOrchestrationInstanceAsync("deposit", amount, new StartOrchestrationOptions("nightly"));
+            await workflows.WaitForInstanceCompletionAsync("nightly");
+            await workflows.PurgeInstanceAsync("nightly");
+            await DrainedAsync(host.Cluster);
+            return await host.Cluster.Topics.ReadAsync("notices").Select(each => each.MessageId).ToListAsync();
+        }
+    }
+
+    [Fact]
     public async Task A_topic_drops_no_event_whose_derived_id_it_has_seen()
     {
         await using var host = await StartAsync(services => ScriptedHandler.Add(services, (received, _) =>

@@ -83,7 +83,7 @@ internal static class WorkflowTables
     /// <summary>Worker and lease → <see cref="Flow.Overrun"/>.</summary>
     public static readonly Table Overruns = new(167);
 
-    /// <summary>ID → the number of its commits with derived IDs. It lasts until a purge. See <see cref="Rules.CommitIds"/>.</summary>
+    /// <summary>ID, or a hash of purged IDs → the number of commits with derived IDs. See <see cref="Rules.CommitIds"/>.</summary>
     public static readonly Table CommitCounts = new(253);
 
     public static StoreKey KeyOf(WorkToken token) => KeyOf(token.Worker).Number(token.Lease);

@@ -197,7 +197,7 @@ internal class Lifecycle(WorkflowStore workflows)
             }
 
             Delete(instance);
-            CommitIds.Forget(workflows.Store, instance.Id);
+            CommitIds.NotePurge(workflows.Store, instance.Id);
             count++;
         }
 
