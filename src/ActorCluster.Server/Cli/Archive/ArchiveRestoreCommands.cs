@@ -129,7 +129,7 @@ internal static class ArchiveRestoreCommands
             var point = PointIn(parsed);
             using var store = parsed.OpenStore();
             var listed = await parsed.ReadCatalogAsync(store, stop);
-            await ProductionCommand.WarnOfRivalAsync(listed, stop);
+            await ProductionCommand.RequireNoRivalAsync(listed, listed.Cluster().Id, stop);
             var catalog = listed.At(point);
             var history = catalog.Space(parsed.GetValue(from) ?? target, point);
             var bump = BumpIn(parsed) ?? (history.Space == target ? ArchiveRestore.DefaultBump : 0);

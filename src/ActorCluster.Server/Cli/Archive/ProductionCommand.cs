@@ -58,9 +58,14 @@ internal static class ProductionCommand
                 + "Leave out --history and --folder, or let the standby catch up. To go back on purpose, use --time");
         }
 
+        await RequireNoRivalAsync(catalog, cluster, stop);
+    }
+
+    public static async Task RequireNoRivalAsync(ArchiveCatalog catalog, string cluster, CancellationToken stop)
+    {
         if (catalog.Chosen is null && await Rivals.FindAsync(catalog, cluster, stop) is { } rival)
         {
-            throw new FormatException($"{rival}. If it is a drill, add --history {cluster}");
+            throw new FormatException($"{rival}. Or repeat this command with --history");
         }
     }
 }

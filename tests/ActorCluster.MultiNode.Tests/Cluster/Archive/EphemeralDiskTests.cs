@@ -66,6 +66,27 @@ public sealed class EphemeralDiskTests : ArchiveTestBase
         Assert.Equal(id, IdOf(live));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [Long]
+    public async Task A_copy_that_has_outlived_production_stops_the_start_until_an_operator_decides(bool isDrill)
+    {
+        var first = await StartFirstAsync();
+        await OrderAsync(first, "first");
+        await WhenArchivedAsync(first);
+        await first.Nodes[0].StopAsync();
+        var copy = await StartAsync(prepare: node => RunAsync(0, "restore", "--data", node.Folder, "--resume"));
+        await OrderAsync(copy, "in the copy");
+        await WhenArchivedAsync(copy);
+        await using var refused = new ServedNode("n1", $"{ServedNode.Member("n1")}{ArchiveAt(Location)}");
+        Assert.Contains("has later writes", (await Assert.ThrowsAsync<IOException>(() => refused.StartAsync())).Message);
+
+        await RunAsync(0, "set-production", "--history", IdOf(isDrill ? first : copy));
+
+        Assert.Equal(isDrill ? "first" : "in the copy", await LastAsync(await StartNextAsync()));
+    }
+
     [Fact]
     [Long]
     public async Task A_space_without_a_base_does_not_stop_the_start()

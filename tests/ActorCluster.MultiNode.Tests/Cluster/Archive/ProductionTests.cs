@@ -68,6 +68,7 @@ public sealed class ProductionTests : ArchiveTestBase
 
         Assert.Equal([(IdOf(first), "production"), (IdOf(copy), "copy")], await RolesAsync());
         Assert.Contains("has later writes", await RunAsync(2, "promote", "--folder", PathOf("standby"), "--data", PathOf("d")));
+        Assert.Contains("has later writes", await RunAsync(2, "restore-space", "shop", "--replace", "-e", copy.Endpoints));
         await RunAsync(0, "set-production", "--history", IdOf(copy));
 
         Assert.Contains("has ended for good", await RunAsync(2, "set-production", "--history", IdOf(first)));

@@ -89,12 +89,12 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
             return;
         }
 
-        log($"{settings.Name} has an empty folder. It ends cluster {catalog.Cluster().Id} in {archive}, and restores it.");
         if (await Rivals.FindAsync(catalog, catalog.Cluster().Id, default) is { } rival)
         {
-            log(rival);
+            throw new IOException(rival);
         }
 
+        log($"{settings.Name} has an empty folder. It ends cluster {catalog.Cluster().Id} in {archive}, and restores it.");
         var takeover = await Handover.ToRestoreAsync(catalog, isPromotion: false, default);
         var spaces = await ReplayAsync(await ArchiveCatalog.ReadAsync(store, takeover.Source, default));
         (takeover with { Spaces = spaces, IsAutomatic = true }).Save(_backupPath);

@@ -17,11 +17,30 @@ internal static class Handover
         return new(replaced, source);
     }
 
-    /// <summary>Makes the catalog's cluster production as it is.</summary>
+    /// <summary>Makes the catalog's cluster production as it is, and all other copies drills.</summary>
     /// <exception cref="FormatException">It has ended, or cannot be restored yet.</exception>
     public static async Task ToRunningAsync(ArchiveCatalog catalog, CancellationToken cancellation)
     {
         var cluster = catalog.Cluster();
+        if (catalog.Production.Cluster != cluster.Id)
+        {
+            await RequireRunnableAsync(catalog, cluster, cancellation);
+            await EndAsync(catalog, cluster.Id, PredecessorsIn(catalog), promoted: [], cancellation);
+        }
+
+        await Rivals.DismissAsync(catalog, cluster.Id, cancellation);
+    }
+
+    /// <summary>The clusters that <see cref="ToRunningAsync"/> ends. Without a record, those from which the cluster was restored.</summary>
+    public static string[] PredecessorsIn(ArchiveCatalog catalog)
+    {
+        var cluster = catalog.Cluster();
+        var earlier = catalog.Production.IsKnown ? [catalog.Production.Cluster] : cluster.Ancestors;
+        return [.. earlier.Where(id => id != cluster.Id)];
+    }
+
+    private static async Task RequireRunnableAsync(ArchiveCatalog catalog, History cluster, CancellationToken cancellation)
+    {
         var reader = await catalog.OpenAsync(cluster, cancellation);
         if (catalog.Production.Ended.Contains(cluster.Id) || reader.End.Kind == LogObjectKind.Seal)
         {
@@ -32,16 +51,6 @@ internal static class Handover
         {
             throw new FormatException($"cluster {cluster.Id} cannot be restored yet: wait for its first base");
         }
-
-        await EndAsync(catalog, cluster.Id, PredecessorsIn(catalog), promoted: [], cancellation);
-    }
-
-    /// <summary>The clusters that <see cref="ToRunningAsync"/> ends. Without a record, those from which the cluster was restored.</summary>
-    public static string[] PredecessorsIn(ArchiveCatalog catalog)
-    {
-        var cluster = catalog.Cluster();
-        var earlier = catalog.Production.IsKnown ? [catalog.Production.Cluster] : cluster.Ancestors;
-        return [.. earlier.Where(id => id != cluster.Id)];
     }
 
     private static async Task EndAsync(

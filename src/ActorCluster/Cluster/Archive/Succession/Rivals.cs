@@ -13,7 +13,7 @@ internal static class Rivals
     public static async Task<string?> FindAsync(ArchiveCatalog catalog, string cluster, CancellationToken cancellation)
     {
         long? ownUnixMs = null;
-        foreach (var copy in catalog.All.Where(each => each.IsDefault && each.Id != cluster && !catalog.Production.IsOrWas(each.Id)))
+        foreach (var copy in CopiesBeside(catalog, cluster))
         {
             var store = new HistoryStore(catalog.Store, copy);
             if (await store.ListAsync(store.Resumed, cancellation) is [])
@@ -25,12 +25,24 @@ internal static class Rivals
             if (await LastWriteAsync(catalog, copy.Id, cancellation) > ownUnixMs)
             {
                 return $"cluster {copy.Id} has run without a pause, and has later writes than {cluster}. "
-                    + $"If it is the real production, run 'archive set-production' with --history {copy.Id}";
+                    + $"Run 'archive set-production' with --history {copy.Id} if it is the real production, or {cluster} if it is a drill";
             }
         }
 
         return null;
     }
+
+    /// <summary>Records an operator's word that the other clusters are drills. One that starts again can become a rival again.</summary>
+    public static async Task DismissAsync(ArchiveCatalog catalog, string cluster, CancellationToken cancellation)
+    {
+        foreach (var copy in CopiesBeside(catalog, cluster))
+        {
+            await catalog.Store.DeleteAsync(new HistoryStore(catalog.Store, copy).Resumed, cancellation);
+        }
+    }
+
+    private static IEnumerable<History> CopiesBeside(ArchiveCatalog catalog, string cluster) =>
+        catalog.All.Where(each => each.IsDefault && each.Id != cluster && !catalog.Production.IsOrWas(each.Id));
 
     private static async Task<long> LastWriteAsync(ArchiveCatalog catalog, string cluster, CancellationToken cancellation)
     {
