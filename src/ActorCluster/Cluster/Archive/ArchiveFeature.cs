@@ -85,7 +85,7 @@ internal sealed class ArchiveFeature : Feature
             var backupPath = BackupRestore.PathOf(root.Settings);
             var watch = root.Services.Add(new ProductionWatch(archive, root.Log, root.Group, node.Plan, root.Pause, demotion, backupPath));
             watch.Start(root.Background);
-            root.Services.Add(new FinalUpload(archive, Archivers, watch, demotion, root.Scope.Log));
+            demotion.Began += root.Services.Add(new FinalUpload(archive, Archivers, watch, demotion, root.Scope.Log)).NoteEnd;
             if (settings.RestoresWhenEmpty)
             {
                 root.Background.Add(new FormerClusters(archive, watch).Declaration);

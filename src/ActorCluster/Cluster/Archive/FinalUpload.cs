@@ -30,9 +30,25 @@ internal sealed class FinalUpload(
 
     private bool IsClaimDecided => watch.Standing is not (ClusterStanding.Unread or ClusterStanding.Pending);
 
+    /// <summary>Reports the writes that were accepted too late for the cluster's successor. The later stop then fails.</summary>
+    public void NoteEnd()
+    {
+        var missing = running().Select(archiver => archiver.Unarchived).OfType<string>().ToList();
+        if (missing.Count == 0 && !watch.HasTakeover)
+        {
+            log.Warning("A restore or a promotion has ended this cluster. It refuses writes from now on.");
+            return;
+        }
+
+        Failure = $"its successor may lack {(missing.Count > 0 ? $"the last writes of {Join(missing)}" : "all its writes")}";
+        log.Error("A restore or a promotion has ended this cluster, and {0}. They are still in the data directory.", Failure);
+    }
+
     /// <summary>Waits for the entries that are applied now, for as long as the uploads advance.</summary>
     public async Task RunAsync()
     {
+        // Uploads into an emptied archive succeed, and are of no use.
+        await Task.WhenAny(watch.CheckNowAsync(), archive.Time.DelayAsync(ShortStallTimeoutMs, CancellationToken.None));
         if (demotion.HasHappened)
         {
             return;
@@ -45,14 +61,18 @@ internal sealed class FinalUpload(
         _failed = [.. flushes.Where(each => each.Value.HasFailed).Select(each => each.Key)];
 
         var missing = archive.Hosted().Select(each => MissingIn(each.Space, each.Tracker, flushes)).OfType<string>().ToList();
+        if (demotion.HasHappened)
+        {
+            return;
+        }
+
         var earlier = Failure;
         Failure = missing.Count > 0 ? $"the archive lacks the last writes of {Join(missing)}"
             : mustClaim && !IsClaimDecided ? "this cluster has not become the archive's production, so a restore would lack all its writes"
             : null;
         if (Failure is not null && Failure != earlier)
         {
-            var advice = demotion.HasHappened ? "Another cluster has replaced this one" : "Start the node again when its store works";
-            log.Error("At this stop, {0}. Keep the data directory. {1}.", Failure, advice);
+            log.Error("At this stop, {0}. Keep the data directory, and start the node again when its store works.", Failure);
         }
         else if (Failure is null && earlier is not null)
         {

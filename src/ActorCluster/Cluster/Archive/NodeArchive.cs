@@ -20,7 +20,7 @@ internal sealed class NodeArchive(ArchiveSettings settings, Func<ulong, bool> is
     private readonly ConcurrentDictionary<(string Space, ulong? Group), ProgressTracker> _trackers = [];
     private long _emptiedUnixMs;
 
-    public IObjectStore Store { get; } = ObjectStore.Open(settings.Location, settings.KeyFile);
+    public IObjectStore Store { get; } = ObjectStore.Open(settings.Location, settings.KeyFile, mustExist: settings.RestoresWhenEmpty);
 
     public ArchiveSettings Settings => settings;
 

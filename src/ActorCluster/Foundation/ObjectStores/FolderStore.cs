@@ -14,6 +14,9 @@ internal sealed class FolderStore(string folder) : IObjectStore
 
     public string Location { get; } = Path.TrimEndingDirectorySeparator(Path.GetFullPath(folder));
 
+    /// <summary>Whether a missing folder is a share that is not mounted. Otherwise it is empty, and the first write creates it.</summary>
+    public bool MustExist { get; init; }
+
     private string Drafts => Path.Combine(Location, DraftsName);
 
     public Task<bool> CreateAsync(string name, ReadOnlyMemory<byte> content, CancellationToken cancellation) =>
@@ -179,11 +182,15 @@ internal sealed class FolderStore(string folder) : IObjectStore
     {
         try
         {
-            return await BlockingThreads.RunAsync(call).WaitAsync(cancellation);
+            return await BlockingThreads.RunAsync(CallIfPresent).WaitAsync(cancellation);
         }
         catch (Exception cause) when (cause is (IOException and not ObjectStoreException) or UnauthorizedAccessException)
         {
             throw new ObjectStoreException(ObjectStoreFault.Unavailable, $"The store {Location} is unavailable: {cause.Message}", cause);
         }
+
+        T CallIfPresent() => MustExist && !Directory.Exists(Location)
+            ? throw new IOException("there is no folder. Mount it, or create it for a new service")
+            : call();
     }
 }

@@ -25,21 +25,22 @@ internal static class ObjectStore
     /// <summary>Makes no request. The result is a <see cref="CheckedStore"/>.</summary>
     /// <param name="location">A folder or a URL.</param>
     /// <param name="keyFile">Null if the objects are not encrypted.</param>
+    /// <param name="mustExist">Whether a missing folder is unavailable, as a missing bucket is.</param>
     /// <exception cref="ObjectStoreException">The location or the key file is invalid, or the store's package is missing.</exception>
-    public static IObjectStore Open(string location, string? keyFile)
+    public static IObjectStore Open(string location, string? keyFile, bool mustExist = false)
     {
         if (keyFile is not null)
         {
             KeyFile.Read(keyFile);
         }
 
-        return new CheckedStore(OpenUnchecked(location), keyFile);
+        return new CheckedStore(OpenUnchecked(location, mustExist), keyFile);
     }
 
     public static ObjectStoreException InvalidLocation(string location, string remedy) =>
         new(ObjectStoreFault.Unusable, $"The location '{Describe(location)}' cannot be used. {remedy}");
 
-    private static IObjectStore OpenUnchecked(string location)
+    private static IObjectStore OpenUnchecked(string location, bool mustExist)
     {
         // With a slash missing, a URL would become a folder on the node's own disk.
         var isBrokenUrl = IsFolder(location) && location.Contains(':') && PackageOf(location.Split(':')[0]) is not null;
@@ -50,7 +51,7 @@ internal static class ObjectStore
 
         if (IsFolder(location))
         {
-            return new FolderStore(location);
+            return new FolderStore(location) { MustExist = mustExist };
         }
 
         if (!Uri.TryCreate(location, UriKind.Absolute, out var url) || url.Host.Length == 0 || PackageOf(url.Scheme) is not { } package)

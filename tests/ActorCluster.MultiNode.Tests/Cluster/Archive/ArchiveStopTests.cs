@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Archive.Succession;
 using ActorCluster.Client;
 using ActorCluster.Hocon;
 using ActorCluster.Server.Nodes;
@@ -53,6 +54,37 @@ public sealed class ArchiveStopTests : ArchiveTestBase
             var restored = await StartAsync(prepare: each => RunAsync(0, "restore", "--data", each.Folder));
             Assert.Equal("in the outage", $"{(await restored.Client.Keys.GetAsync("last"))?.Value}");
         }
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task An_ended_cluster_fails_its_stop_only_if_it_has_accepted_a_write_too_late(bool writes)
+    {
+        var live = await StartAsync(settings: "actorcluster.archive.every = 5m");
+        await WhenArchivedAsync(live);
+        await (writes ? live.Client.Keys.PutAsync("last", "too late") : Task.CompletedTask);
+        await RunAsync(0, "restore", "--data", PathOf("d"), "--production");
+        await live.Nodes[0].Node.Replica.Services.Get<ProductionWatch>().CheckNowAsync();
+        await WhenUnreadyAsync(live);
+
+        await live.Nodes[0].Node.StopAsync();
+
+        Assert.Equal(writes, live.Nodes[0].Node.HasUnarchivedWrites);
+    }
+
+    [Fact]
+    public async Task A_stop_fills_an_archive_that_was_just_emptied()
+    {
+        var live = await StartAsync(settings: "actorcluster.archive.every = 5m");
+        await WhenArchivedAsync(live);
+        Directory.Move(Location, PathOf("lost"));
+        await live.Client.Keys.PutAsync("last", "kept");
+
+        await live.Nodes[0].Node.StopAsync();
+
+        var restored = await StartAsync(prepare: node => RunAsync(0, "restore", "--data", node.Folder));
+        Assert.Equal("kept", $"{(await restored.Client.Keys.GetAsync("last"))?.Value}");
     }
 
     [Fact]

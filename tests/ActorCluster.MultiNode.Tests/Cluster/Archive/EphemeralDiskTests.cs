@@ -89,6 +89,20 @@ public sealed class EphemeralDiskTests : ArchiveTestBase
 
     [Fact]
     [Long]
+    public async Task An_unmounted_folder_is_not_created_again_and_fails_the_stop()
+    {
+        var live = await StartFirstAsync();
+        Directory.Move(Location, PathOf("away"));
+        await OrderAsync(live, "in the outage");
+
+        await live.Nodes[0].Node.StepAsideAsync();
+
+        Assert.True(live.Nodes[0].Node.HasUnarchivedWrites);
+        Assert.False(Directory.Exists(Location));
+    }
+
+    [Fact]
+    [Long]
     public async Task A_space_without_a_base_does_not_stop_the_start()
     {
         var first = await StartFirstAsync();
@@ -122,12 +136,13 @@ public sealed class EphemeralDiskTests : ArchiveTestBase
     [Theory]
     [InlineData("nothing", "there is no folder")]
     [InlineData("a file", "there is no folder")]
-    [InlineData("a damaged record", "was altered")]
+    [InlineData("production/0000000000000000001", "was altered")]
+    [InlineData("c1/default-c1/log/0000000000000000002", "under histories/ are missing")]
     public async Task An_unusable_store_stops_every_start(string content, string reason)
     {
         if (content != "nothing")
         {
-            var file = content == "a file" ? Location : Path.Combine(Location, "production", HistoryStore.NameOf(1));
+            var file = content == "a file" ? Location : Path.Combine(Location, content);
             Directory.CreateDirectory(Path.GetDirectoryName(file)!);
             await File.WriteAllTextAsync(file, content);
         }

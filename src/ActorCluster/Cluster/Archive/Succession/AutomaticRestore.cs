@@ -53,8 +53,14 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
             return await ArchiveCatalog.ReadAsync(store, historyId: null, cancellation);
         }
 
+        var histories = await History.ListAsync(store, "", cancellation);
+        if (histories is [] && await store.ListAsync("", cancellation).AnyAsync(IsOfHistory, cancellation))
+        {
+            throw new IOException($"{store.Location} has a cluster's objects, but those under {History.Registry} are missing");
+        }
+
         List<string> clusters = [];
-        foreach (var cluster in (await History.ListAsync(store, "", cancellation)).Where(history => history.IsDefault))
+        foreach (var cluster in histories.Where(history => history.IsDefault))
         {
             if ((await HistoryReader.OpenAsync(new(store, cluster), cancellation)).Bases.Count > 0)
             {
@@ -70,19 +76,17 @@ internal sealed class AutomaticRestore(NodeSettings settings, OperationCatalog o
         };
     }
 
+    private static bool IsOfHistory(StoredObject stored) =>
+        stored.Name.Split('/') is [var cluster, var history, "log" or "bases", _] && history.EndsWith(cluster, StringComparison.Ordinal);
+
     private static bool HasFiles(string folder) => Directory.Exists(folder) && Directory.EnumerateFileSystemEntries(folder).Any();
 
     private async Task RunAsync(ArchiveSettings archive)
     {
-        if (ObjectStore.IsFolder(archive.Location) && !Directory.Exists(archive.Location))
-        {
-            throw new IOException($"there is no folder {archive.Location}. Mount it, or create it for a new service");
-        }
-
         // From here on, the files in the data directory are known to be this class's own.
         Takeover.OfEmptyArchive.Save(_backupPath);
         RestoreFolder.Delete(_backupPath);
-        using var store = ObjectStore.Open(archive.Location, archive.KeyFile);
+        using var store = ObjectStore.Open(archive.Location, archive.KeyFile, mustExist: true);
         if (await FindProductionAsync(store, default) is not { } catalog)
         {
             log($"{settings.Name} has an empty folder, and {archive} has no cluster to restore. It begins anew.");

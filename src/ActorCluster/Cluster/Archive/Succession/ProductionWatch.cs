@@ -70,6 +70,9 @@ internal sealed class ProductionWatch(
 
     public void Wake() => _task?.Wake();
 
+    /// <summary>Checks at once. A failure is not thrown, and leaves <see cref="Standing"/> as it was.</summary>
+    public Task CheckNowAsync() => _task!.RunNowAsync();
+
     private async Task<NextRun> RunAsync(CancellationToken cancellation)
     {
         if (demotion.HasHappened)

@@ -15,6 +15,9 @@ internal sealed class Demotion(PromotionFence fence, PeerCalls peers, Func<Cance
 
     private RunningTask? _task;
 
+    /// <summary>Raised when this process learns of the end: writes are refused by then, and the cluster is not paused yet.</summary>
+    public event Action? Began;
+
     public bool HasHappened => fence.IsRaised;
 
     public void Start(BackgroundRunner runner)
@@ -36,6 +39,7 @@ internal sealed class Demotion(PromotionFence fence, PeerCalls peers, Func<Cance
         if (!HasHappened)
         {
             fence.Raise();
+            Began?.Invoke();
             _task?.Wake();
         }
     }

@@ -34,6 +34,12 @@ internal sealed class SpaceArchiver(
 
     public ProgressTracker Tracker => tracker;
 
+    /// <summary>Names the applied entries that this node, as their leader, has not seen in the archive; null without any.</summary>
+    public string? Unarchived =>
+        Math.Max(tracker.Progress.Restorable, tracker.Progress.Archived) is var kept && kept < source.Applied && group.Leader == group.Self
+            ? $"space {group.Space ?? Core.Spaces.Space.Default} (entries {kept + 1} to {source.Applied})"
+            : null;
+
     public bool IsEmpty => !tracker.IsBehind || demotion.HasHappened;
 
     public bool KeepsAwake => bases.IsWorking || (!IsEmpty && (!archive.IsLate(tracker) || IsAttempting));
@@ -165,11 +171,6 @@ internal sealed class SpaceArchiver(
     private void Advance(LogObject end, long addedBytes)
     {
         Volatile.Write(ref _advancedMs, archive.Time.NowMs);
-        if (end.Kind == LogObjectKind.Seal)
-        {
-            demotion.Begin();
-        }
-
         tracker.Update(known => known with
         {
             Archived = end.Last,
@@ -182,6 +183,10 @@ internal sealed class SpaceArchiver(
             // A chain that has shrunk was deleted by hand, perhaps with its bases.
             NewestBase = end.Last < known.Archived ? null : known.NewestBase,
         });
+        if (end.Kind == LogObjectKind.Seal)
+        {
+            demotion.Begin();
+        }
     }
 
     private async Task FollowAsync(CancellationToken cancellation)
