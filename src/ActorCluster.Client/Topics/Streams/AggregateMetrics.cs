@@ -5,7 +5,7 @@ namespace ActorCluster.Client.Topics.Streams;
 /// <summary>The instruments of all aggregates of a process.</summary>
 internal static class AggregateMetrics
 {
-    private static readonly Meter s_meter = new("ActorCluster");
+    private static readonly Meter s_meter = new("ActorCluster.Client");
 
     private static readonly Counter<long> s_hits = s_meter.CreateCounter<long>(
         "actorcluster.aggregate.cache.hits", "{load}", "Loads that continued from a cached state");
