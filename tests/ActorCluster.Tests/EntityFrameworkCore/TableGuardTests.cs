@@ -40,7 +40,6 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
             bills => bills.Count(bill => EF.Property<Money>(bill, nameof(Bill.Total)) > Fifty),
             bills => bills.Count(bill => bill.Tags.Count == 2),
             bills => bills.OrderBy(bill => bill.Id).ThenByDescending(bill => bill.Total).ToList(),
-            bills => bills.OrderBy(bill => bill.Payer).ToList(),
             bills => bills.Max(bill => bill.Total),
             bills => bills.GroupBy(bill => new { bill.Total }).Select(same => same.Count()).ToList(),
             bills => bills.Join(bills, one => one.Total, other => other.Total, (one, other) => other.Id).ToList(),
@@ -66,6 +65,18 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
         var inMemory = rows.ToList().AsQueryable();
         Assert.All(answered, query =>
             Assert.Equal(JsonSerializer.Serialize(query.Compile()(inMemory)), JsonSerializer.Serialize(query.Compile()(rows))));
+    }
+
+    [Fact]
+    public async Task A_typed_ID_around_a_string_can_be_ordered()
+    {
+        await using var db = await FillAsync<BillDb, Bill>();
+        using var scope = SpaceScope.Enter(Space);
+
+        var payers = await db.Set<Bill>().OrderByDescending(bill => bill.Payer).Select(bill => bill.Payer).ToListAsync();
+
+        Assert.Equal(payers.OrderByDescending(payer => payer.Name).ToList(), payers);
+        Assert.NotEqual(payers[0], payers[^1]);
     }
 
     [Fact]

@@ -18,7 +18,8 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
     {
         Select,
         Match,
-        Order,
+        Sort,
+        Compute,
     }
 
     /// <exception cref="InvalidOperationException">The query would compare or order JSON text.</exception>
@@ -58,7 +59,7 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
         {
             ExpressionType.Coalesce => Use.Select,
             ExpressionType.Equal or ExpressionType.NotEqual => Use.Match,
-            _ => Use.Order,
+            _ => Use.Compute,
         };
         Check(node.Left, use);
         Check(node.Right, use);
@@ -68,7 +69,7 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
     /// <summary>EF Core translates an operator that the type defines, such as a conversion to decimal, as if it were built in.</summary>
     protected override Expression VisitUnary(UnaryExpression node)
     {
-        Check(node.Operand, node.Method is null ? Use.Select : Use.Order);
+        Check(node.Operand, node.Method is null ? Use.Select : Use.Compute);
         return base.VisitUnary(node);
     }
 
@@ -83,7 +84,7 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
         var (operands, use) = node.Method.Name switch
         {
             "Equals" => (node.Arguments.Append(node.Object), Use.Match),
-            "Compare" or "CompareTo" => (node.Arguments.Append(node.Object), Use.Order),
+            "Compare" or "CompareTo" => (node.Arguments.Append(node.Object), Use.Compute),
             "Contains" => (node.Arguments.TakeLast(1), Use.Match),
             _ => (Enumerable.Empty<Expression?>(), Use.Select),
         };
@@ -97,7 +98,8 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
 
     private static void Check(IProperty? column, Use use)
     {
-        if (column is null || use == Use.Select || (use == Use.Match && TypedIds.Include(column.ClrType)))
+        if (column is null || use == Use.Select || (use == Use.Match && TypedIds.Include(column.ClrType))
+            || (use == Use.Sort && TypedIds.CanOrder(column.ClrType)))
         {
             return;
         }
@@ -114,7 +116,7 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
         var name = call.Method.Name;
         var isOrdering = name is "Min" or "Max" or "MinBy" or "MaxBy" or "Sum" or "Average"
             || name.StartsWith("Order", StringComparison.Ordinal) || name.StartsWith("ThenBy", StringComparison.Ordinal);
-        var comparison = isOrdering ? Use.Order : Use.Match;
+        var comparison = isOrdering ? Use.Sort : Use.Match;
         var takesWholeItems = (isOrdering && call.Arguments.Count == 1)
             || name is "Distinct" or "Union" or "Intersect" or "Except" or "Contains";
         if (takesWholeItems && call.Method.IsGenericMethod)

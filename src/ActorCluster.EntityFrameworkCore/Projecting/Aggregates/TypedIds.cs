@@ -14,6 +14,11 @@ internal static class TypedIds
 
     public static bool Include(Type type) => s_known.GetOrAdd(Nullable.GetUnderlyingType(type) ?? type, IsTypedId);
 
+    /// <summary>The text of a number would put 9 after 100.</summary>
+    public static bool CanOrder(Type type) => Include(type)
+        && TypeFields.All(Nullable.GetUnderlyingType(type) ?? type).Single().FieldType is var value
+        && (value == typeof(string) || value == typeof(Guid));
+
     private static bool IsTypedId(Type type) =>
         TypeFields.All(type).ToList() is [var only] && Values.Contains(only.FieldType)
         && type.GetMethod(nameof(Equals), [type]) is { } equals && TypeFields.IsGenerated(equals)
