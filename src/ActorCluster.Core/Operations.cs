@@ -25,7 +25,11 @@ public abstract record QueryResult;
 /// <param name="Reason">The kind of rule that the request breaks.</param>
 /// <param name="Message">What happened, where, and what to do.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record Rejection(RejectionReason Reason, string Message);
+public sealed record Rejection(RejectionReason Reason, string Message)
+{
+    /// <summary>Whether the conflict is with an event that its member no longer holds, and not with a condition.</summary>
+    internal bool IsDeliveryEnded { get; init; }
+}
 
 /// <summary>Why the state machine rejects an operation or a query.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

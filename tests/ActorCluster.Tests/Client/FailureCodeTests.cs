@@ -37,11 +37,11 @@ public sealed class FailureCodeTests
     [InlineData(FailureCodes.Header)]
     public void An_ended_delivery_differs_from_other_conflicts(string without)
     {
-        Assert.True(ConflictOf(RequireDelivery.Ended) is { Code: ErrorCodes.Conflict, IsDeliveryEnded: true });
-        Assert.True(ConflictOf("the key has changed") is { Code: ErrorCodes.Conflict, IsDeliveryEnded: false });
+        Assert.True(ConflictOf(RequireDelivery.Ended, isEnded: true) is { Code: ErrorCodes.Conflict, IsDeliveryEnded: true });
+        Assert.True(ConflictOf("the key has changed", isEnded: false) is { Code: ErrorCodes.Conflict, IsDeliveryEnded: false });
 
-        CallFailedException ConflictOf(string text) =>
-            CallFailedException.Of(Received(GrpcErrors.Of(new() { Code = Code.Conflict, Message = text }), without));
+        CallFailedException ConflictOf(string text, bool isEnded) => CallFailedException.Of(
+            Received(GrpcErrors.Of(new() { Code = Code.Conflict, Message = text, IsDeliveryEnded = isEnded }), without));
     }
 
     private static GrpcException Received(GrpcException refusal, string without)

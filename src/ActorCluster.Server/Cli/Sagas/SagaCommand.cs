@@ -63,8 +63,7 @@ internal static class SagaCommand
             {
                 return await StartAsync(client, parsed, body, cancellation);
             }
-            catch (ActorClusterException e)
-                when (!File.Exists(name) && e.Message.StartsWith("there is no saga definition", StringComparison.Ordinal))
+            catch (ActorClusterException e) when (e.Code == ErrorCodes.NotFound && Path.HasExtension(name) && !File.Exists(name))
             {
                 throw new ActorClusterException(e.Code, $"there is no file '{PlainText.OneLine(name)}' here, and {e.Message}");
             }

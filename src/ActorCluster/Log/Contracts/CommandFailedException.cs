@@ -8,6 +8,8 @@ public sealed class CommandFailedException(Failure failure) : Exception(failure.
 {
     /// <summary>The kind of failure; <see cref="Failure.Types.Code.OutcomeUnknown"/> if the command may have been applied.</summary>
     public Failure.Types.Code Code => failure.Code;
+
+    internal Failure Failure => failure;
 }
 
 /// <summary>Turns failed answers into exceptions.</summary>

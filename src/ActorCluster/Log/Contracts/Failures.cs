@@ -102,5 +102,6 @@ public static class Failures
             _ => throw new ArgumentOutOfRangeException(nameof(rejection), rejection.Reason, "a reason that has no code"),
         },
         Message = rejection.Message == KvRules.TxnTooLong ? TxnTooLong : rejection.Message,
+        IsDeliveryEnded = rejection.IsDeliveryEnded,
     };
 }

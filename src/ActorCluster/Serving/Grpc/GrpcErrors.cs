@@ -1,5 +1,4 @@
 using ActorCluster.Client.Wire;
-using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Kv;
 using ActorCluster.Http;
 using ActorCluster.Machine.Wire;
@@ -27,7 +26,7 @@ internal static class GrpcErrors
             new(GrpcStatusCode.ResourceExhausted, GrpcException.NoSpaceText) { Detail = failure.Message, ErrorCode = ErrorCodes.NoSpace },
         Code.Invalid => new(GrpcStatusCode.InvalidArgument, failure.Message),
         Code.NotFound => new(GrpcStatusCode.NotFound, failure.Message),
-        Code.Conflict when failure.Message.StartsWith(RequireDelivery.Ended, StringComparison.Ordinal) =>
+        Code.Conflict when failure.IsDeliveryEnded =>
             new(GrpcStatusCode.FailedPrecondition, failure.Message) { ErrorCode = FailureCodes.DeliveryEnded },
         Code.Conflict => new(GrpcStatusCode.FailedPrecondition, failure.Message),
         Code.Compacted => new(GrpcStatusCode.OutOfRange, failure.Message) { ErrorCode = ErrorCodes.Compacted },
@@ -44,7 +43,7 @@ internal static class GrpcErrors
     public static GrpcException? OfExpected(Exception cause) => cause switch
     {
         GrpcException known => known,
-        CommandFailedException failed => Of(new Failure { Code = failed.Code, Message = failed.Message }),
+        CommandFailedException failed => Of(failed.Failure),
         BadRequestException => new(GrpcStatusCode.InvalidArgument, cause.Message),
         ReadUnavailableException => GrpcException.TimedOut(cause.Message),
         InvalidProtocolBufferException => new(GrpcStatusCode.InvalidArgument, $"the request is not valid protobuf: {cause.Message}"),

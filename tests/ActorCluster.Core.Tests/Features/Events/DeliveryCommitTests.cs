@@ -85,7 +85,11 @@ public sealed class DeliveryCommitTests
             ((Received)result).Events.Select(each => (each.Event.Offset.Value, each.Delivery)).Single();
     }
 
-    private static void AssertEnded(ApplyResult result) => Assert.StartsWith(RequireDelivery.Ended, result.Rejection?.Message);
+    private static void AssertEnded(ApplyResult result)
+    {
+        Assert.True(result.Rejection?.IsDeliveryEnded);
+        Assert.StartsWith(RequireDelivery.Ended, result.Rejection?.Message);
+    }
 
     private RequireDelivery Deliver(string member)
     {

@@ -16,7 +16,7 @@ namespace ActorCluster.Core.Events.Groups;
 internal sealed record RequireDelivery(string Topic, string Group, string Member, long Generation, long Offset, int Delivery)
     : RuleOperation
 {
-    /// <summary>Clients tell this conflict from a failed condition by the beginning of its message.</summary>
+    /// <summary>Clients up to release 0.8 tell this conflict from a failed condition by the beginning of its message.</summary>
     public const string Ended = "the delivery has ended";
 
     public SettleEvents Acknowledgement => new(Topic, Group, Member, Generation, Settlement.Acknowledge, [Offset]);
@@ -33,7 +33,7 @@ internal sealed record RequireDelivery(string Topic, string Group, string Member
 
         var state = open is null ? "is not pending any more" : "was taken back";
         var message = $"{Ended}: offset {Offset} of topic '{Topic}' {state} in group '{Group}'; nothing was changed";
-        return new(RejectionReason.Conflict, message);
+        return new(RejectionReason.Conflict, message) { IsDeliveryEnded = true };
     }
 
     public override OperationResult Apply(RuleContext context) => new TopicChanged();
