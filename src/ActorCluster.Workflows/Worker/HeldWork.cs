@@ -37,7 +37,11 @@ internal sealed class HeldWork
         Interlocked.Increment(ref _received);
     }
 
-    public void Remove(string token) => _items.TryRemove(token, out _);
+    public void Remove(string token)
+    {
+        _items.TryRemove(token, out var activity);
+        activity?.End();
+    }
 
     public void Cancel(string token) => _items.GetValueOrDefault(token)?.Cancel();
 }

@@ -14,11 +14,14 @@ internal sealed class RunningActivity
     private static readonly ConditionalWeakTable<string, RunningActivity> ByInstanceId = [];
 
     private readonly CancellationTokenSource _canceled = new();
+    private readonly string _name;
     private int _hasHeartbeat;
+    private volatile bool _hasEnded;
 
     public RunningActivity(P.WorkItem item)
     {
         Token = item.CompletionToken;
+        _name = item.ActivityRequest.Name;
         var instance = item.ActivityRequest.OrchestrationInstance;
         instance.InstanceId = new string(instance.InstanceId.AsSpan());
         ByInstanceId.AddOrUpdate(instance.InstanceId, this);
@@ -29,8 +32,24 @@ internal sealed class RunningActivity
     public CancellationToken Cancellation => _canceled.Token;
 
     /// <summary>Null if the activity does not run on a worker of <see cref="WorkflowServices.AddWorkflows"/>.</summary>
-    public static RunningActivity? Of(TaskActivityContext context) =>
-        context.InstanceId is { } id && ByInstanceId.TryGetValue(id, out var running) ? running : null;
+    /// <exception cref="NotSupportedException">It does, but the context has a copy of the instance ID.</exception>
+    public static RunningActivity? Of(TaskActivityContext context)
+    {
+        if (context.InstanceId is not { } id)
+        {
+            return null;
+        }
+
+        if (ByInstanceId.TryGetValue(id, out var running))
+        {
+            return running;
+        }
+
+        var isMissed = ByInstanceId.Any(each => !each.Value._hasEnded && each.Key == id && each.Value._name == context.Name.Name);
+        return isMissed ? throw UnsupportedSdk.Copied($"the instance ID of activity '{context.Name}'") : null;
+    }
+
+    public void End() => _hasEnded = true;
 
     public void Heartbeat() => Volatile.Write(ref _hasHeartbeat, 1);
 

@@ -17,8 +17,8 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
     /// <summary>Stands for a compensation's null until <see cref="AddTo"/>, because a child without an input needs its tag too.</summary>
     private const string NoInput = "actorcluster-no-input-7f3c9a1e";
 
-    /// <summary>Compares keys by reference.</summary>
-    private static readonly ConditionalWeakTable<string, Tuple<string, string>> ByInput = [];
+    /// <summary>Compares keys by reference. An activity outside a scope has null, so that an unknown input shows a lost tag.</summary>
+    private static readonly ConditionalWeakTable<string, Tuple<string, string>?> ByInput = [];
 
     /// <summary>
     /// A converter around this one could replace its strings, and the tags would be lost. So this runs as the options' validation, which
@@ -30,15 +30,16 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
         return true;
     }
 
+    /// <exception cref="NotSupportedException">The SDK has copied the converter's string.</exception>
     public static void AddTo(P.OrchestratorResponse response)
     {
         foreach (var action in response.Actions)
         {
-            if (action.ScheduleTask is { Input: { } input } activity && ByInput.TryGetValue(input, out var tag))
+            if (action.ScheduleTask is { } activity && TagOf(activity) is { } tag)
             {
                 activity.Tags[tag.Item1] = tag.Item2;
             }
-            else if (action.CreateSubOrchestration is { Input: { } ofChild } child && ByInput.TryGetValue(ofChild, out tag))
+            else if (action.CreateSubOrchestration is { Input: { } input } child && ByInput.TryGetValue(input, out tag) && tag is not null)
             {
                 child.Tags[tag.Item1] = tag.Item2;
             }
@@ -60,6 +61,16 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
 
     public override T? Deserialize<T>(string? data)
         where T : default => values.Deserialize<T>(data);
+
+    private static Tuple<string, string>? TagOf(P.ScheduleTaskAction activity)
+    {
+        if (string.IsNullOrEmpty(activity.Input))
+        {
+            return null;
+        }
+
+        return ByInput.TryGetValue(activity.Input, out var tag) ? tag : throw UnsupportedSdk.Copied($"the input of '{activity.Name}'");
+    }
 
     private static void RestoreNull(P.OrchestratorAction action)
     {
@@ -88,13 +99,20 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
 
     private string? SerializeInScope(object? value)
     {
+        // The SDK wraps an activity's input in such an array. Other values are for children, entities and events.
+        var isOfActivity = value?.GetType() == typeof(object[]);
         if (ScopePart.Current is not { } part)
         {
-            return values.Serialize(value);
+            var text = values.Serialize(value);
+            if (isOfActivity && text is not null)
+            {
+                ByInput.TryAdd(text, null);
+            }
+
+            return text;
         }
 
-        // The SDK wraps an activity's input in such an array. Other values are for children, entities and events.
-        if (value?.GetType() != typeof(object[]) && !part.IsCompensation)
+        if (!isOfActivity && !part.IsCompensation)
         {
             part.ThrowIfCanceled();
             return values.Serialize(value);
