@@ -8,7 +8,11 @@ namespace ActorCluster.Client.Topics.Streams;
 /// <param name="State">Null if the stream is empty or has failed. An immutable state is shared with other callers.</param>
 /// <param name="Failure">Why the stream cannot be folded; null if it can.</param>
 internal sealed record LoadedRow<T>(string Key, long Version, T? State, Exception? Failure)
-    where T : class;
+    where T : class
+{
+    /// <summary>The offset of the stream's last event; 0 if it is not known.</summary>
+    public long Offset { get; init; }
+}
 
 /// <param name="Rows">In the order of the keys.</param>
 /// <param name="Offset">They all have the topic's events up to this offset.</param>
@@ -28,9 +32,6 @@ internal sealed class TableLoads<T>(ClusterCalls calls, string topic)
 {
     /// <summary>Streams of several pages need further requests.</summary>
     private const int MaxParallelLoads = 16;
-
-    /// <summary>A table that is further behind gains by loading: it gets later events too, and writes each row less often.</summary>
-    private const int MaxFoldedEvents = 16;
 
     private const int MaxFoldedEventBytes = 2 << 10;
 
@@ -73,7 +74,7 @@ internal sealed class TableLoads<T>(ClusterCalls calls, string topic)
             {
                 var (stream, state) = await LoaderOf(wanted.Key).ContinueAsync((FoldedStream<T>?)wanted.Cached, first, cancellation)
                     .ConfigureAwait(false);
-                return new(wanted.Key, stream.Version, state, Failure: null);
+                return new(wanted.Key, stream.Version, state, Failure: null) { Offset = stream.Offset };
             }
             catch (Exception cause) when (IsOfStream(cause) && !cancellation.IsCancellationRequested)
             {
@@ -88,30 +89,32 @@ internal sealed class TableLoads<T>(ClusterCalls calls, string topic)
     /// <returns>Null if the streams must be loaded.</returns>
     public TableLoad<T>? TryFold(List<string> keys, IReadOnlyList<Event> batch)
     {
-        if (_first is not { } first || keys.Count == 0 || batch.Count > MaxFoldedEvents || batch[0].Offset <= first.Offset)
+        if (_first is not { } first || keys.Count == 0 || batch[0].Offset <= first.Offset)
         {
             return null;
         }
 
-        List<LoadedRow<T>> rows = [];
+        // One stream that must be loaded would waste the folds of all others.
+        var byKey = batch.ToLookup(each => each.Key);
+        List<Continuation> continuations = [];
         foreach (var key in keys)
         {
-            if (TryFoldRow(key, [.. batch.Where(each => each.Key == key)], first) is not { } row)
+            if (TryContinue(key, [.. byKey[key]], first) is not { } continuation)
             {
                 return null;
             }
 
-            rows.Add(row);
+            continuations.Add(continuation);
         }
 
-        return new(rows, batch[^1].Offset);
+        return new(continuations.ConvertAll(FoldRow), batch[^1].Offset);
     }
 
     /// <summary>The application's code and data can throw anything. A key can be too long for a later page's request.</summary>
     private static bool IsOfStream(Exception cause) =>
         cause is ActorClusterException { Code: ErrorCodes.TooLarge } or not (ActorClusterException or OutOfMemoryException);
 
-    private LoadedRow<T>? TryFoldRow(string key, List<Event> events, FirstLoad first)
+    private Continuation? TryContinue(string key, List<Event> events, FirstLoad first)
     {
         if (events.Count == 0 || !events.TrueForAll(each => each is StreamEvent))
         {
@@ -125,11 +128,13 @@ internal sealed class TableLoads<T>(ClusterCalls calls, string topic)
         var later = events.Cast<StreamEvent>().Where(each => each.Offset > start.Offset).ToList();
 
         // An erasure is a version without an event, so it leaves a gap.
-        if (later.Where((each, index) => each.Version != start.Version + index + 1).Any())
-        {
-            return null;
-        }
+        var hasGap = later.Where((each, index) => each.Version != start.Version + index + 1).Any();
+        return hasGap ? null : new(key, loader, start, later);
+    }
 
+    private LoadedRow<T> FoldRow(Continuation continuation)
+    {
+        var (key, loader, start, later) = continuation;
         try
         {
             var fold = new Fold<T>(calls, start, FoldPurpose.Keep);
@@ -138,7 +143,7 @@ internal sealed class TableLoads<T>(ClusterCalls calls, string topic)
         }
         catch (Exception cause) when (IsOfStream(cause))
         {
-            return Failed(key, ((StreamEvent)events[^1]).Version, cause);
+            return Failed(key, start.Version + later.Count, cause);
         }
     }
 
@@ -147,4 +152,6 @@ internal sealed class TableLoads<T>(ClusterCalls calls, string topic)
             $"stream '{key}' of topic '{topic}' cannot be loaded: {cause.Message}", cause));
 
     private sealed record FirstLoad(ulong LogId, long Offset);
+
+    private sealed record Continuation(string Key, AggregateLoader<T> Loader, FoldedStream<T> Start, List<StreamEvent> Later);
 }

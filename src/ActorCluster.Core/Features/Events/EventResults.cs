@@ -111,6 +111,9 @@ public sealed record EventsQuery(string Topic, Offset From, int MaxEvents, int M
 
     /// <summary>Says whether the reader takes a stored batch as one <see cref="Event.IsBatch"/>; null if it takes none.</summary>
     internal Func<ReadOnlyMemory<byte>, bool>? TakesBatch { get; init; }
+
+    /// <summary>Whether a page of recent events is to have its <see cref="EventsResult.Versions"/>.</summary>
+    internal bool TakesVersions { get; init; }
 }
 
 /// <param name="Events">In order, from the first one wanted.</param>
@@ -136,6 +139,9 @@ public sealed record EventsResult(IReadOnlyList<Event> Events, Offset Last) : Qu
 
     /// <summary>Whether a tombstone deletes its key from the topic.</summary>
     internal bool IsCompacted { get; init; }
+
+    /// <inheritdoc cref="Streams.RecentVersions.Of" path="/returns"/>
+    internal long[] Versions { get; init; } = [];
 }
 
 /// <summary>Which topics there are.</summary>

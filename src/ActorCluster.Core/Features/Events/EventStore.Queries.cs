@@ -1,5 +1,6 @@
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Storage;
 
@@ -51,7 +52,13 @@ public sealed partial class EventStore
         var from = Math.Max(log.First, query.From.Value);
         var awaited = log.Stable < log.Last ? TopicOf(query.Topic).Transactions.AwaitedOffset : 0;
         var isCompacted = TopicOf(query.Topic).Options.Compact;
-        return (log.Read(from, Page), null);
+        var result = log.Read(from, Page);
+        if (query.TakesVersions && result is EventsResult recent)
+        {
+            return (recent with { Versions = RecentVersions.Of(recent.Events, TopicOf(query.Topic).Keys) }, null);
+        }
+
+        return (result, null);
 
         EventsResult Page(EventLog read) => new(read.Slice(from, query), new(read.Stable))
         {

@@ -120,7 +120,8 @@ internal sealed class TopicService
 
     /// <summary>
     /// A subscription, page by page. With <paramref name="skipsRemoved"/> its first event may be a later one. All pages are the same list,
-    /// which the caller may clear: one event keeps the whole chunk of its file in memory.
+    /// which the caller may clear: one event keeps the whole chunk of its file in memory. <paramref name="versions"/> gets each page's
+    /// <see cref="EventsResult.Versions"/>.
     /// </summary>
     internal async IAsyncEnumerable<List<Event>> PagesAsync(
         string topic,
@@ -128,15 +129,21 @@ internal sealed class TopicService
         bool skipsRemoved,
         [EnumeratorCancellation] CancellationToken cancellationToken,
         SubscriberMemory? memory = null,
-        Func<ReadOnlyMemory<byte>, bool>? takesBatch = null)
+        Func<ReadOnlyMemory<byte>, bool>? takesBatch = null,
+        List<long>? versions = null)
     {
         List<Event> page = [];
         for (var next = from; ;)
         {
             using var news = signals.Next(topic);
             var maxBytes = memory?.PageBytes(settings.MaxFetchBytes) ?? settings.MaxFetchBytes;
-            var query = new EventsQuery(topic, next, settings.MaxFetchEvents, maxBytes) { SkipsRemoved = true, TakesBatch = takesBatch };
-            if (await FillAsync(page, query, skipsRemoved, cancellationToken) is not { } last)
+            var query = new EventsQuery(topic, next, settings.MaxFetchEvents, maxBytes)
+            {
+                SkipsRemoved = true,
+                TakesBatch = takesBatch,
+                TakesVersions = versions is not null,
+            };
+            if (await FillAsync(page, versions, query, skipsRemoved, cancellationToken) is not { } last)
             {
                 await news.WaitAsync(UnreadyPause, time, cancellationToken);
                 continue;
@@ -159,7 +166,8 @@ internal sealed class TopicService
     }
 
     /// <returns>The topic's last offset; null if this node cannot read yet.</returns>
-    private async Task<Offset?> FillAsync(List<Event> page, EventsQuery query, bool skipsRemoved, CancellationToken cancellation)
+    private async Task<Offset?> FillAsync(
+        List<Event> page, List<long>? versions, EventsQuery query, bool skipsRemoved, CancellationToken cancellation)
     {
         var (topic, from) = (query.Topic, query.From);
         if (await ReadAsync(query, cancellation) is not { } answer)
@@ -169,6 +177,8 @@ internal sealed class TopicService
 
         var read = answer.Rejection is { } wrong ? throw new ArgumentException(wrong.Message) : (EventsResult)answer.Result!;
         page.AddRange(from >= read.First || skipsRemoved ? read.Events : throw new EventsRemovedException(topic, from, read.First));
+        versions?.Clear();
+        versions?.AddRange(read.Versions);
         return read.Last;
     }
 

@@ -20,6 +20,28 @@ public sealed class TableLoadsTests(StreamsHost fixture) : StreamsSuite(fixture)
     }
 
     [Fact]
+    public async Task A_large_batch_of_the_subscription_is_folded_unless_a_stream_has_many_events_in_it()
+    {
+        var loads = await BeginAsync();
+        List<string> keys = [.. Enumerable.Range(0, 20).Select(key => $"{key}")];
+        foreach (var key in keys.Concat(keys))
+        {
+            await Cluster.Streams.AppendAsync(Topic, key, null, [new Rung(1)]);
+        }
+
+        for (var count = 0; count < 17; count++)
+        {
+            await AppendAsync(new Rung(1));
+        }
+
+        var batch = await ((ActorClusterClient)Cluster).Topics.FollowAsync(Topic, from: 1, CancellationToken.None, takesVersions: true)
+            .Take(57).ToListAsync();
+
+        Assert.Equal(keys.Select(_ => (int?)2), loads.TryFold(keys, batch)?.Rows.Select(row => row.State?.Cash));
+        Assert.Null(loads.TryFold([.. keys, "k"], batch));
+    }
+
+    [Fact]
     public async Task A_stream_is_loaded_after_a_missed_event_or_an_erasure()
     {
         var loads = await BeginAsync();

@@ -176,15 +176,12 @@ internal class TopicsService(
 
         await pages.WriteAsync(new(), cancellation);
         using var memory = new SubscriberMemory(subscribers, context.GetHttpContext().Abort);
+        List<long>? versions = request.TakesVersions ? [] : null;
         var read = topics.PagesAsync(
             request.Topic, from, request.FromOffset == 0, cancellation, memory,
-            request.TakesBatches ? ClientMessages.MaySendAsStored : null);
+            request.TakesBatches ? ClientMessages.MaySendAsStored : null, versions);
         await foreach (var page in read)
         {
-            var places = request.TakesVersions && page.Count <= VersionsQuery.MaxEvents
-                ? await calls.AskAsync<EventVersions>(new VersionsQuery(request.Topic, [.. page]), Consistency.Local, cancellation)
-                : null;
-
             // In pieces, so that a slow client is not taken for one that stands still.
             var (piece, bytes) = (new P.EventPage(), 0);
             foreach (var (index, each) in page.Index())
@@ -192,7 +189,7 @@ internal class TopicsService(
                 if (!each.IsErased)
                 {
                     piece.Events.Add(ClientMessages.Of(each, delivery: 0));
-                    piece.Events[^1].Version = places?.Versions[index] ?? 0;
+                    piece.Events[^1].Version = versions?.ElementAtOrDefault(index) ?? 0;
                 }
 
                 if ((bytes += each.Data.Length) >= MemoryBudget.SmallBytes || ReferenceEquals(each, page[^1]))
