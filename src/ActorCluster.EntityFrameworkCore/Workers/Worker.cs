@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Diagnostics;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
@@ -92,14 +93,29 @@ internal abstract class Worker(string name, Database database, TimeProvider time
         _failuresInRow = 0;
     }
 
+    /// <summary>EF Core wraps a database's error in a text that names no cause, such as "likely due to a transient failure".</summary>
+    private static string ReasonOf(Exception cause)
+    {
+        var inner = cause.InnerException;
+        while (inner is not (null or DbException))
+        {
+            inner = inner.InnerException;
+        }
+
+        return inner is null || cause.Message.Contains(inner.Message, StringComparison.Ordinal)
+            ? cause.Message
+            : $"{cause.Message} ({inner.Message})";
+    }
+
     private void Report(Exception cause)
     {
         _call = null;
-        _failure = new(cause.Message, Stopwatch.GetTimestamp());
-        if (_logged is not { IsRecent: true } || _logged.Message != cause.Message)
+        var failure = new Failure(ReasonOf(cause), Stopwatch.GetTimestamp());
+        _failure = failure;
+        if (_logged is not { IsRecent: true } || _logged.Message != failure.Message)
         {
-            _logged = _failure;
-            Log.LogError(cause, "The {Worker} has failed and will retry: {Reason}", name, cause.Message);
+            _logged = failure;
+            Log.LogError(cause, "The {Worker} has failed and will retry: {Reason}", name, failure.Message);
         }
     }
 

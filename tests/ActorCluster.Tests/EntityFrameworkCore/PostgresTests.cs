@@ -82,7 +82,7 @@ public sealed class PostgresTests : DatabaseTest
         try
         {
             await members.AppendAsync("good", new Members.Paid(1));
-            await Log.WaitForAsync("has failed and will retry");
+            await Log.WaitForAsync("transient failure. (Failed to connect");
         }
         finally
         {
