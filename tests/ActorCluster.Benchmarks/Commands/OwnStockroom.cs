@@ -5,7 +5,6 @@ using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Benchmarks.Commands;
 
@@ -55,23 +54,7 @@ internal sealed class OwnStockroom<T> : IStockroom
 
     private IHost Build(string? endpoints)
     {
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning);
-        if (endpoints is null)
-        {
-            builder.Configuration["ActorCluster:DataDirectory"] = Path.Combine(_folder.FullName, "data");
-            foreach (var address in new[] { "Client", "Http", "Remoting" })
-            {
-                builder.Configuration[$"ActorCluster:Members:n1:{address}"] = "127.0.0.1:0";
-            }
-
-            builder.Services.AddActorCluster();
-        }
-        else
-        {
-            builder.Services.AddActorClusterClient(endpoints);
-        }
-
+        var builder = ApplicationHost.CreateBuilder(endpoints, _folder);
         builder.Services.AddAggregate<T>();
         builder.Services.AddDbContext<StockDb>(db => db.UseSqlite($"Data Source={Path.Combine(_folder.FullName, "stock.db")}"));
         builder.Services.AddAggregateTables<StockDb>();

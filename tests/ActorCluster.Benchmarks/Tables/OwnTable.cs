@@ -1,3 +1,4 @@
+using ActorCluster.Benchmarks.Commands;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
@@ -5,7 +6,6 @@ using Microsoft.Data.Sqlite;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.Benchmarks.Tables;
 
@@ -13,41 +13,36 @@ namespace ActorCluster.Benchmarks.Tables;
 internal sealed class OwnTable(DirectoryInfo folder, IHost host) : IOrderTable
 {
     private readonly IAggregateStore<Order> _orders = host.Services.GetRequiredService<IAggregateStore<Order>>();
+    private readonly IStreamsClient _streams = host.Services.GetRequiredService<IStreamsClient>();
+
+    /// <summary>Whether a stream begins without a load, as in the template and in Marten. Otherwise an update begins it.</summary>
+    public bool Appends { get; init; }
 
     public IServiceProvider Services => host.Services;
 
     public DbProjections<OrderDb> Tables { get; } = host.Services.GetRequiredService<DbProjections<OrderDb>>();
 
-    public static async Task<OwnTable> StartAsync(string? endpoints, string? postgres)
+    public static async Task<OwnTable> StartAsync(string? endpoints, string? postgres, bool appends)
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-tables-");
-        var builder = Host.CreateEmptyApplicationBuilder(null);
-        builder.Logging.AddSimpleConsole().SetMinimumLevel(LogLevel.Warning).AddFilter("Microsoft.Extensions.Diagnostics", LogLevel.Error);
-        if (endpoints is null)
-        {
-            builder.Configuration["ActorCluster:DataDirectory"] = Path.Combine(folder.FullName, "data");
-            foreach (var address in new[] { "Client", "Http", "Remoting" })
-            {
-                builder.Configuration[$"ActorCluster:Members:n1:{address}"] = "127.0.0.1:0";
-            }
-
-            builder.Services.AddActorCluster();
-        }
-        else
-        {
-            builder.Services.AddActorClusterClient(endpoints);
-        }
-
+        var builder = ApplicationHost.CreateBuilder(endpoints, folder);
         var sqlite = $"Data Source={Path.Combine(folder.FullName, "orders.db")}";
         builder.Services.AddDbContext<OrderDb>(db => _ = postgres is null ? db.UseSqlite(sqlite) : db.UseNpgsql(postgres));
         builder.Services.AddHostedService<CreateDatabase>().AddAggregate<Order>().AddAggregateTables<OrderDb>();
         var host = builder.Build();
         await host.StartAsync();
-        return new(folder, host);
+        return new(folder, host) { Appends = appends };
     }
 
     public async Task PlaceAsync(string id, bool waitsForRow)
     {
+        if (Appends)
+        {
+            await _streams.AppendAsync("orders", id, expectedVersion: 0, [new OrderPlaced("tea", 5)]);
+            await (waitsForRow ? Tables.WaitAsync<Order>(AcceptedRows.ParkedAndOutdated) : Task.CompletedTask);
+            return;
+        }
+
         var stored = await _orders.UpdateAsync(id, order => order is null ? [new OrderPlaced("tea", 5)] : []);
         if (waitsForRow)
         {

@@ -15,9 +15,9 @@ internal static class TablesCommand
 
     private static readonly Option<string[]> Only = new("--only")
     {
-        Description = "embedded: with SQLite; server: a node process and PostgreSQL; marten: an inline projection",
+        Description = "embedded: with SQLite; append: the same without a load; server: a node process and PostgreSQL; marten: inline rows",
         AllowMultipleArgumentsPerToken = true,
-        DefaultValueFactory = _ => ["embedded", "server", Peer],
+        DefaultValueFactory = _ => ["embedded", "append", "server", Peer],
     };
 
     private static readonly Option<int> Rows = Number("--rows", "Checks and rebuilds so many rows instead, without Marten", 0);
@@ -32,7 +32,7 @@ internal static class TablesCommand
 
     public static Command Create()
     {
-        Only.AcceptOnlyFromAmong("embedded", "server", Peer);
+        Only.AcceptOnlyFromAmong("embedded", "append", "server", Peer);
         var command = new Command("tables", "Measures aggregates' tables, beside Marten's inline rows")
         {
             Only, Rows, NoCheck, NoRebuild, Callers, Rounds, Seconds, WarmUp,
@@ -40,7 +40,7 @@ internal static class TablesCommand
         command.SetAction(async (parsed, _) =>
         {
             var names = parsed.GetValue(Only)!.Where(name => name != Peer || parsed.GetValue(Rows) == 0).ToList();
-            using var server = names is ["embedded"] ? null : new PostgresServer();
+            using var server = names.TrueForAll(IsEmbedded) ? null : new PostgresServer();
             await using var node = names.Contains("server") ? new OwnBroker(version: null, nodes: 1) : null;
             await (node?.StartAsync() ?? Task.CompletedTask);
             OrderedDictionary<string, IOrderTable> systems = [];
@@ -48,10 +48,10 @@ internal static class TablesCommand
             {
                 foreach (var name in names)
                 {
-                    var postgres = name == "embedded" ? null : $"{server!.NewDatabase()};{Pool}";
+                    var postgres = IsEmbedded(name) ? null : $"{server!.NewDatabase()};{Pool}";
                     systems[name] = name == Peer
                         ? await MartenTable.StartAsync(postgres!)
-                        : await OwnTable.StartAsync(name == "server" ? node!.Endpoints : null, postgres);
+                        : await OwnTable.StartAsync(name == "server" ? node!.Endpoints : null, postgres, appends: name == "append");
                 }
 
                 await (parsed.GetValue(Rows) > 0 ? RepairAsync(systems, parsed) : CompareAsync(systems, parsed));
@@ -63,6 +63,8 @@ internal static class TablesCommand
         });
         return command;
     }
+
+    private static bool IsEmbedded(string name) => name is "embedded" or "append";
 
     private static Option<int> Number(string name, string description, int standard) =>
         new(name) { Description = description, DefaultValueFactory = _ => standard };
