@@ -35,8 +35,10 @@ public sealed class DbProjections<TContext>
     }
 
     /// <summary>
-    /// Waits until the rows include every event that was published before this call, and until a check of an aggregate's rows has ended.
-    /// For events in an outbox, first await <see cref="Outbox{TContext}.FlushAsync"/>.
+    /// Waits until the rows include every event that was published before this call, and until outdated rows of an aggregate are repaired.
+    /// After a deployment, it takes the rows for right once the first 2,000 were, unless the check finds a wrong one. Pass
+    /// <see cref="AcceptedRows.None"/> to wait for the whole check. For events in an outbox, first await
+    /// <see cref="Outbox{TContext}.FlushAsync"/>.
     /// </summary>
     /// <param name="name">The projection.</param>
     /// <param name="cancellationToken">Ends the wait.</param>
@@ -45,7 +47,7 @@ public sealed class DbProjections<TContext>
     /// <see cref="ErrorCodes.Unavailable"/>: the projection makes no progress, or the cluster is unreachable.
     /// </exception>
     public Task WaitAsync(string name, CancellationToken cancellationToken = default) =>
-        WaitForRowsAsync(name, AcceptedRows.None, cancellationToken);
+        WaitForRowsAsync(name, accepted: null, cancellationToken);
 
     /// <summary>Waits until the rows include every write that was acknowledged before this call.</summary>
     /// <typeparam name="T">An aggregate that has a table, or a projection's class.</typeparam>
@@ -119,7 +121,7 @@ public sealed class DbProjections<TContext>
     public Task StartRebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default) =>
         MoveBackAsync(name, from, table => table.StartRebuildAsync(from, cancellationToken), cancellationToken);
 
-    private async Task WaitForRowsAsync(string name, AcceptedRows accepted, CancellationToken cancellation)
+    private async Task WaitForRowsAsync(string name, AcceptedRows? accepted, CancellationToken cancellation)
     {
         using var scope = Enter(name, out var table);
         await WaitFor(Find(name), table, accepted).RunAsync(own: null, cancellation).ConfigureAwait(false);
@@ -134,10 +136,11 @@ public sealed class DbProjections<TContext>
         await WakeSpaceAsync(Find(name), cancellationToken).ConfigureAwait(false);
     }
 
-    private ProjectionWait WaitFor(ProjectionDefinition definition, ProjectionTable table, AcceptedRows accepted) => new(table)
+    private ProjectionWait WaitFor(ProjectionDefinition definition, ProjectionTable table, AcceptedRows? accepted) => new(table)
     {
-        AcceptsParked = accepted.HasFlag(AcceptedRows.Parked),
-        AcceptsOutdated = accepted.HasFlag(AcceptedRows.Outdated),
+        AcceptsParked = accepted?.HasFlag(AcceptedRows.Parked) == true,
+        AcceptsOutdated = accepted?.HasFlag(AcceptedRows.Outdated) == true,
+        AcceptsSample = accepted is null,
         MayTakeOver = _host is { ApplicationStarted.IsCancellationRequested: true, ApplicationStopping.IsCancellationRequested: false },
         WakeSpaceAsync = cancellation => WakeSpaceAsync(definition, cancellation),
     };

@@ -82,6 +82,14 @@ internal sealed class LocalProjection
         }
     }
 
+    public void NoteLiving(Guid owner)
+    {
+        lock (_gate)
+        {
+            _livingOwner = owner;
+        }
+    }
+
     /// <summary>Whether another instance is known to run the projection, as the old build does during a rolling deployment.</summary>
     public bool IsKeptElsewhere(ProjectionProgress progress)
     {

@@ -55,6 +55,18 @@ internal enum CheckPhase
     End = 3,
 }
 
+/// <summary>What a check has found so far. The database stores these numbers.</summary>
+internal enum CheckFinding
+{
+    /// <summary>It has compared too few rows to tell.</summary>
+    None = 0,
+
+    /// <summary>A sample of the rows was right, so the deployment has probably not changed them.</summary>
+    RightSample = 1,
+
+    WrongRow = 2,
+}
+
 /// <summary>How far the check of a table's rows has come. Another instance resumes it from here.</summary>
 /// <param name="Phase">What it does.</param>
 /// <param name="Cursor">Where the phase goes on; 0 at its start.</param>
@@ -65,6 +77,11 @@ internal sealed record RowCheck(CheckPhase Phase, long Cursor, bool IsUrgent)
 
     /// <summary>Changes with each step, so that a caller in another instance can tell a slow check from a stuck one.</summary>
     public Guid Step { get; init; } = Guid.NewGuid();
+
+    public CheckFinding Finding { get; init; }
+
+    /// <summary>Whether nothing suggests that a row is wrong.</summary>
+    public bool IsPrecaution => !IsUrgent && Finding == CheckFinding.RightSample;
 
     /// <summary>An estimate from 0 to 1.</summary>
     public double ShareDone(long position) => Phase switch

@@ -67,7 +67,7 @@ internal sealed class ProjectionRunner(
         WaitsForLockSince = Stopwatch.GetTimestamp();
         try
         {
-            await using var held = await cluster.Locks.AcquireAsync($"actorcluster/projections/{identity:N}", cancellationToken: stop);
+            await using var held = await cluster.Locks.AcquireAsync(LockHolder.NameOfLock(identity), cancellationToken: stop);
             IsOwner = true;
             await OwnAsync(held.Lost, stop);
         }

@@ -19,6 +19,7 @@ internal sealed class ProjectionWait(ProjectionTable table)
     private static readonly TimeSpan FailureTimeout = TimeSpan.FromSeconds(10);
 
     private readonly LocalProjection _local = table.Local;
+    private readonly LockHolder _holder = new(table.Cluster);
     private ProjectionProgress _first = ProjectionProgress.Start;
     private TopicEnd _end = new(0);
     private bool _hasTarget;
@@ -39,6 +40,9 @@ internal sealed class ProjectionWait(ProjectionTable table)
     public bool AcceptsParked { get; init; }
 
     public bool AcceptsOutdated { get; init; }
+
+    /// <summary>Whether it returns during a check that <see cref="RowCheck.IsPrecaution"/>.</summary>
+    public bool AcceptsSample { get; init; }
 
     /// <summary>Whether this instance's host runs, so that it takes the projection over from a build that has ended.</summary>
     public bool MayTakeOver { get; init; }
@@ -90,6 +94,11 @@ internal sealed class ProjectionWait(ProjectionTable table)
             movedAt = obstacle == previous ? movedAt : Stopwatch.GetTimestamp();
             previous = obstacle;
             RefuseIfStuck(obstacle, Stopwatch.GetElapsedTime(movedAt));
+            if (obstacle.Cause == Cause.Takeover && await _holder.HasRenewedAsync(progress, cancellation).ConfigureAwait(false))
+            {
+                _local.NoteLiving(progress.Owner);
+            }
+
             await PauseAsync(obstacle, commit, attempt, cancellation).ConfigureAwait(false);
 
             // This instance's commit saves the query. It says nothing of what others have done to the tables, such as emptying them.
@@ -151,7 +160,7 @@ internal sealed class ProjectionWait(ProjectionTable table)
     private Obstacle? FindOutdated(ProjectionProgress progress, OwnRow? own) => progress switch
     {
         { IsEmptied: true } => new(Cause.Emptied),
-        { Check: { } check } => new(Cause.Check, Step: check.Step),
+        { Check: { } check } when !(AcceptsSample && check.IsPrecaution) => new(Cause.Check, Step: check.Step),
         _ when own is null && MayTakeOver && table.IsOfOtherBuild(progress) && !_local.IsKeptElsewhere(progress) => new(Cause.Takeover),
         _ => null,
     };

@@ -61,6 +61,48 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal(expected.Order(), (await app.ReadAsync()).Select(row => (row.Id, row.Balance)).Order());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_plain_wait_ends_during_a_check_only_if_a_sample_of_the_rows_was_right(bool isChanged)
+    {
+        var members = await CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        await members.JoinAsync(2100, new Paid(isChanged ? 1 : 0));
+        await (await members.StartAsync<Old>()).WaitAsync();
+        await StopAllAsync();
+
+        var gate = new LastStepWaits();
+        var app = await members.StartAsync<New>(options => options.AddInterceptors(gate));
+        var tables = app.Instance.Get<DbProjections<Db<New>>>();
+        var strict = tables.WaitAsync<New>(AcceptedRows.None);
+        var plain = tables.WaitAsync<New>();
+        await gate.Reached.Task.WaitAsync(LocalCluster.Patience);
+        await (isChanged ? tables.WaitAsync<New>(AcceptedRows.Outdated) : plain.WaitAsync(LocalCluster.Patience));
+        Assert.Equal(!isChanged, plain.IsCompleted);
+        Assert.False(strict.IsCompleted);
+
+        gate.Released.SetResult();
+        await Task.WhenAll(plain, strict);
+        Assert.All(await app.ReadAsync(), row => Assert.Equal(isChanged ? 2 : 0, row.Balance));
+    }
+
+    [Fact]
+    [Long]
+    public async Task An_idle_instance_of_the_old_build_is_recognized_by_its_lease()
+    {
+        var members = await CreateAsync(this, Cluster, Topic);
+        using var scope = members.Enter();
+        var app = await members.StartAsync<Old>();
+        await members.JoinAsync(1, new Paid(5));
+        await app.WaitAsync();
+
+        // Otherwise the wait would end only when a dead owner's lock must have expired, after 12 seconds.
+        var newer = await members.StartAsync<New>();
+        await newer.WaitAsync().WaitAsync(TimeSpan.FromSeconds(11));
+        Assert.Equal(5, Assert.Single(await newer.ReadAsync()).Balance);
+    }
+
     [Fact]
     public async Task A_declared_version_skips_the_check_until_it_changes()
     {
@@ -255,6 +297,29 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
             {
                 Reached.SetResult();
                 await Task.Delay(Timeout.Infinite, cancellationToken);
+            }
+
+            return result;
+        }
+    }
+
+    /// <summary>Holds the check when it has compared all rows, and has begun to look for missing ones.</summary>
+    private sealed class LastStepWaits : DbCommandInterceptor
+    {
+        private int _lookups;
+
+        public TaskCompletionSource Reached { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public TaskCompletionSource Released { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        public override async ValueTask<InterceptionResult<DbDataReader>> ReaderExecutingAsync(
+            DbCommand command, CommandEventData eventData, InterceptionResult<DbDataReader> result,
+            CancellationToken cancellationToken = default)
+        {
+            if (command.CommandText.Contains("SourceVersion") && Interlocked.Increment(ref _lookups) == 2)
+            {
+                Reached.SetResult();
+                await Released.Task.WaitAsync(cancellationToken);
             }
 
             return result;

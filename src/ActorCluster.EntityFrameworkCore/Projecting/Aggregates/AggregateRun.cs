@@ -14,6 +14,9 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
     private const int MinStepRows = 16;
     private const int MaxStepRows = 1000;
 
+    /// <summary>A check goes by the keys' hashes, so its first rows are a random sample.</summary>
+    private const int SampleRows = 2000;
+
     /// <summary>New events wait for a step, so its size adapts to take about this long.</summary>
     private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(100);
 
@@ -29,6 +32,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
     private TimeSpan _checkAt;
     private int _stepRows = MinStepRows;
+    private long _checkedRows;
     private TimeSpan _retryAt;
     private int _retries;
     private long? _retriedAtPosition;
@@ -141,7 +145,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
     private async Task<bool> CheckAsync(CancellationToken cancellation)
     {
         var startedAt = _clock.Elapsed;
-        var (keys, next) = await _checker.NextAsync(Progress.Check!, _stepRows, cancellation);
+        var (keys, next) = await _checker.NextAsync(WithFinding(Progress.Check!), _stepRows, cancellation);
         var after = Progress with { Check = next };
         if (next is null)
         {
@@ -149,6 +153,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         }
 
         var isOwner = await RefreshAsync(new(keys, after), cancellation);
+        _checkedRows += keys.Count;
         var took = _clock.Elapsed - startedAt;
         _stepRows = Math.Clamp(took > 2 * StepTime ? _stepRows / 2 : took < StepTime ? 2 * _stepRows : _stepRows, MinStepRows, MaxStepRows);
 
@@ -156,6 +161,13 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         _checkAt = next.IsUrgent || table.Local.IsCheckAwaited ? TimeSpan.Zero : _clock.Elapsed + took;
         return isOwner;
     }
+
+    private RowCheck WithFinding(RowCheck check) => check switch
+    {
+        _ when refresher.HasFoundWrongRow => check with { Finding = CheckFinding.WrongRow },
+        { Finding: CheckFinding.None } when _checkedRows >= SampleRows => check with { Finding = CheckFinding.RightSample },
+        _ => check,
+    };
 
     private async Task<bool> RefreshAsync(Refresh refresh, CancellationToken cancellation)
     {

@@ -37,6 +37,9 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
 
     public ParkedSet Parked { get; private set; } = parked;
 
+    /// <summary>Whether background work has changed a row that no later event has outdated.</summary>
+    public bool HasFoundWrongRow { get; private set; }
+
     /// <returns>False if the owner is fenced, or the table was emptied.</returns>
     public async Task<bool> RefreshAsync(Refresh refresh, CancellationToken cancellation)
     {
@@ -132,7 +135,9 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
         if (!attempt.TriesEachRow)
         {
             var existing = attempt.Refresh.Events is null ? ExistingRow.IsReplacedIfDifferent : ExistingRow.IsReplaced;
-            await writer.WriteAsync(db, rows, existing, cancellation);
+            var written = await writer.WriteAsync(db, rows, existing, cancellation);
+            HasFoundWrongRow |= attempt.Refresh.Events is null
+                && written > attempt.Load.Rows.Count(row => row.Offset > Progress.Position);
             return true;
         }
 

@@ -72,10 +72,12 @@ internal sealed class RowSql
             ? new(db, entity, columns)
             : null;
 
-    public async Task WriteAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
+    /// <returns>How many rows were added or replaced.</returns>
+    public async Task<int> WriteAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
     {
         await using var factory = db.Database.GetDbConnection().CreateCommand();
         var prefix = WriteSession.PrefixFor(db);
+        var written = 0;
         foreach (var some in rows.Chunk(_rowsPerStatement))
         {
             var text = new StringBuilder(prefix).Append(_insert);
@@ -91,9 +93,11 @@ internal sealed class RowSql
 
             text.Append(existing == ExistingRow.Fails ? "" : _replace);
             text.Append(existing == ExistingRow.IsReplacedIfDifferent ? _ifDifferent : "");
-            await db.Database.ExecuteSqlRawAsync(text.ToString(), values, cancellation);
+            written += await db.Database.ExecuteSqlRawAsync(text.ToString(), values, cancellation);
             prefix = "";
         }
+
+        return written;
     }
 
     /// <summary>The application's own code in a save may change or audit the rows, as it could in release 0.8.</summary>

@@ -18,11 +18,12 @@ internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
     public static RowWriter<T> For(DbContext db) => new(db.TypeOf<T>(), RowSql.TryCreate(db, db.TypeOf<T>()));
 
     /// <summary>Writes all rows, or throws.</summary>
-    public async Task WriteAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
+    /// <returns>How many rows SQL has added or replaced. <c>SaveChanges</c> compares nothing, so it reports none.</returns>
+    public async Task<int> WriteAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
     {
         var deleted = UsesSaveChanges ? rows : rows.FindAll(row => row.State is null);
         await new AggregateRows<T>(db).DeleteAsync(deleted.ConvertAll(row => row.Key), cancellation);
-        await StoreAsync(db, rows.FindAll(row => row.State is not null), existing, cancellation);
+        return await StoreAsync(db, rows.FindAll(row => row.State is not null), existing, cancellation);
     }
 
     /// <summary>Deletes all old rows first, so that streams can swap the values of a unique index. Then it tries each new row.</summary>
@@ -68,14 +69,20 @@ internal sealed class RowWriter<T>(IEntityType entity, RowSql? sql)
         }
     }
 
-    private Task StoreAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
+    private async Task<int> StoreAsync(DbContext db, List<StreamRow> rows, ExistingRow existing, CancellationToken cancellation)
     {
         if (rows.Count == 0)
         {
-            return Task.CompletedTask;
+            return 0;
         }
 
         rows.ForEach(row => _guard.Require(row.State!));
-        return sql?.WriteAsync(db, rows, existing, cancellation) ?? new AggregateRows<T>(db).InsertBySaveAsync(rows, cancellation);
+        if (sql is not null)
+        {
+            return await sql.WriteAsync(db, rows, existing, cancellation);
+        }
+
+        await new AggregateRows<T>(db).InsertBySaveAsync(rows, cancellation);
+        return 0;
     }
 }

@@ -7,11 +7,11 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// <summary>
 /// Stores a table's <see cref="ProjectionProgress"/> in further rows among the projections, so that it needs no migration:
 /// <code>
-/// row        Position           PublishedAtUnixMs        Owner
+/// row        Position           PublishedAtUnixMs                  Owner
 /// #erasures  last erasure
 /// #tenant    tenant
-/// #check     cursor             2 × phase + urgency      step
-/// #parked    number of streams  undecided through        request for a retry
+/// #check     cursor             8 × phase + 2 × finding + urgency  step
+/// #parked    number of streams  undecided through                  request for a retry
 /// #witness                      key's hash
 /// </code>
 /// Release 0.8 knows the first two.
@@ -48,7 +48,11 @@ internal sealed class TableMarkers(string table)
             Erasure = Find("#erasures")?.Position ?? 0,
             Tenant = Find("#tenant")?.Position,
             Check = Find("#check") is { PublishedAtUnixMs: { } code } check
-                ? new((CheckPhase)(code / 2), check.Position, IsUrgent: code % 2 == 1) { Step = check.Owner }
+                ? new((CheckPhase)(code / 8), check.Position, IsUrgent: code % 2 == 1)
+                {
+                    Finding = (CheckFinding)(code % 8 / 2),
+                    Step = check.Owner,
+                }
                 : null,
             Parked = (int)(parked?.Position ?? 0),
             UndecidedThrough = parked?.PublishedAtUnixMs,
@@ -82,7 +86,7 @@ internal sealed class TableMarkers(string table)
         await SetTimeAsync(_witness, NumberOf(before.Witness), NumberOf(after.Witness)).ConfigureAwait(false);
         if (before.Check != after.Check)
         {
-            long? code = after.Check is { } check ? (2 * (long)check.Phase) + (check.IsUrgent ? 1 : 0) : null;
+            long? code = after.Check is { } check ? (8 * (long)check.Phase) + (2 * (long)check.Finding) + (check.IsUrgent ? 1 : 0) : null;
             var cursor = after.Check?.Cursor ?? 0;
             var step = after.Check?.Step ?? Guid.Empty;
             await Named(db, _check).ExecuteUpdateAsync(
