@@ -86,8 +86,15 @@ public sealed class CircuitBreakers : ICircuitBreakers
         }
     }
 
-    /// <summary>Makes a call; where the breaker refuses it, the fallback stands in for it.</summary>
-    public async Task<T> CallAsync<T>(
+    /// <inheritdoc/>
+    public Task<T> CallAsync<T>(
+        string dependency,
+        Func<CancellationToken, Task<T>> call,
+        Func<BreakerOpenException, T> fallback,
+        CancellationToken cancellationToken) => CallOrFallBackAsync(this, dependency, call, fallback, cancellationToken);
+
+    internal static async Task<T> CallOrFallBackAsync<T>(
+        ICallGuard guard,
         string dependency,
         Func<CancellationToken, Task<T>> call,
         Func<BreakerOpenException, T> fallback,
@@ -95,7 +102,7 @@ public sealed class CircuitBreakers : ICircuitBreakers
     {
         try
         {
-            return await CallAsync(dependency, call, cancellationToken);
+            return await guard.CallAsync(dependency, call, cancellationToken);
         }
         catch (BreakerOpenException open)
         {

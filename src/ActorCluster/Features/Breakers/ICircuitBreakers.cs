@@ -3,6 +3,17 @@ namespace ActorCluster.Breakers;
 /// <summary>The circuit breakers of a node, for programs that have them injected.</summary>
 public interface ICircuitBreakers : ICallGuard
 {
+    /// <summary>Makes a call, or returns a fallback if the breaker refuses it. A call that is made and fails still throws.</summary>
+    /// <param name="dependency">The breaker's name.</param>
+    /// <param name="call">The call; an exception counts as a failure of the dependency.</param>
+    /// <param name="fallback">Gets the refusal, and gives the result in the call's place.</param>
+    /// <param name="cancellationToken">Cancels the call.</param>
+    Task<T> CallAsync<T>(
+        string dependency,
+        Func<CancellationToken, Task<T>> call,
+        Func<BreakerOpenException, T> fallback,
+        CancellationToken cancellationToken) => CircuitBreakers.CallOrFallBackAsync(this, dependency, call, fallback, cancellationToken);
+
     /// <inheritdoc cref="CircuitBreakers.Status"/>
     IReadOnlyList<BreakerStatus> Status();
 

@@ -134,6 +134,14 @@ public class CircuitBreakersSpec : PatientTestKit
     }
 
     [Fact]
+    public async Task An_implementation_of_the_interface_gets_the_fallback_without_a_method_for_it()
+    {
+        ICircuitBreakers own = new Forwarding(breakers);
+        await Assert.ThrowsAsync<IOException>(() => own.CallAsync<string>("fragile", _ => throw new IOException(), _ => "no", default));
+        Assert.Equal("fragile", await own.CallAsync("fragile", _ => Task.FromResult("real"), open => open.Dependency, default));
+    }
+
+    [Fact]
     public async Task A_fallback_stands_in_while_it_is_open_and_every_dependency_has_its_own_breaker()
     {
         await Assert.ThrowsAsync<IOException>(() => FailAsync("fragile"));
@@ -226,4 +234,12 @@ public class CircuitBreakersSpec : PatientTestKit
         Interlocked.Increment(ref calls);
         throw new IOException("down");
     }, default);
+
+    private sealed class Forwarding(ICircuitBreakers inner) : ICircuitBreakers
+    {
+        public Task<T> CallAsync<T>(string dependency, Func<CancellationToken, Task<T>> call, CancellationToken cancellationToken) =>
+            inner.CallAsync(dependency, call, cancellationToken);
+
+        public IReadOnlyList<BreakerStatus> Status() => inner.Status();
+    }
 }
