@@ -114,7 +114,17 @@ public sealed class AtomicCommit
         PublishLater(DeclaredTopic.NameFor(data), key, data, at);
 
     /// <summary>Appends one or more events to a topic.</summary>
-    public AtomicCommit Publish(string topic, params NewEvent[] events) => Publish(new EventBatch(topic, events));
+    /// <exception cref="ArgumentException">A declared event's key was passed in place of the topic.</exception>
+    public AtomicCommit Publish(string topic, params NewEvent[] events)
+    {
+        ArgumentNullException.ThrowIfNull(events);
+        foreach (var each in events)
+        {
+            each.RefuseKeyAsTopic(topic);
+        }
+
+        return Publish(new EventBatch(topic, events));
+    }
 
     /// <summary>Appends an object to a topic, as an event whose type is the name of its class.</summary>
     /// <inheritdoc cref="NewEvent.For" path="/exception"/>

@@ -79,6 +79,8 @@ public sealed class Outbox<TContext>
     public void Publish(TContext db, string topic, NewEvent @event, DateTimeOffset? deliverAt = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(topic);
+        ArgumentNullException.ThrowIfNull(@event);
+        @event.RefuseKeyAsTopic(topic);
         var row = OutboxMessages.RowOf(topic, @event, _payloads.SerializeData(@event), Space);
         row.DeliverAtUnixMs = deliverAt?.ToUnixTimeMilliseconds();
         Add(db, row);

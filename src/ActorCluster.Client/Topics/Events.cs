@@ -84,6 +84,27 @@ public sealed record NewEvent(string Type, string Key, Bytes Data)
     internal static NewEvent OfClass(string key, object data) =>
         Of(StreamEvents.TypeOf(data.GetType()), key, data) with { Class = new(data.GetType()), Headers = null };
 
+    /// <summary>
+    /// Call it where the application names a topic in the argument that is the key in the overloads for declared events. Giving such an
+    /// event a header makes it a <see cref="NewEvent"/>, and the compiler then silently picks the overload with a topic.
+    /// </summary>
+    /// <exception cref="ArgumentException">It is a declared event with a header, an ID or an expiry, and its key is the topic.</exception>
+    internal void RefuseKeyAsTopic(string topic)
+    {
+        if (topic != Key || Class.Value is not { } type || DeclaredTopic.Of(type) is not { } declared || declared.Name == topic)
+        {
+            return;
+        }
+
+        if (MessageId is not null || ExpiresAfter is not null || !ReferenceEquals(Headers, ClassHeader.HeadersOf(type)))
+        {
+            throw new ArgumentException(
+                $"'{topic}' is the key of this {type.Name}, but the argument before a NewEvent is a topic: pass \"{declared.Name}\". "
+                + $"To publish to a topic '{topic}', put the event into an EventBatch, or create it with NewEvent.Of",
+                nameof(topic));
+        }
+    }
+
     /// <summary>This event with its object written by a client's serializer.</summary>
     internal NewEvent With(ValueSerializer values) => Source.Value is { } source ? this with { Data = source.WriteWith(values) } : this;
 }

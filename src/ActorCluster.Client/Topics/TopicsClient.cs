@@ -27,6 +27,11 @@ public sealed partial class TopicsClient : ITopicsClient
     /// <inheritdoc />
     public async Task<long> PublishAsync(string topic, IReadOnlyCollection<NewEvent> events, CancellationToken cancellationToken = default)
     {
+        foreach (var each in events)
+        {
+            each.RefuseKeyAsTopic(topic);
+        }
+
         // A collection that changes between two looks would move the offsets of other callers.
         events = Written(events);
         HandlerLoads.In(_calls.Space)?.Forget([new EventBatch(topic, events)]);
@@ -41,11 +46,11 @@ public sealed partial class TopicsClient : ITopicsClient
 
     /// <inheritdoc />
     public Task PublishLaterAsync(string topic, NewEvent @event, TimeSpan delay, CancellationToken cancellationToken = default) =>
-        PublishAllAsync([new EventBatch(topic, [@event]) { Delay = delay }], cancellationToken);
+        PublishAllAsync([BatchOf(topic, @event) with { Delay = delay }], cancellationToken);
 
     /// <inheritdoc />
     public Task PublishLaterAsync(string topic, NewEvent @event, DateTimeOffset at, CancellationToken cancellationToken = default) =>
-        PublishAllAsync([new EventBatch(topic, [@event]) { DeliverAt = at }], cancellationToken);
+        PublishAllAsync([BatchOf(topic, @event) with { DeliverAt = at }], cancellationToken);
 
     /// <inheritdoc />
     public IAsyncEnumerable<Event> SubscribeAsync(string topic, long from = 1, CancellationToken cancellationToken = default) =>
@@ -91,6 +96,12 @@ public sealed partial class TopicsClient : ITopicsClient
             return new GroupMember(calls, options.RedeliverAfter, TimeProvider.System)
                 .ConsumeAsync(options.MaxEvents, (wire, member) => new ConsumedEvent(wire, member), cancellationToken);
         });
+
+    private static EventBatch BatchOf(string topic, NewEvent only)
+    {
+        only.RefuseKeyAsTopic(topic);
+        return new(topic, [only]);
+    }
 
     private NewEvent[] Written(IEnumerable<NewEvent> events) => [.. events.Select(each => each.With(_calls.Values))];
 
