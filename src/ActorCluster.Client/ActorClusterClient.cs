@@ -140,6 +140,19 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
         return Over(SpaceScope.WorkIn(name)?.Incarnation is { } present ? calls with { Tenant = present with { Group = 0 } } : calls);
     }
 
+    /// <summary>
+    /// Adds headers, such as the user, to every event of this client and of its <see cref="InSpace"/> clients. Call it before you use the
+    /// client. A host has <c>services.AddEventHeaders</c> instead.
+    /// </summary>
+    /// <param name="add">Sets headers, in the flow of the call that writes. A null value adds none.</param>
+    /// <param name="passOn">The headers that a received event passes on to the events and workflows that it causes.</param>
+    public void AddEventHeaders(Action<IDictionary<string, string?>> add, params string[] passOn)
+    {
+        ArgumentNullException.ThrowIfNull(add);
+        ArgumentNullException.ThrowIfNull(passOn);
+        EventHeaders.Of(Calls).Register(add, passOn);
+    }
+
     /// <summary>A client of one incarnation of a space.</summary>
     internal ActorClusterClient BoundTo(SpaceBinding binding) => Over(Calls.BoundTo(binding));
 
@@ -148,9 +161,10 @@ public sealed class ActorClusterClient : IActorCluster, IAsyncDisposable, IDispo
     {
         ArgumentNullException.ThrowIfNull(commit);
         commit.RequireNotOfHandler();
-        var request = commit.ToRequest(Calls.Values);
+        var headers = commit.CollectHeaders(Calls);
+        var request = commit.ToRequest(Calls.Values, headers);
         HandlerLoads.In(Calls.Space)?.Forget(commit.Batches);
-        var calls = await commit.VerifyAsync(Calls, cancellationToken).ConfigureAwait(false);
+        var calls = await commit.VerifyAsync(Calls, headers, cancellationToken).ConfigureAwait(false);
         var response = await new Attempts(calls, commit.Repetition) { Call = CommitCall.Route }
             .RunAsync(node => node.CommitAsync(request, cancellationToken), cancellationToken).ConfigureAwait(false);
         return CommitResult.Of(request, response);

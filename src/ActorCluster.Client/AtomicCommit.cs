@@ -28,10 +28,13 @@ public sealed class AtomicCommit
 {
     private readonly List<Action<P.CommitRequest, ValueSerializer>> _items = [];
     private readonly List<EventBatch> _batches = [];
-    private readonly Dictionary<(string Topic, string Key, Type Aggregate), Func<ClusterCalls, CancellationToken, Task>> _appendChecks = [];
+    private readonly Dictionary<(string Topic, string Key, Type Aggregate), AppendCheck> _appendChecks = [];
     private readonly CommitOrigins _origins = new();
     private readonly List<string> _randomIds = [];
+    private bool _startsWorkflows;
     private volatile bool _isClosed;
+
+    private delegate Task AppendCheck(ClusterCalls calls, AddedHeaders? headers, CancellationToken cancellation);
 
     /// <summary>How many conditions, key writes, publishes and starts were added.</summary>
     public int Count => _items.Count;
@@ -41,6 +44,12 @@ public sealed class AtomicCommit
 
     /// <summary>The space of the event that a handler's commit acknowledges; null for any other commit.</summary>
     internal string? HandlerSpace { get; init; }
+
+    /// <summary>
+    /// Gives the headers for a part when it is added, if the commit is sent from another flow than the application's. Null: the whole
+    /// commit gets them when it is sent.
+    /// </summary>
+    internal Func<AddedHeaders?>? HeadersOfParts { get; init; }
 
     /// <summary>The commit of an event that no handler has received. Nothing would send it, so it takes nothing.</summary>
     internal static AtomicCommit None { get; } = new() { _isClosed = true };
@@ -146,6 +155,11 @@ public sealed class AtomicCommit
         ArgumentNullException.ThrowIfNull(batch);
         NewEvent[] events = [.. batch.Events];
         batch = batch with { ExpectedVersions = batch.ExpectedVersions?.ToDictionary() };
+        if (HeadersOfParts?.Invoke() is { } headers)
+        {
+            events = Array.ConvertAll(events, headers.AddTo);
+        }
+
         var index = _batches.Count;
         Add((request, values) =>
             request.Publish.Add(RequestOf(_batches[index] with { Events = [.. events.Select(each => each.With(values))] })));
@@ -183,8 +197,8 @@ public sealed class AtomicCommit
         Append(topic, key, version, events);
         _origins.Add(loaded.Origin, "stream", key);
         _origins.AddLog(loaded.Source.Value?.Stream.LogId ?? 0, key);
-        _appendChecks[(topic, key, typeof(T))] = (calls, cancellation) =>
-            new AggregateLoader<T>(calls, topic, key).VerifyAsync(version, loaded.Source.Value, EventsOfStream(topic, key), cancellation);
+        _appendChecks[(topic, key, typeof(T))] = (calls, headers, cancellation) => new AggregateLoader<T>(calls, topic, key)
+            .VerifyAsync(version, loaded.Source.Value, EventsOfStream(topic, key, headers), cancellation);
 #pragma warning restore CS8634
         return this;
     }
@@ -227,10 +241,16 @@ public sealed class AtomicCommit
 
     /// <summary>Starts a workflow in a trace other than the commit's, as an outbox does. Nodes of release 0.6 refuse that.</summary>
     /// <inheritdoc cref="StartWorkflow(string, object?, string?, string?)" path="/param"/>
-    public AtomicCommit StartWorkflow(string name, object? input, string? id, string? version, ActivityContext trace)
+    public AtomicCommit StartWorkflow(string name, object? input, string? id, string? version, ActivityContext trace) =>
+        StartWorkflow(name, input, id, version, trace, HeadersOfParts?.Invoke()?.PassedOn);
+
+    /// <summary>Starts a workflow that passes these headers on.</summary>
+    internal AtomicCommit StartWorkflow(
+        string name, object? input, string? id, string? version, ActivityContext trace, Dictionary<string, string>? headers)
     {
         ArgumentNullException.ThrowIfNull(name);
         id ??= NewRandomId();
+        _startsWorkflows = true;
         var captured = input is null ? null : new CapturedValue(input);
         return Add((request, values) =>
         {
@@ -247,6 +267,7 @@ public sealed class AtomicCommit
                 start.Version = Checked(version);
             }
 
+            HeaderTags.Add(start.Tags, headers);
             request.StartWorkflows.Add(start);
         });
     }
@@ -297,14 +318,20 @@ public sealed class AtomicCommit
             request.CancelDelayed.Add(new P.DelayedEvents { Topic = Checked(topic), Key = Checked(key), Type = Checked(type) }));
     }
 
+    /// <summary>The headers that the commit gets when it is sent; null for none.</summary>
+    /// <param name="calls">The client that sends it.</param>
+    /// <param name="cause">The headers of the event that it acknowledges; null for none.</param>
+    internal AddedHeaders? CollectHeaders(ClusterCalls calls, IReadOnlyDictionary<string, string>? cause = null) =>
+        HeadersOfParts is null && (_batches.Count > 0 || _startsWorkflows) ? EventHeaders.Of(calls).Collect(cause) : null;
+
     /// <summary>
     /// Throws if the commit relies on another space, or would leave a stream that its aggregate cannot load. Call it before sending.
     /// </summary>
     /// <returns>The calls to send it with, which need the incarnation of the space that its values were loaded from.</returns>
-    internal async Task<ClusterCalls> VerifyAsync(ClusterCalls calls, CancellationToken cancellation)
+    internal async Task<ClusterCalls> VerifyAsync(ClusterCalls calls, AddedHeaders? headers, CancellationToken cancellation)
     {
         var bound = await _origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
-        await Task.WhenAll(_appendChecks.Values.Select(check => check(bound, cancellation))).ConfigureAwait(false);
+        await Task.WhenAll(_appendChecks.Values.Select(check => check(bound, headers, cancellation))).ConfigureAwait(false);
         return bound;
     }
 
@@ -344,10 +371,11 @@ public sealed class AtomicCommit
         return conditions.Length == 0 && expected.Count == 0 ? (Bytes?)null : new Bytes(Json.Of(new { conditions, expected }));
     }
 
-    internal P.CommitRequest ToRequest(ValueSerializer values)
+    internal P.CommitRequest ToRequest(ValueSerializer values, AddedHeaders? headers = null)
     {
         var request = new P.CommitRequest();
         _items.ForEach(add => add(request, values));
+        headers?.AddTo(request);
         return request;
     }
 
@@ -360,8 +388,11 @@ public sealed class AtomicCommit
     private static string ParentOf(ActivityContext trace) =>
         trace == default ? "" : $"00-{trace.TraceId}-{trace.SpanId}-{(byte)trace.TraceFlags:x2}";
 
-    private List<NewEvent> EventsOfStream(string topic, string key) =>
-        [.. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)];
+    private List<NewEvent> EventsOfStream(string topic, string key, AddedHeaders? headers) =>
+    [
+        .. _batches.Where(batch => AppendsTo(batch, topic)).SelectMany(batch => batch.Events).Where(each => each.Key == key)
+            .Select(each => headers?.AddTo(each) ?? each),
+    ];
 
     private string NewRandomId()
     {

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.EntityFrameworkCore.Deduplication;
@@ -233,7 +234,7 @@ public static class DbContextServices
         services.GuardTenants<TContext>();
         services.AddOnce(provider => new Outbox<TContext>(
             DatabaseOf<TContext>(provider), ClusterOf(provider), spaces, signal, RelayedOf<TContext>(provider), TimeOf(provider),
-            LogOf(provider)));
+            LogOf(provider)) { Headers = HeadersOf(provider) });
         services.AddKeyedSingleton(typeof(TContext), (provider, _) => new RelayedDatabase(DatabaseOf<TContext>(provider), LogOf(provider)));
         services.ConfigureDbContext<TContext>((provider, options) =>
             options.AddInterceptors(signal, new RelayedDatabaseInterceptor(RelayedOf<TContext>(provider))));
@@ -306,6 +307,10 @@ public static class DbContextServices
 
     private static IActorCluster ClusterOf(IServiceProvider provider) => provider.GetService<IActorCluster>()
         ?? throw new InvalidOperationException("the host has no cluster: call AddActorCluster() or AddActorClusterClient()");
+
+    /// <summary>A wrapper hides the client that has the host's registrations.</summary>
+    private static EventHeaders HeadersOf(IServiceProvider provider) =>
+        ClusterOf(provider) is ActorClusterClient client ? EventHeaders.Of(client.Calls) : HeaderRegistration.Fill(new(), provider);
 
     private static TimeProvider TimeOf(IServiceProvider provider) => provider.GetService<TimeProvider>() ?? TimeProvider.System;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Declarations;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Relay;
@@ -46,6 +47,8 @@ public sealed class Outbox<TContext>
         _log = log;
     }
 
+    internal EventHeaders Headers { private get; init; } = new();
+
     private string? Space => _spaces.Choose($"the outbox of {typeof(TContext).Name}");
 
     private OrphanRows Orphans => new(_database);
@@ -81,7 +84,7 @@ public sealed class Outbox<TContext>
         ArgumentException.ThrowIfNullOrEmpty(topic);
         ArgumentNullException.ThrowIfNull(@event);
         @event.RefuseKeyAsTopic(topic);
-        var row = OutboxMessages.RowOf(topic, @event, _payloads.SerializeData(@event), Space);
+        var row = OutboxMessages.RowOf(topic, Headers.Collect()?.AddTo(@event) ?? @event, _payloads.SerializeData(@event), Space);
         row.DeliverAtUnixMs = deliverAt?.ToUnixTimeMilliseconds();
         Add(db, row);
     }
@@ -113,7 +116,8 @@ public sealed class Outbox<TContext>
         ArgumentException.ThrowIfNullOrEmpty(name);
         var key = id ?? $"{Guid.NewGuid():N}";
         var data = input is null ? null : _payloads.SerializeWorkflowInput(input).Span.ToArray();
-        Add(db, OutboxMessages.StartOf(MessageKind.Workflow, name, key, version, data), hasRandomKey: id is null);
+        var row = OutboxMessages.StartOf(MessageKind.Workflow, name, key, version, data, Headers.Collect()?.PassedOn);
+        Add(db, row, hasRandomKey: id is null);
         return key;
     }
 

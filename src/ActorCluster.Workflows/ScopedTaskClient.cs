@@ -1,3 +1,4 @@
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Wire;
 using DurableTask.Core.History;
 using Microsoft.DurableTask;
@@ -27,7 +28,7 @@ internal sealed class ScopedTaskClient(string name, IServiceProvider services) :
     public override Task<string> ScheduleNewOrchestrationInstanceAsync(
         TaskName orchestratorName, object? input = null, StartOrchestrationOptions? options = null,
         CancellationToken cancellation = default) =>
-        _inner.ScheduleNewOrchestrationInstanceAsync(orchestratorName, input, options, cancellation);
+        _inner.ScheduleNewOrchestrationInstanceAsync(orchestratorName, input, WithHeaders(options), cancellation);
 
     public override Task RaiseEventAsync(
         string instanceId, string eventName, object? eventPayload = null, CancellationToken cancellation = default) =>
@@ -80,4 +81,17 @@ internal sealed class ScopedTaskClient(string name, IServiceProvider services) :
         _inner.GetOrchestrationHistoryAsync(instanceId, cancellation);
 
     public override ValueTask DisposeAsync() => _inner.DisposeAsync();
+
+    /// <summary>Adds the headers that a new instance passes on.</summary>
+    internal StartOrchestrationOptions? WithHeaders(StartOrchestrationOptions? options)
+    {
+        if (EventHeaders.Of(Calls).Collect()?.PassedOn is not { Count: > 0 } headers)
+        {
+            return options;
+        }
+
+        var tags = options?.Tags?.ToDictionary() ?? [];
+        HeaderTags.Add(tags, headers);
+        return (options ?? new()) with { Tags = tags };
+    }
 }

@@ -58,7 +58,7 @@ public static class WorkflowClientExtensions
             data = JsonOf(eventData),
             input = JsonOf(input),
             version = options?.Version?.Version ?? own.Options.DefaultVersion,
-            tags = options?.Tags,
+            tags = own.WithHeaders(options)?.Tags,
         });
         var request = new ApiRequest(HttpMethod.Post, $"{PathOf(instanceId)}/start-or-signal", body);
         var reply = await own.Calls.SendAsync(request, Repetition.OnlyIfNotDone, cancellation).ConfigureAwait(false);

@@ -11,7 +11,8 @@ namespace ActorCluster.Workflows;
 /// <remarks>This is orchestrator code, which must stay in the SDK's synchronization context.</remarks>
 public static class WorkflowExtensions
 {
-    private const string CommitActivity = "actorcluster.commit";
+    internal const string CommitActivity = "actorcluster.commit";
+
     private const string BreakerTag = "actorcluster.breaker";
 
     /// <summary>About eight hours of <see cref="PausesWithoutSpace"/>.</summary>

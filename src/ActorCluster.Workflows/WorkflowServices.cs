@@ -51,6 +51,8 @@ public static class WorkflowServices
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).Configure<ClusterChannel, IServiceProvider>(
             (options, channel, host) => options.CallInvoker = InvokerOf(host, worker.Name, channel, host.GetRequiredService<HeldWork>()));
         services.PostConfigure<GrpcDurableTaskWorkerOptions>(worker.Name, options => ActionInterceptor.PutFirst(options.Interceptors));
+        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
+            .PostConfigure<ClusterChannel>((options, channel) => HeaderInterceptor.PutSecond(options.Interceptors, channel));
 
         // Without this, the SDK fails an instance whose call has an input of 4 MB. A node fails only that call.
         services.Configure<GrpcDurableTaskWorkerOptions>(

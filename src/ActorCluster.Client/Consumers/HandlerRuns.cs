@@ -55,7 +55,7 @@ internal sealed class HandlerRuns(ConsumerLog log)
 
         async Task RunOnceAsync()
         {
-            var commit = new AtomicCommit { HandlerSpace = received.Space ?? SpaceScope.Default };
+            var commit = new AtomicCommit { HandlerSpace = received.Space ?? SpaceScope.Default, HeadersOfParts = received.Collector };
             try
             {
                 var loads = new HandlerLoads(received.Space);

@@ -49,7 +49,8 @@ public static class ReceivedEventCommits
         // A node's own members are wrapped in types that cannot commit.
         var group = (GroupCalls)received.Batch.Calls;
         var calls = group.Cluster;
-        var request = commit.ToRequest(calls.Values);
+        var headers = commit.CollectHeaders(calls, received.Headers);
+        var request = commit.ToRequest(calls.Values, headers);
         ids?.WriteInto(request, commit);
         request.Acknowledge = new()
         {
@@ -61,7 +62,7 @@ public static class ReceivedEventCommits
             Delivery = received.Batch.WireOf(received.Offset).Delivery,
             NextTicket = next?.Ticket ?? 0,
         };
-        await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        await commit.VerifyAsync(calls, headers, cancellation).ConfigureAwait(false);
         var attempts = new Attempts(calls, Repetition.Idempotent) { Call = CommitCall.Route };
         try
         {

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
 using Microsoft.Extensions.Configuration;
@@ -81,6 +82,7 @@ public static class ActorClusterClientServices
                 state.Get<AggregateWarnings>().Log = provider.GetService<ILogger<ActorClusterClient>>();
                 var cache = state.Get<AggregateCache>();
                 cache.MaxBytes = provider.GetService<AggregateCacheSize>()?.MaxBytes ?? cache.MaxBytes;
+                HeaderRegistration.Fill(state.Get<EventHeaders>(), provider);
             }
 
             return cluster;

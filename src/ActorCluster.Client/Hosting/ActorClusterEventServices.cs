@@ -19,6 +19,24 @@ public static class ActorClusterEventServices
         return services;
     }
 
+    /// <summary>
+    /// Adds headers, such as the user, to every event that the host publishes, appends, commits or puts into an outbox. An event's own
+    /// header wins over a passed one, and that wins over the callback's. Several calls add up.
+    /// </summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="add">
+    /// Gets the host's root services, and sets headers; a null value adds none. It runs in the flow of the call that writes, so it sees
+    /// that call's <c>HttpContext</c> and <see cref="AsyncLocal{T}"/> values. If it throws, the call fails and writes nothing.
+    /// </param>
+    /// <param name="passOn">The headers that a handler's event passes on to the events and workflows that it causes.</param>
+    public static IServiceCollection AddEventHeaders(
+        this IServiceCollection services, Action<IServiceProvider, IDictionary<string, string?>> add, params string[] passOn)
+    {
+        ArgumentNullException.ThrowIfNull(add);
+        ArgumentNullException.ThrowIfNull(passOn);
+        return services.AddSingleton(new HeaderRegistration(add, passOn));
+    }
+
     /// <summary>Provides an <see cref="IAggregateStore{T}"/>, and checks the aggregate and its declared events at startup.</summary>
     /// <typeparam name="T">The aggregate.</typeparam>
     public static IServiceCollection AddAggregate<T>(this IServiceCollection services)

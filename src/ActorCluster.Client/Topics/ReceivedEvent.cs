@@ -36,6 +36,10 @@ public sealed class ReceivedEvent : Event
 
     internal GroupReceiver.Batch Batch => _batch;
 
+    /// <summary>Collects the headers for this event's effects; null if its client adds none.</summary>
+    internal Func<AddedHeaders?>? Collector =>
+        _batch.Calls is GroupCalls group && EventHeaders.Of(group.Cluster) is { IsEmpty: false } headers ? CollectorOf(headers) : null;
+
     /// <summary>More than 1 only if a test's fault mode has repeated the handler. Each run adds the time that a delivery has.</summary>
     internal int Runs => 1 + Delivery - _batch.WireOf(Offset).Delivery;
 
@@ -87,6 +91,17 @@ public sealed class ReceivedEvent : Event
 
     /// <summary>Calls the event's handler. A test's fault mode may deliver the event again, unless the handler has settled it.</summary>
     internal Task RunHandlerAsync(Func<Task> handle, CancellationToken cancellationToken) =>
+        Collector is null ? RunAsync(handle, cancellationToken) : RunAsCauseAsync(handle, cancellationToken);
+
+    private Func<AddedHeaders?> CollectorOf(EventHeaders headers) => () => headers.Collect(Headers);
+
+    private async Task RunAsCauseAsync(Func<Task> handle, CancellationToken cancellationToken)
+    {
+        EventHeaders.Cause = Headers;
+        await RunAsync(handle, cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task RunAsync(Func<Task> handle, CancellationToken cancellationToken) =>
         _batch.Calls.Faults is { } faults ? RunWithFaultsAsync(faults, handle, cancellationToken) : handle();
 
     private Task RunWithFaultsAsync(FaultInjector faults, Func<Task> handle, CancellationToken cancellationToken)

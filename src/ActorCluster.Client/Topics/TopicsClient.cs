@@ -33,7 +33,7 @@ public sealed partial class TopicsClient : ITopicsClient
         }
 
         // A collection that changes between two looks would move the offsets of other callers.
-        events = Written(events);
+        events = Written(events, EventHeaders.Of(_calls).Collect());
         HandlerLoads.In(_calls.Space)?.Forget([new EventBatch(topic, events)]);
 
         // A request belongs to one trace, and to one run of a test's fault mode.
@@ -103,11 +103,13 @@ public sealed partial class TopicsClient : ITopicsClient
         return new(topic, [only]);
     }
 
-    private NewEvent[] Written(IEnumerable<NewEvent> events) => [.. events.Select(each => each.With(_calls.Values))];
+    private NewEvent[] Written(IEnumerable<NewEvent> events, AddedHeaders? headers) =>
+        [.. events.Select(each => (headers?.AddTo(each) ?? each).With(_calls.Values))];
 
     private EventBatch[] Written(IEnumerable<EventBatch> batches)
     {
-        EventBatch[] written = [.. batches.Select(each => each with { Events = Written(each.Events) })];
+        var headers = EventHeaders.Of(_calls).Collect();
+        EventBatch[] written = [.. batches.Select(each => each with { Events = Written(each.Events, headers) })];
         HandlerLoads.In(_calls.Space)?.Forget(written);
         return written;
     }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.EntityFrameworkCore.Tables;
 
 namespace ActorCluster.EntityFrameworkCore.Relay;
@@ -25,8 +26,13 @@ internal static class OutboxMessages
         ExpiresAfterTicks = added.ExpiresAfter?.Ticks,
     };
 
-    public static OutboxRow StartOf(MessageKind kind, string name, string id, string? version, byte[]? input) =>
-        new() { Kind = kind, Target = name, Key = id, Type = version, Data = input, Headers = StoredHeaders.Write(null) };
+    public static OutboxRow StartOf(
+        MessageKind kind, string name, string id, string? version, byte[]? input, Dictionary<string, string>? passedOn = null)
+    {
+        Dictionary<string, string> tags = [];
+        HeaderTags.Add(tags, passedOn);
+        return new() { Kind = kind, Target = name, Key = id, Type = version, Data = input, Headers = StoredHeaders.Write(tags) };
+    }
 
     public static long? LaneOf(string? space, string topic, string? key) =>
         string.IsNullOrEmpty(key) ? null : HashOf($"{(space is null ? "" : $"/{space}/")}{topic}/{key}");
@@ -48,7 +54,8 @@ internal static class OutboxMessages
 
     public static AtomicCommit CommitOf(IEnumerable<OutboxRow> batch)
     {
-        var commit = new AtomicCommit();
+        // Each row got its headers in the flow of the call that added it.
+        var commit = new AtomicCommit { HeadersOfParts = () => null };
         var rows = batch.Where(row => row.State != MessageState.Discarded).ToList();
         var events = rows.Where(row => row.Kind is MessageKind.JsonEvent or MessageKind.BinaryEvent);
         foreach (var group in events.GroupBy(row => (Topic: row.Target, row.DeliverAtUnixMs)))
@@ -64,7 +71,8 @@ internal static class OutboxMessages
 
         foreach (var row in rows.Where(row => row.Kind == MessageKind.Workflow))
         {
-            commit.StartWorkflow(row.Target, InputOf(row), row.Key, row.Type, StoredHeaders.TraceIn(row.Headers));
+            var headers = HeaderTags.Read(StoredHeaders.Read(row.Headers));
+            commit.StartWorkflow(row.Target, InputOf(row), row.Key, row.Type, StoredHeaders.TraceIn(row.Headers), headers);
         }
 
         return commit;

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
 using Microsoft.DurableTask;
@@ -51,7 +52,8 @@ internal static class CommitChecks
                     $"the commit cannot be checked: an interceptor or a converter has replaced the input of '{activity.Name}'");
             }
 
-            if (await ProblemOfAsync(commit, calls, cancellation).ConfigureAwait(false) is { } problem)
+            var headers = HeaderTags.Read(activity.Tags) is { } tagged ? new AddedHeaders(tagged, passOn: []) : null;
+            if (await ProblemOfAsync(commit, headers, calls, cancellation).ConfigureAwait(false) is { } problem)
             {
                 activity.Input = JsonSerializer.Serialize(new { refusal = problem[..Math.Min(problem.Length, MaxMessageLength)] });
             }
@@ -60,11 +62,12 @@ internal static class CommitChecks
         }
     }
 
-    private static async Task<string?> ProblemOfAsync(AtomicCommit commit, ClusterCalls calls, CancellationToken cancellation)
+    private static async Task<string?> ProblemOfAsync(
+        AtomicCommit commit, AddedHeaders? headers, ClusterCalls calls, CancellationToken cancellation)
     {
         try
         {
-            await commit.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+            await commit.VerifyAsync(calls, headers, cancellation).ConfigureAwait(false);
             return null;
         }
         catch (ActorClusterException denied) when (denied.Code == ErrorCodes.PermissionDenied)

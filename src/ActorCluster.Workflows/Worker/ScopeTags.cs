@@ -57,7 +57,9 @@ internal sealed class ScopeTags(DataConverter values) : DataConverter
     }
 
     public override object? Deserialize(string? data, Type targetType) =>
-        targetType == typeof(CancelOrchestrator.RawInput) ? new CancelOrchestrator.RawInput(data) : values.Deserialize(data, targetType);
+        targetType == typeof(CancelOrchestrator.RawInput)
+            ? new CancelOrchestrator.RawInput(data)
+            : values.Deserialize(ActivityCause.TakeFrom(data), targetType);
 
     public override T? Deserialize<T>(string? data)
         where T : default => values.Deserialize<T>(data);

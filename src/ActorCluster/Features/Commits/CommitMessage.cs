@@ -11,6 +11,7 @@ using RaiseWorkflowEvent = ActorCluster.Core.Workflows.RaiseWorkflowEvent;
 using RequireDelivery = ActorCluster.Core.Events.Groups.RequireDelivery;
 using RequireStreamVersion = ActorCluster.Core.Events.Streams.RequireStreamVersion;
 using StartSaga = ActorCluster.Sagas.Wire.StartSaga;
+using StartWorkflow = ActorCluster.Core.Workflows.StartWorkflow;
 using Target = ActorCluster.Kv.Wire.Compare.Types.CompareTarget;
 
 namespace ActorCluster.Commits;
@@ -46,9 +47,7 @@ internal static class CommitMessage
             new CancelDelayed(NotEmpty(delayed.Topic, "topic"), NotEmpty(delayed.Key, "key"), delayed.Type)),
         Delivery = request.Acknowledge is { } held ? DeliveryOf(held) : null,
         NextTicket = request.Acknowledge?.NextTicket ?? 0,
-        WorkflowStarts = Items("startWorkflows", request.StartWorkflows, start => ParsedCommit.StartOf(
-            start.Id, start.Name, Given(start.Input, "input")?.ToStringUtf8(), start.HasVersion ? start.Version : null,
-            Core.TraceContext.Parse(start.Traceparent, start.Tracestate))),
+        WorkflowStarts = Items("startWorkflows", request.StartWorkflows, WorkflowStartOf),
     }.Validated();
 
     private static T[] Items<TWire, T>(string name, IList<TWire> wire, Func<TWire, T> read)
@@ -120,6 +119,14 @@ internal static class CommitMessage
             Traceparent = trace?.Parent ?? "",
             Tracestate = trace?.State ?? "",
         };
+    }
+
+    private static StartWorkflow WorkflowStartOf(P.WorkflowStart wire)
+    {
+        var start = ParsedCommit.StartOf(
+            wire.Id, wire.Name, Given(wire.Input, "input")?.ToStringUtf8(), wire.HasVersion ? wire.Version : null,
+            Core.TraceContext.Parse(wire.Traceparent, wire.Tracestate));
+        return wire.Tags.Count == 0 ? start : start with { Tags = wire.Tags };
     }
 
     private static RequireDelivery DeliveryOf(P.HeldEvent held) => new(

@@ -134,6 +134,11 @@ internal sealed class StreamCommand<T>(
     private P.PublishRequest RequestOf(long version, object[] decided)
     {
         NewEvent[] events = [.. StreamEvents.BatchOf(topic, key, version, decided).Events.Select(each => each.With(calls.Values))];
+        if (EventHeaders.Of(calls).Collect() is { } headers)
+        {
+            events = Array.ConvertAll(events, headers.AddTo);
+        }
+
         if (requestId is not null)
         {
             events[0] = RecentRequests.Marked(events[0], requestId);

@@ -35,6 +35,11 @@ internal sealed class CommitActions(
         {
             var (keys, streams, batches, json) = read(action.Data ?? "");
             action = action with { Data = json };
+            if (Client.Wire.HeaderTags.Read(action.Tags) is { } headers)
+            {
+                batches = WithHeaders(batches, new(headers, passOn: []));
+            }
+
             WireOperation[] operations =
                 [new() { Txn = keys }, .. batches.Select(batch => new WireOperation { Publish = EventsTranslation.ToWire(batch) })];
             await gate.CheckAsync(call, caller => AuthorizeAsync(caller, operations, streams));
@@ -55,6 +60,13 @@ internal sealed class CommitActions(
         {
             return action with { Failure = WorkflowFailure.Permanent("permission_denied", refusal.Detail ?? refusal.Message) };
         }
+    }
+
+    private static Publish[] WithHeaders(IReadOnlyList<Publish> batches, Client.Topics.AddedHeaders headers)
+    {
+        return [.. batches.Select(batch => batch with { Events = [.. batch.Events.Select(AddTo)] })];
+
+        NewEvent AddTo(NewEvent each) => each with { Headers = headers.Beside(each.Headers) };
     }
 
     private static async ValueTask AuthorizeAsync(Caller caller, WireOperation[] operations, IReadOnlyList<RequireStreamVersion> streams)

@@ -1,0 +1,108 @@
+using System.Runtime.CompilerServices;
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Wire;
+using Grpc.Core;
+using Grpc.Core.Interceptors;
+using P = Microsoft.DurableTask.Protobuf;
+
+namespace ActorCluster.Workflows.Worker;
+
+/// <summary>
+/// Passes an instance's headers on to its activities, children and commits, as <see cref="HeaderTags"/>. A commit gets those of the
+/// application's callback too. That happens outside the orchestrator's code, and replays compare no tags, so the values may vary.
+/// </summary>
+internal sealed class HeaderInterceptor(EventHeaders headers) : Interceptor
+{
+    /// <summary>Compares keys by reference: the SDK puts a turn's own string into its request for the history, and its response.</summary>
+    private static readonly ConditionalWeakTable<string, Dictionary<string, string>?> ByInstanceId = [];
+
+    /// <summary>It must follow the <see cref="ActionInterceptor"/>, which makes a last commit, and precede the application's own.</summary>
+    public static void PutSecond(IList<Interceptor> interceptors, ClusterChannel channel)
+    {
+        var headers = channel.Calls is { } calls ? EventHeaders.Of(calls) : null;
+        if (headers is { IsEmpty: false } && !interceptors.OfType<HeaderInterceptor>().Any())
+        {
+            interceptors.Insert(1, new HeaderInterceptor(headers));
+        }
+    }
+
+    public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncServerStreamingCallContinuation<TRequest, TResponse> continuation)
+    {
+        var call = continuation(request, context);
+        var reader = new Reader<TResponse>(call.ResponseStream, request);
+        return new(reader, call.ResponseHeadersAsync, call.GetStatus, call.GetTrailers, call.Dispose);
+    }
+
+    /// <exception cref="NotSupportedException">The SDK has copied the turn's string.</exception>
+    public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+        TRequest request,
+        ClientInterceptorContext<TRequest, TResponse> context,
+        AsyncUnaryCallContinuation<TRequest, TResponse> continuation)
+    {
+        if (request is P.OrchestratorResponse response)
+        {
+            var cause = CauseOf(response.InstanceId);
+            foreach (var action in response.Actions)
+            {
+                AddTo(action, cause);
+            }
+        }
+
+        return continuation(request, context);
+    }
+
+    private static Dictionary<string, string>? CauseOf(string instanceId) =>
+        ByInstanceId.TryGetValue(instanceId, out var cause) ? cause : throw UnsupportedSdk.Copied($"the ID of instance '{instanceId}'");
+
+    private static P.ExecutionStartedEvent? StartIn(IEnumerable<P.HistoryEvent> history) =>
+        history.FirstOrDefault(each => each.ExecutionStarted is not null)?.ExecutionStarted;
+
+    private static void Note(object request, object? received)
+    {
+        switch (received)
+        {
+            case P.WorkItem { ActivityRequest: { } activity }:
+                ActivityCause.PutIntoInput(activity);
+                break;
+            case P.WorkItem { OrchestratorRequest: { } turn }:
+                ByInstanceId.AddOrUpdate(turn.InstanceId, HeaderTags.Read(StartIn(turn.PastEvents.Concat(turn.NewEvents))?.Tags));
+                break;
+            case P.HistoryChunk chunk when request is P.StreamInstanceHistoryRequest history && StartIn(chunk.Events) is { } start:
+                _ = CauseOf(history.InstanceId);
+                ByInstanceId.AddOrUpdate(history.InstanceId, HeaderTags.Read(start.Tags));
+                break;
+        }
+    }
+
+    private void AddTo(P.OrchestratorAction action, Dictionary<string, string>? cause)
+    {
+        if (action.ScheduleTask is { } task)
+        {
+            var isCommit = task.Name.Split(':')[0] == WorkflowExtensions.CommitActivity;
+            HeaderTags.Add(task.Tags, isCommit ? headers.Collect(cause)?.All : cause);
+        }
+        else if (action.CreateSubOrchestration is { } child)
+        {
+            HeaderTags.Add(child.Tags, cause);
+        }
+    }
+
+    private sealed class Reader<T>(IAsyncStreamReader<T> stream, object request) : IAsyncStreamReader<T>
+    {
+        public T Current => stream.Current;
+
+        public async Task<bool> MoveNext(CancellationToken cancellationToken)
+        {
+            if (!await stream.MoveNext(cancellationToken).ConfigureAwait(false))
+            {
+                return false;
+            }
+
+            Note(request, stream.Current);
+            return true;
+        }
+    }
+}
