@@ -98,7 +98,10 @@ public static class DbContextServices
     /// <typeparam name="TContext">The application's context.</typeparam>
     /// <typeparam name="TProjection">A class that implements <see cref="IDbProjection{TContext, TEvent}"/>.</typeparam>
     /// <param name="services">The host's services.</param>
-    /// <param name="name">Identifies the projection's position in the database; at most 159 characters.</param>
+    /// <param name="name">
+    /// Identifies the projection's position in the database; at most 159 characters. With several topics, each has a position named
+    /// <c>name:topic</c>, to which that limit applies.
+    /// </param>
     /// <param name="configure">Changes the projection's options.</param>
     /// <exception cref="InvalidOperationException">The context has a projection of this name already.</exception>
     [OverloadResolutionPriority(-1)]
@@ -110,14 +113,15 @@ public static class DbContextServices
         var options = new DbProjectionOptions();
         configure?.Invoke(options);
         var methods = new ProjectionMethods<TContext>(typeof(TProjection), options.SkipOtherTypes);
-        DeclarationChecks.Add(services, methods.Reader.Topic, methods.Reader.Mistakes);
-        if (methods.Reader.Topic is not { } topic)
+        methods.Readers.ForEach(reader => DeclarationChecks.Add(services, reader.Topic, reader.Mistakes));
+        if (methods.Readers.Exists(reader => reader.Topic is null))
         {
             // The reader has named the mistake, which fails the host's start.
             return services;
         }
 
-        return services.AddProjection<TContext, TProjection>(name, topic.Name, options, methods.Bind);
+        var topics = methods.Readers.ConvertAll(reader => reader.Topic!.Name);
+        return services.AddProjection<TContext, TProjection>(name, topics, options, methods.Bind);
     }
 
     /// <summary>Adds a projection, which one instance runs at a time, and <see cref="DbProjections{TContext}"/>.</summary>
@@ -128,7 +132,7 @@ public static class DbContextServices
     public static IServiceCollection AddDbProjection<TContext, TProjection>(this IServiceCollection services, string name, string topic)
         where TContext : DbContext
         where TProjection : class, IDbProjection<TContext> =>
-        services.AddProjection<TContext, TProjection>(name, topic, new(), Bind);
+        services.AddProjection<TContext, TProjection>(name, [topic], new(), Bind);
 
     /// <summary>Adds a projection that has a position for each space, and runs in that space's <see cref="SpaceScope"/>.</summary>
     /// <param name="services">The host's services.</param>
@@ -142,7 +146,7 @@ public static class DbContextServices
         where TProjection : class, IDbProjection<TContext>
     {
         ArgumentNullException.ThrowIfNull(spaces);
-        return services.AddProjection<TContext, TProjection>(name, topic, new() { Spaces = spaces }, Bind);
+        return services.AddProjection<TContext, TProjection>(name, [topic], new() { Spaces = spaces }, Bind);
     }
 
     /// <summary>Adds a projection of raw events that has options, such as a version.</summary>
@@ -160,39 +164,49 @@ public static class DbContextServices
         ArgumentNullException.ThrowIfNull(configure);
         var options = new DbProjectionOptions();
         configure(options);
-        return services.AddProjection<TContext, TProjection>(name, topic, options, Bind);
+        return services.AddProjection<TContext, TProjection>(name, [topic], options, Bind);
     }
 
-    private static ProjectionCalls Bind<TContext>(IDbProjection<TContext> projection, TContext db)
+    private static ProjectionCalls Bind<TContext>(IDbProjection<TContext> projection, TContext db, string topic)
         where TContext : DbContext =>
         new((each, token) => projection.ApplyAsync(db, each, token), token => projection.ResetAsync(db, token));
 
     private static IServiceCollection AddProjection<TContext, TProjection>(
-        this IServiceCollection services, string name, string topic, DbProjectionOptions options,
-        Func<TProjection, TContext, ProjectionCalls> bind)
+        this IServiceCollection services, string name, List<string> topics, DbProjectionOptions options,
+        Func<TProjection, TContext, string, ProjectionCalls> bind)
         where TContext : DbContext
         where TProjection : class
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);
-        ArgumentException.ThrowIfNullOrWhiteSpace(topic);
+        topics.ForEach(topic => ArgumentException.ThrowIfNullOrWhiteSpace(topic));
         var spaces = options.Spaces is null ? null : new SpacePattern(options.Spaces);
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(name.Length, ActorClusterTables.MaxNameLength - (spaces is null ? 0 : SpaceSuffix));
+        var parts = topics.ConvertAll(topic =>
+            new ProjectionDefinition(typeof(TProjection), topics.Count == 1 ? name : $"{name}:{topic}", topic, spaces, Open)
+            {
+                WholeName = name,
+            });
+        var maxLength = ActorClusterTables.MaxNameLength - (spaces is null ? 0 : SpaceSuffix);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(parts.Max(part => part.Name.Length), maxLength, nameof(name));
         var others = services.Where(each => each.ServiceType == typeof(ProjectionDefinition) && Equals(each.ServiceKey, typeof(TContext)))
             .Select(each => (ProjectionDefinition)each.KeyedImplementationInstance!);
-        var comparison = spaces is null ? StringComparison.Ordinal : StringComparison.OrdinalIgnoreCase;
-        if (others.Any(other => other.Name.Equals(name, comparison)))
+        var comparer = spaces is null ? StringComparer.Ordinal : StringComparer.OrdinalIgnoreCase;
+        if (parts.SelectMany(NamesOf).Intersect(others.SelectMany(NamesOf), comparer).FirstOrDefault() is { } taken)
         {
-            throw new InvalidOperationException($"{typeof(TContext).Name} has two projections named '{name}'");
+            throw new InvalidOperationException($"{typeof(TContext).Name} has two projections named '{taken}'");
         }
 
-        var definition = new ProjectionDefinition(typeof(TProjection), name, topic, spaces, site =>
-            new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), (TContext)db))
+        parts.ForEach(part => services.AddKeyedSingleton(typeof(TContext), implementationInstance: part));
+        services.TryAddScoped<TProjection>();
+        return services.RunProjections<TContext>(spaces, _ => parts);
+
+        static IEnumerable<string> NamesOf(ProjectionDefinition definition) => [definition.WholeName, definition.Name];
+
+        ProjectionTable Open(ProjectionSite site) =>
+            new ClassProjection(site, (db, scope) => bind(scope.GetRequiredService<TProjection>(), (TContext)db, site.Topic))
             {
                 Version = options.Version,
                 RebuildsAfterRestore = options.RebuildAfterRestore,
-            });
-        services.AddKeyedSingleton(typeof(TContext), implementationInstance: definition).TryAddScoped<TProjection>();
-        return services.RunProjections<TContext>(spaces, _ => [definition]);
+            };
     }
 
     private static IServiceCollection RunProjections<TContext>(

@@ -28,8 +28,15 @@ public sealed class DbProjections<TContext>
     }
 
     /// <summary>The offset of the last event whose rows are committed; 0 before the first.</summary>
+    /// <param name="name">The projection. If it follows several topics, add one of them, as in <c>sales:orders</c>.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
     public async Task<long> GetPositionAsync(string name, CancellationToken cancellationToken = default)
     {
+        if (PartsOf(name) is [var first, _, ..])
+        {
+            throw new ArgumentException($"'{name}' has a position in each of its topics: pass a name such as '{first.Name}'", nameof(name));
+        }
+
         using var scope = Enter(name, out var table);
         return (await table.ReadProgressAsync(cancellationToken).ConfigureAwait(false)).Position;
     }
@@ -107,7 +114,10 @@ public sealed class DbProjections<TContext>
     /// old rows until it commits, and a failure leaves them as they were. In SQLite, other writers wait meanwhile.
     /// </summary>
     /// <param name="name">The projection.</param>
-    /// <param name="from">The first offset to apply. A later one accepts the loss of removed events. An aggregate ignores it.</param>
+    /// <param name="from">
+    /// The first offset to apply. A later one accepts the loss of removed events. With several topics, it skips only removed events. An
+    /// aggregate ignores it.
+    /// </param>
     /// <param name="cancellationToken">Cancels the transaction.</param>
     /// <exception cref="ActorClusterException">The topic cannot be read from that offset. Nothing was changed.</exception>
     public Task RebuildAsync(string name, long from = 1, CancellationToken cancellationToken = default) =>
@@ -123,8 +133,11 @@ public sealed class DbProjections<TContext>
 
     private async Task WaitForRowsAsync(string name, AcceptedRows? accepted, CancellationToken cancellation)
     {
-        using var scope = Enter(name, out var table);
-        await WaitFor(Find(name), table, accepted).RunAsync(own: null, cancellation).ConfigureAwait(false);
+        foreach (var part in PartsOf(name))
+        {
+            using var scope = Enter(part.Name, out var table);
+            await WaitFor(part, table, accepted).RunAsync(own: null, cancellation).ConfigureAwait(false);
+        }
     }
 
     private async Task MoveBackAsync(string name, long from, Func<ProjectionTable, Task> move, CancellationToken cancellationToken)
@@ -150,16 +163,20 @@ public sealed class DbProjections<TContext>
         ? Task.CompletedTask
         : _cluster.Leases.GrantAsync(TimeSpan.FromSeconds(1), keepAlive: false, cancellation);
 
-    private string NameOf<T>() => _projections.All.Where(each => each.Class == typeof(T)).ToList() switch
+    private string NameOf<T>() => _projections.NamesOf(typeof(T)) switch
     {
-        [var only] => only.Name,
+        [var only] => only,
         [] => throw new ArgumentException(
             $"{typeof(TContext).Name} keeps no rows for {typeof(T).Name}: call AddDbProjection, or AggregateTable and AddAggregateTables"),
         _ => throw new ArgumentException($"{typeof(T).Name} is registered under several names: pass the name"),
     };
 
-    private ProjectionDefinition Find(string name) => _projections.All.FirstOrDefault(each => each.Name == name)
-        ?? throw new ArgumentException($"{typeof(TContext).Name} has no projection '{name}': call AddDbProjection", nameof(name));
+    /// <summary>Any part of a projection has its spaces, and rebuilds all of it.</summary>
+    private ProjectionDefinition Find(string name) => PartsOf(name)[0];
+
+    private List<ProjectionDefinition> PartsOf(string name) => _projections.PartsOf(name) is [_, ..] parts
+        ? parts
+        : throw new ArgumentException($"{typeof(TContext).Name} has no projection '{name}': call AddDbProjection", nameof(name));
 
     /// <summary>Enters the space whose projection the caller means.</summary>
     private IDisposable Enter(string name, out ProjectionTable table)

@@ -22,8 +22,9 @@ public interface IDbProjection<in TContext>
 }
 
 /// <summary>
-/// Keeps tables up to date with declared events. Implement it once for each class of event, or for a base class; all must belong to one
-/// topic. The topic's other declared classes are passed over. Each transaction gets a new scope and instance.
+/// Keeps tables up to date with declared events. Implement it once for each class of event, or for a base class. The events may be of
+/// several topics, and are then in order only within each. The topics' other declared classes are passed over. Each transaction gets a new
+/// scope and instance, and no two run at once.
 /// </summary>
 /// <typeparam name="TContext">The application's context.</typeparam>
 /// <typeparam name="TEvent">The class of event.</typeparam>

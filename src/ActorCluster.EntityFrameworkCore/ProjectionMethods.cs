@@ -28,17 +28,22 @@ internal sealed class ProjectionMethods<TContext>
             throw new ArgumentException($"{projection.Name} must implement IDbProjection<{typeof(TContext).Name}, YourEvent>");
         }
 
-        Reader = new(projection, [.. _methods.Keys]) { SkipsOtherTypes = skipsOtherTypes };
+        var topics = EventReader.TopicsOf(_methods.Keys).Select(topic => topic.Name).Distinct().Order(StringComparer.Ordinal);
+        Readers = [.. topics.DefaultIfEmpty().Select(ReaderOf)];
+
+        EventReader ReaderOf(string? topic) => new(projection, [.. _methods.Keys], topic) { SkipsOtherTypes = skipsOtherTypes };
     }
 
-    public EventReader Reader { get; }
+    /// <summary>One for each topic, in the order of their names. Without a topic, one that names the mistake.</summary>
+    public List<EventReader> Readers { get; }
 
-    public ProjectionCalls Bind(object projection, TContext db)
+    public ProjectionCalls Bind(object projection, TContext db, string topic)
     {
+        var reader = Readers.Single(each => each.Topic!.Name == topic);
         return new(ApplyAsync, ResetAsync);
 
-        Task ApplyAsync(Event stored, CancellationToken cancellation) => Reader.Read(stored) is var (data, target)
-            ? _methods[target].ApplyAsync(projection, db, data, stored, Reader.Topic!.Name, cancellation)
+        Task ApplyAsync(Event stored, CancellationToken cancellation) => reader.Read(stored) is var (data, target)
+            ? _methods[target].ApplyAsync(projection, db, data, stored, topic, cancellation)
             : Task.CompletedTask;
 
         // One method usually implements all the interfaces' resets.

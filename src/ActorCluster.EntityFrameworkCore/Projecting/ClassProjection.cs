@@ -8,7 +8,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting;
 /// <summary>The methods of an application's projection, bound to a context.</summary>
 internal sealed record ProjectionCalls(Func<Event, CancellationToken, Task> ApplyAsync, Func<CancellationToken, Task> ResetAsync);
 
-/// <summary>Passes each event to the application's class.</summary>
+/// <summary>Passes each event of one topic to the application's class. A rebuild covers all topics of that class.</summary>
 /// <param name="site">The source and the database.</param>
 /// <param name="bind">Resolves the class in a scope, for the context of that scope.</param>
 internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServiceProvider, ProjectionCalls> bind) : ProjectionTable(site)
@@ -17,6 +17,18 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
 
     /// <summary>The upper half of an owner's tag, which has the version in its lower half. Release 0.8 has written random owners.</summary>
     private const long VersionTag = 0x76657273L << 32;
+
+    private enum Reset
+    {
+        /// <summary>The projection has applied no event yet, so it has no rows.</summary>
+        Positions,
+
+        /// <summary>Also deletes the application's rows.</summary>
+        Rows,
+
+        /// <summary>Also applies the events again.</summary>
+        Replay,
+    }
 
     public int Version { get; init; }
 
@@ -27,20 +39,29 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
     /// <summary>A rebuild in one transaction shows no progress.</summary>
     public override TimeSpan StuckTimeout => TimeSpan.FromMinutes(2);
 
-    public override bool IsOfOtherBuild(ProjectionProgress progress)
+    public override bool IsOfOtherBuild(ProjectionProgress progress) => progress.Position > 0 && Version > VersionOf(progress.Owner);
+
+    /// <summary>A position means nothing while the rows are those of other topics.</summary>
+    public override async Task<ProjectionProgress> ReadProgressAsync(CancellationToken cancellation)
     {
-        var tag = OwnerTag.Of(progress.Owner);
-        return progress.Position > 0 && Version > (tag >> 32 == VersionTag >> 32 ? (int)tag : 0);
+        var counts = Shared is null || await Shared.IsMarkedAsync(Database, cancellation).ConfigureAwait(false);
+        var progress = await base.ReadProgressAsync(cancellation).ConfigureAwait(false);
+        return counts && !SharedRow.IsMark(progress.Position) ? progress : progress with { Position = 0, PublishedAtUnixMs = null };
     }
 
     public override async Task<ProjectionRun?> TryTakeOverAsync(CancellationToken cancellation)
     {
+        var whole = await (Shared?.GetOrAddAsync(Database, cancellation) ?? base.ReadProgressAsync(cancellation));
+        if (Shared is null ? SharedRow.IsMark(whole.Position) : whole.Position != Shared.Mark)
+        {
+            await ChangeTopicsAsync(whole, cancellation);
+            return null;
+        }
+
         var stored = await ReadProgressAsync(cancellation);
         if (IsOfOtherBuild(stored) || (RebuildsAfterRestore && await Source.IsRestoredAsync(stored, cancellation)))
         {
-            Log.LogInformation("The projection {Name} is being rebuilt for version {Version} or after a restore", Name, Version);
-            await RequireEventsAsync(from: 1, cancellation);
-            await RebuildAsync(from: 1, cancellation);
+            await RebuildItselfAsync(whole, cancellation);
             return null;
         }
 
@@ -57,15 +78,22 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
         return new Run(this, progress);
     }
 
+    public override async Task RequireEventsAsync(long from, CancellationToken cancellation)
+    {
+        foreach (var (part, position) in await StartsAsync(from, cancellation).ConfigureAwait(false))
+        {
+            await part.Source.RequireAsync(ProjectionProgress.Start with { Position = position }, cancellation).ConfigureAwait(false);
+        }
+    }
+
     /// <summary>Only the application knows the tables, so one transaction hides the whole replay from their readers.</summary>
     public override Task RebuildAsync(long from, CancellationToken cancellation) =>
-        Task.Run(() => ResetAsync(from - 1, (db, services) => ReplayAsync(db, bind(db, services), from, cancellation), cancellation));
+        Task.Run(() => ResetAsync(from, Reset.Replay, seen: null, cancellation));
 
-    public override Task StartRebuildAsync(long from, CancellationToken cancellation) => ResetAsync(from - 1, async (db, services) =>
-    {
-        await ClearAsync(db, bind(db, services), cancellation).ConfigureAwait(false);
-        return null;
-    }, cancellation);
+    public override Task StartRebuildAsync(long from, CancellationToken cancellation) =>
+        ResetAsync(from, Reset.Rows, seen: null, cancellation);
+
+    private static int VersionOf(Guid owner) => OwnerTag.Of(owner) is var tag && tag >> 32 == VersionTag >> 32 ? (int)tag : 0;
 
     /// <summary>Runs a change if the fence updates the projection's row, which <paramref name="written"/> then finds.</summary>
     private static Task<bool> InTransactionAsync(
@@ -92,14 +120,48 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
         }
     }
 
-    private static async Task ClearAsync(DbContext db, ProjectionCalls calls, CancellationToken cancellation)
+    private Guid NewOwner() => OwnerTag.NewOwner(VersionTag + Version);
+
+    /// <summary>Without the version's rule, an old and a new build would rebuild in turn for as long as both run.</summary>
+    private Task ChangeTopicsAsync(ProjectionProgress whole, CancellationToken cancellation)
     {
-        await calls.ResetAsync(cancellation).ConfigureAwait(false);
-        await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
-        db.ChangeTracker.Clear();
+        if (whole.Position == 0)
+        {
+            return ResetAsync(from: 1, Reset.Positions, whole, cancellation);
+        }
+
+        if (Version <= VersionOf(whole.Owner))
+        {
+            var name = Shared?.Name ?? Name;
+            throw new ActorClusterException(
+                ErrorCodes.Conflict, $"the rows of '{name}' were built from other topics: raise its Version, or rebuild it");
+        }
+
+        return RebuildItselfAsync(whole, cancellation);
     }
 
-    private Guid NewOwner() => OwnerTag.NewOwner(VersionTag + Version);
+    private async Task RebuildItselfAsync(ProjectionProgress whole, CancellationToken cancellation)
+    {
+        Log.LogInformation("The projection {Name} is being rebuilt for version {Version} or after a restore", Name, Version);
+        await RequireEventsAsync(from: 1, cancellation);
+        await ResetAsync(from: 1, Reset.Replay, whole, cancellation);
+    }
+
+    /// <summary>An offset means nothing across topics. With several, it only accepts the loss of removed events before it.</summary>
+    private async Task<List<(ClassProjection Part, long Position)>> StartsAsync(long from, CancellationToken cancellation)
+    {
+        List<(ClassProjection Part, long Position)> starts = [];
+        foreach (var part in Shared?.OpenParts() ?? [this])
+        {
+            var first = Shared is null || from == 1 ? from : await part.FirstOffsetAsync(cancellation).ConfigureAwait(false);
+            starts.Add((part, Math.Min(from, first) - 1));
+        }
+
+        return starts;
+    }
+
+    private async Task<long> FirstOffsetAsync(CancellationToken cancellation) =>
+        await Source.FirstOffsetAsync(await Source.ReadEndAsync(cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
 
     private Task<bool> ApplyAsync(ProjectionProgress before, IReadOnlyList<Event> events, CancellationToken cancellation) =>
         Database.UseAsync((db, services) =>
@@ -107,8 +169,10 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
             var calls = bind(db, services);
             var after = before.After(events[^1]);
             var written = Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == after.Owner && row.Position == after.Position);
-            return InTransactionAsync(
-                db, Describe(events), () => MoveAsync(db, before, after, cancellation), ApplyAllAsync, written, cancellation);
+            return InTransactionAsync(db, Describe(events), FenceAsync, ApplyAllAsync, written, cancellation);
+
+            async Task<bool> FenceAsync() =>
+                (Shared is null || await Shared.LockAsync(db, cancellation)) && await MoveAsync(db, before, after, cancellation);
 
             async Task ApplyAllAsync()
             {
@@ -119,48 +183,71 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
             }
         });
 
-    /// <summary>Fences the running instance and moves the position back, in one transaction with a change.</summary>
-    /// <param name="position">The new position.</param>
-    /// <param name="change">Returns the last event that it has applied again; null for none.</param>
+    /// <summary>Fences the running instances and moves the positions of all topics back, in one transaction.</summary>
+    /// <param name="from">The first offset to apply again.</param>
+    /// <param name="reset">What else the transaction does.</param>
+    /// <param name="seen">It does nothing if the shared row differs from this one, because another part came first. Null for any.</param>
     /// <param name="cancellation">Cancels the transaction.</param>
-    private async Task ResetAsync(long position, Func<DbContext, IServiceProvider, Task<Event?>> change, CancellationToken cancellation)
+    private async Task ResetAsync(long from, Reset reset, ProjectionProgress? seen, CancellationToken cancellation)
     {
-        await GetOrAddAsync(cancellation).ConfigureAwait(false);
+        var starts = await StartsAsync(from, cancellation).ConfigureAwait(false);
+        await (Shared?.GetOrAddAsync(Database, cancellation) ?? Task.CompletedTask).ConfigureAwait(false);
+        foreach (var (part, _) in starts)
+        {
+            await part.GetOrAddAsync(cancellation).ConfigureAwait(false);
+        }
+
         var owner = NewOwner();
         await Database.UseAsync((db, services) =>
         {
-            var own = Own(db.Rows<ProjectionRow>());
-            var taken = own.Where(row => row.Owner == owner && row.Position == position);
-            return InTransactionAsync(db, "the rebuild", TakeAsync, ChangeAsync, taken, cancellation);
+            return InTransactionAsync(db, "the rebuild", TakeAsync, ChangeAsync, Taken(db, owner), cancellation);
 
-            async Task<bool> TakeAsync() => await own.ExecuteUpdateAsync(
-                set => set.SetProperty(row => row.Owner, owner).SetProperty(row => row.Position, position)
-                    .SetProperty(row => row.PublishedAtUnixMs, (long?)null),
-                cancellation).ConfigureAwait(false) > 0;
+            async Task<bool> TakeAsync()
+            {
+                var isTaken = Shared is null || await Shared.MarkAsync(db, owner, seen, cancellation).ConfigureAwait(false);
+                foreach (var (part, position) in starts)
+                {
+                    isTaken = isTaken && await part.TakeRowAsync(db, owner, position, cancellation).ConfigureAwait(false);
+                }
+
+                return isTaken;
+            }
 
             async Task ChangeAsync()
             {
-                if (await change(db, services).ConfigureAwait(false) is { } last)
+                await (reset == Reset.Positions ? Task.CompletedTask : ClearAsync(db, services, cancellation)).ConfigureAwait(false);
+                foreach (var (part, position) in reset == Reset.Replay ? starts : [])
                 {
-                    await SingleAttempt.RequireIntactAsync("the rebuild", () => taken.AnyAsync(cancellation)).ConfigureAwait(false);
                     var start = ProjectionProgress.Start with { Owner = owner, Position = position };
-                    await MoveAsync(db, start, start.After(last), cancellation).ConfigureAwait(false);
-
-                    // The query reads this variable again when the transaction is checked.
-                    position = last.Offset;
+                    await part.ReplayAsync(db, services, start, cancellation).ConfigureAwait(false);
                 }
             }
         }).ConfigureAwait(false);
-        Local.WakeOwner();
+        starts.ForEach(start => start.Part.Local.WakeOwner());
     }
 
-    private async Task<Event?> ReplayAsync(DbContext db, ProjectionCalls calls, long from, CancellationToken cancellation)
-    {
-        await ClearAsync(db, calls, cancellation);
+    private IQueryable<ProjectionRow> Taken(DbContext db, Guid owner) => Own(db.Rows<ProjectionRow>()).Where(row => row.Owner == owner);
 
+    private async Task<bool> TakeRowAsync(DbContext db, Guid owner, long position, CancellationToken cancellation) =>
+        await Own(db.Rows<ProjectionRow>()).ExecuteUpdateAsync(
+            set => set.SetProperty(row => row.Owner, owner).SetProperty(row => row.Position, position)
+                .SetProperty(row => row.PublishedAtUnixMs, (long?)null),
+            cancellation).ConfigureAwait(false) > 0;
+
+    private async Task ClearAsync(DbContext db, IServiceProvider services, CancellationToken cancellation)
+    {
+        await bind(db, services).ResetAsync(cancellation).ConfigureAwait(false);
+        await db.SaveChangesAsync(cancellation).ConfigureAwait(false);
+        db.ChangeTracker.Clear();
+    }
+
+    /// <summary>Applies the topic's events after a position, and moves the row that the transaction has taken behind them.</summary>
+    private async Task ReplayAsync(DbContext db, IServiceProvider services, ProjectionProgress start, CancellationToken cancellation)
+    {
+        var calls = bind(db, services);
         var count = 0L;
         Event? last = null;
-        await foreach (var each in Cluster.Topics.ReadAsync(Topic, TopicStart.Offset(from), cancellationToken: cancellation))
+        await foreach (var each in Cluster.Topics.ReadAsync(Topic, TopicStart.Offset(start.Position + 1), cancellationToken: cancellation))
         {
             await ApplyOneAsync(db, calls, each, cancellation);
             last = each;
@@ -172,7 +259,11 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
             }
         }
 
-        return last;
+        if (last is not null)
+        {
+            await SingleAttempt.RequireIntactAsync("the rebuild", () => Taken(db, start.Owner).AnyAsync(cancellation));
+            await MoveAsync(db, start, start.After(last), cancellation);
+        }
     }
 
     /// <summary>Saves after each event, so that the next event's queries see its rows.</summary>

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
-/// <summary>One call of <c>AddDbProjection</c>, or one aggregate's table.</summary>
+/// <summary>One topic of a call of <c>AddDbProjection</c>, or one aggregate's table.</summary>
 /// <param name="Class">The application's projection or aggregate.</param>
 /// <param name="Name">The key of the projection's row.</param>
 /// <param name="Topic">The source.</param>
@@ -16,6 +16,9 @@ internal sealed record ProjectionDefinition(
 {
     /// <summary>The name that operators see.</summary>
     public string ShownName { get; init; } = Name;
+
+    /// <summary>The name that the application has given. With several topics, <see cref="Name"/> adds the topic to it.</summary>
+    public string WholeName { get; init; } = Name;
 }
 
 /// <summary>Where a projection of one space reads and writes.</summary>
@@ -28,4 +31,8 @@ internal sealed record ProjectionDefinition(
 /// <param name="Log">The host's log.</param>
 internal sealed record ProjectionSite(
     string Name, string Topic, IActorCluster Cluster, Database Database, IReadOnlyList<ProjectionDefinition> All, LocalProjection Local,
-    ILogger Log);
+    ILogger Log)
+{
+    /// <summary>Null unless the projection follows further topics.</summary>
+    public SharedRow? Shared { get; init; }
+}

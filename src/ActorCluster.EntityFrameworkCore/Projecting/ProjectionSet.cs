@@ -23,9 +23,19 @@ internal sealed class ProjectionSet(
     public ProjectionTable Open(ProjectionDefinition definition, string? space)
     {
         var isOwn = space is null || space == new SpaceRule(cluster, definition.Spaces).Own;
-        var name = isOwn ? definition.Name : $"{definition.Name}@{space}";
-        return definition.Open(new(name, definition.Topic, cluster, database, all, _locals.GetOrAdd(name, _ => new()), _log));
+        var suffix = isOwn ? "" : $"@{space}";
+        var name = definition.Name + suffix;
+        var whole = definition.WholeName;
+        return definition.Open(new(name, definition.Topic, cluster, database, all, _locals.GetOrAdd(name, _ => new()), _log)
+        {
+            Shared = whole == definition.Name ? null : new(whole + suffix, PartsOf(whole), part => Open(part, space)),
+        });
     }
+
+    /// <summary>A projection's definition for each of its topics; only one if the name includes a topic.</summary>
+    public List<ProjectionDefinition> PartsOf(string name) => all.FindAll(each => each.WholeName == name || each.Name == name);
+
+    public List<string> NamesOf(Type type) => [.. all.Where(each => each.Class == type).Select(each => each.WholeName).Distinct()];
 
     public Worker[] WorkersOf(ProjectionDefinition definition)
     {

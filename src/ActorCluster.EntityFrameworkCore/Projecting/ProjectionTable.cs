@@ -23,6 +23,8 @@ internal abstract class ProjectionTable(ProjectionSite site)
 
     public IActorCluster Cluster => site.Cluster;
 
+    public SharedRow? Shared => site.Shared;
+
     public ProjectionSource Source { get; } = new(site.Cluster, site.Topic);
 
     public virtual int MaxBatchEvents => 128;
