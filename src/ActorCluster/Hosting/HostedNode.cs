@@ -43,7 +43,15 @@ internal sealed class HostedNode : IAsyncDisposable
         SagaDefinition[] sagas = [.. options.Sagas.Select(saga => saga(services))];
         ProjectionClass[] projections = [.. options.Projections.Select(projection => projection(services))];
         var platform = services.GetService<NodePlatform>();
-        Node = ClusterNode.Start(settings, node, null, sagas, projections, setups, ValueSerializer.For(options.Json), platform);
+        try
+        {
+            Node = ClusterNode.Start(settings, node, null, sagas, projections, setups, ValueSerializer.For(options.Json), platform);
+        }
+        catch (SettingsException refusal) when (refusal.Errors is [{ Rule: DataDirectory.InUse } error])
+        {
+            const string InTests = "In tests, give each host a node of its own: call UseActorClusterTestNode in ConfigureTestServices";
+            throw new SettingsException([error with { Rule = $"{error.Rule}. {InTests}" }]);
+        }
     }
 
     public ClusterNode Node { get; }

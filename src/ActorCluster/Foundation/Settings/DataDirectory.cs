@@ -10,6 +10,8 @@ internal static class DataDirectory
     /// <summary>The file in a node's folder that the process has that runs it.</summary>
     public const string LockFile = "node.lock";
 
+    public const string InUse = "is in use: another process runs this node; stop it first";
+
     private const string RefusalFile = "refused.txt";
 
     /// <summary>A node still closes its stores after its actor system has terminated, and a killed process takes a moment to end.</summary>
@@ -29,8 +31,7 @@ internal static class DataDirectory
         }
         catch (IOException cause) when (IsLocked(cause))
         {
-            const string Rule = "is in use: another process runs this node; stop it first";
-            throw new SettingsException([new SettingsError("actorcluster.data-directory", settings.DataDirectory, Rule)]);
+            throw new SettingsException([new SettingsError("actorcluster.data-directory", settings.DataDirectory, InUse)]);
         }
         catch (Exception cause) when (cause is IOException or UnauthorizedAccessException && !IsDiskFull(cause))
         {
