@@ -1,5 +1,7 @@
+using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
@@ -34,39 +36,75 @@ public static class ActorClusterTables
         return model;
     }
 
-    /// <summary>
-    /// Adds a read-only table with one row for each stream of an aggregate, and a column for each member that holds data.
-    /// <see cref="DbContextServices.AddAggregateTables"/> keeps it up to date. The table's key is the stream's key.
-    /// </summary>
+    /// <summary>Adds an aggregate's table with <see cref="AggregateMapping.Compatible"/>.</summary>
     /// <param name="model">The builder in <c>OnModelCreating</c>.</param>
     /// <param name="topic">The source; null: the topic that the aggregate's events declare.</param>
     /// <returns>The entity's builder, for indexes and names.</returns>
     /// <exception cref="InvalidOperationException">The class is no aggregate, or cannot be a row.</exception>
     public static EntityTypeBuilder<TAggregate> AggregateTable<TAggregate>(this ModelBuilder model, string? topic = null)
+        where TAggregate : class => model.AggregateTable<TAggregate>(AggregateMapping.Compatible, topic);
+
+    /// <summary>
+    /// Adds a read-only table with one row for each stream of an aggregate, and a column for each member that holds data.
+    /// <see cref="DbContextServices.AddAggregateTables"/> keeps it up to date. The table's key is the stream's key.
+    /// </summary>
+    /// <param name="model">The builder in <c>OnModelCreating</c>.</param>
+    /// <param name="mapping">How the members become columns.</param>
+    /// <param name="topic">The source; null: the topic that the aggregate's events declare.</param>
+    /// <returns>The entity's builder, for indexes and names.</returns>
+    /// <exception cref="InvalidOperationException">The class is no aggregate, or cannot be a row.</exception>
+    [OverloadResolutionPriority(-1)]
+    public static EntityTypeBuilder<TAggregate> AggregateTable<TAggregate>(
+        this ModelBuilder model, AggregateMapping mapping, string? topic = null)
         where TAggregate : class
     {
         ArgumentNullException.ThrowIfNull(model);
         var entity = model.Entity<TAggregate>();
-        AggregateModel.Configure(entity, topic);
+        AggregateModel.Configure(entity, mapping, topic);
         return entity;
+    }
+
+    /// <summary>
+    /// Prepares a context for aggregates' tables: it adds their mapping, and refuses changes of rows and queries that would be wrong.
+    /// <see cref="DbContextServices.AddAggregateTables"/> does this. Call it for a context that you create elsewhere, such as in a program
+    /// that only queries, or in a design-time factory.
+    /// </summary>
+    public static DbContextOptionsBuilder UseAggregateTables(this DbContextOptionsBuilder options)
+    {
+        ArgumentNullException.ThrowIfNull(options);
+        TableServices.AddTo(options);
+        return options;
+    }
+
+    /// <inheritdoc cref="UseAggregateTables(DbContextOptionsBuilder)"/>
+    public static DbContextOptionsBuilder<TContext> UseAggregateTables<TContext>(this DbContextOptionsBuilder<TContext> options)
+        where TContext : DbContext => (DbContextOptionsBuilder<TContext>)UseAggregateTables((DbContextOptionsBuilder)options);
+
+    /// <summary>An aggregate has no row while a condition holds. Its events stay, and a later event can bring the row back.</summary>
+    /// <param name="table">The result of <c>AggregateTable</c>.</param>
+    /// <param name="condition">Must depend only on the state, as in <c>order => order.IsClosed</c>. It needs no migration.</param>
+    /// <exception cref="InvalidOperationException">The entity is no aggregate's table.</exception>
+    public static EntityTypeBuilder<TAggregate> DeleteRowWhen<TAggregate>(
+        this EntityTypeBuilder<TAggregate> table, Func<TAggregate, bool> condition)
+        where TAggregate : class
+    {
+        ArgumentNullException.ThrowIfNull(condition);
+        RequireAggregate(table, nameof(DeleteRowWhen));
+        RowDeletion.Set(table.Metadata, condition);
+        return table;
     }
 
     /// <summary>
     /// Declares the version of the code that makes an aggregate's rows. A deployment then checks the rows only if this number or the
     /// columns have changed. Without it, each new build checks them. Raise it whenever the same events would give another row.
     /// </summary>
-    /// <param name="table">The result of <see cref="AggregateTable"/>.</param>
+    /// <param name="table">The result of <c>AggregateTable</c>.</param>
     /// <param name="version">Any number. It needs no migration.</param>
     /// <exception cref="InvalidOperationException">The entity is no aggregate's table.</exception>
     public static EntityTypeBuilder<TAggregate> HasCodeVersion<TAggregate>(this EntityTypeBuilder<TAggregate> table, int version)
         where TAggregate : class
     {
-        ArgumentNullException.ThrowIfNull(table);
-        if (!AggregateModel.IsAggregate(table.Metadata))
-        {
-            throw new InvalidOperationException($"call HasCodeVersion on the result of model.AggregateTable<{typeof(TAggregate).Name}>()");
-        }
-
+        RequireAggregate(table, nameof(HasCodeVersion));
         return table.HasAnnotation(AggregateModel.CodeVersionAnnotation, version);
     }
 
@@ -105,5 +143,14 @@ public static class ActorClusterTables
         var space = SpaceColumn.SpaceFor(db);
         var tenant = await PresentTenants.AskAsync(client, space, cancellationToken).ConfigureAwait(false);
         await new TenantRows(db, space, tenant).ClaimAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    private static void RequireAggregate(EntityTypeBuilder table, string method)
+    {
+        ArgumentNullException.ThrowIfNull(table);
+        if (!AggregateModel.IsAggregate(table.Metadata))
+        {
+            throw new InvalidOperationException($"call {method} on the result of model.AggregateTable<{table.Metadata.ClrType.Name}>()");
+        }
     }
 }

@@ -72,7 +72,7 @@ public static class DbContextServices
     }
 
     /// <summary>
-    /// Keeps each <see cref="ActorClusterTables.AggregateTable"/> of the context's model up to date, and adds
+    /// Keeps each <c>AggregateTable</c> of the context's model up to date, and adds
     /// <see cref="DbProjections{TContext}"/>. Any number of instances may share the database.
     /// </summary>
     /// <param name="services">The host's services.</param>
@@ -85,12 +85,12 @@ public static class DbContextServices
         services.AddOnce(host =>
         {
             var tables = new AggregateTables<TContext>([]);
-            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern)));
+            DatabaseOf<TContext>(host).Validate(db => tables.All.AddRange(AggregateModel.DefinitionsIn(db, pattern, LogOf(host))));
             var values = (ClusterOf(host) as ActorClusterClient)?.Calls.Values ?? ValueSerializer.Default;
             tables.All.ForEach(table => JsonColumn.Use(table.Class, values));
             return tables;
         });
-        services.ConfigureDbContext<TContext>(options => QueryGuard.AddTo(options.AddInterceptors(RowWrites.Guard)));
+        services.ConfigureDbContext<TContext>(options => options.UseAggregateTables());
         return services.RunProjections<TContext>(pattern, host => host.GetRequiredService<AggregateTables<TContext>>().All);
     }
 

@@ -44,7 +44,7 @@ public static class ActorClusterEventServices
     {
         var type = AggregateType<T>.Unchecked;
         var mistakes = type.Topic is null ? [.. type.Mistakes, AggregateType<T>.NoTopic] : type.Mistakes;
-        DeclarationChecks.Add(services, type.Declaration, mistakes);
+        DeclarationChecks.Add(services, type.Declaration, mistakes, warnings => warnings.Announce<T>());
         services.TryAddSingleton(provider => provider.GetRequiredService<IActorCluster>().Streams.Of<T>());
         return services;
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ActorCluster.Client.Topics.Declarations;
+using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -9,8 +10,9 @@ namespace ActorCluster.Client.Hosting;
 /// <summary>Fails a host's start, before any hosted service runs, with all mistakes in its events and their readers.</summary>
 internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLifecycleService
 {
-    public static void Add(IServiceCollection services, DeclaredTopic? topic, IEnumerable<string> mistakes) =>
-        services.AddSingleton(new Registration(topic, [.. mistakes])).AddHostedService<DeclarationChecks>();
+    public static void Add(
+        IServiceCollection services, DeclaredTopic? topic, IEnumerable<string> mistakes, Action<AggregateWarnings>? announce = null) =>
+        services.AddSingleton(new Registration(topic, [.. mistakes], announce)).AddHostedService<DeclarationChecks>();
 
     public Task StartingAsync(CancellationToken cancellationToken)
     {
@@ -22,6 +24,7 @@ internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLife
         {
             var classes = registrations.SelectMany(each => each.Topic?.Classes ?? []).Select(each => each.Type).Distinct();
             mistakes.AddRange(classes.Where(type => !type.IsGenericType).Select(type => Check(type, client.Calls.Values)).OfType<string>());
+            registrations.ForEach(each => each.Announce?.Invoke(client.Calls.State.Get<AggregateWarnings>()));
         }
 
         mistakes.ThrowIfAny();
@@ -52,5 +55,5 @@ internal sealed class DeclarationChecks(IServiceProvider services) : IHostedLife
         }
     }
 
-    private sealed record Registration(DeclaredTopic? Topic, IReadOnlyList<string> Mistakes);
+    private sealed record Registration(DeclaredTopic? Topic, IReadOnlyList<string> Mistakes, Action<AggregateWarnings>? Announce);
 }

@@ -190,8 +190,8 @@ public class Event
     internal ValueSerializer Values { get; set; } = ValueSerializer.Default;
 
     /// <summary>
-    /// The data as an object. If a <see cref="TopicAttribute"/> declares <typeparamref name="T"/>, the event's type picks the class,
-    /// upcasts apply, and a tombstone gives null.
+    /// The data as an object, after the class's upcasts. If a <see cref="TopicAttribute"/> declares <typeparamref name="T"/>, the event's
+    /// type picks the class, and a tombstone gives null.
     /// </summary>
     /// <exception cref="JsonException">The data are no such object.</exception>
     /// <exception cref="NotSupportedException">The type has no way to take one of the members.</exception>
@@ -199,7 +199,7 @@ public class Event
     {
         if (EventReaders<T>.Strict is not { } reader)
         {
-            return Values.Read<T>(Data);
+            return UpcastOrRead<T>(Data);
         }
 
         if (IsTombstone && default(T) is null)
@@ -211,4 +211,9 @@ public class Event
             $"the event '{Type}' at offset {Offset} is not a {typeof(T).Name}: read it as {reader.Topic!.Root.Name}");
         return (T)read.Data;
     }
+
+    /// <summary>Reads the data as a class whatever the event's type is, unless one of the class's upcasts takes that type.</summary>
+    internal T? UpcastOrRead<T>(Bytes data) => !IsTombstone && EventClass.Unchecked(typeof(T)) is var target && target.Upcasts(Type)
+        ? (T)target.Checked().Read(this)
+        : Values.Read<T>(data);
 }

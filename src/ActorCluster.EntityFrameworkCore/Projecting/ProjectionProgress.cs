@@ -35,6 +35,9 @@ internal sealed record ProjectionProgress(Guid Identity, Guid Owner, long Positi
     /// <summary>The key's hash of one row that the table has written; null while it has none.</summary>
     public string? Witness { get; init; }
 
+    /// <summary>A row was deleted for an event up to this offset. That matters only while the position is before it.</summary>
+    public long DeletedThrough { get; init; }
+
     /// <summary>Whether the witness is gone, because something else has deleted the rows.</summary>
     public bool IsEmptied { get; init; }
 

@@ -42,9 +42,9 @@ public sealed class ConsumedEvent
     /// </summary>
     public ActivityContext TraceContext => TraceOf(_event);
 
-    /// <summary>The data as an object, read with the application's JSON options.</summary>
+    /// <summary>The data as an object, read with the application's JSON options and the class's upcasts.</summary>
     /// <exception cref="JsonException">The data are no such object.</exception>
-    public T? DataAs<T>() => _member.Values.Read<T>(Data);
+    public T? DataAs<T>() => new Client.Event(_event) { Values = _member.Values }.UpcastOrRead<T>(Data);
 
     /// <summary>
     /// Says that this event and all before it are done: the group is not handed them again. It is repeated until the cluster has taken it.

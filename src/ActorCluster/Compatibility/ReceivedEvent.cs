@@ -46,7 +46,7 @@ public sealed class ReceivedEvent
     internal Client.ReceivedEvent Held { get; }
 
     /// <inheritdoc cref="ConsumedEvent.DataAs"/>
-    public T? DataAs<T>() => Held.Values.Read<T>(Data);
+    public T? DataAs<T>() => Held.UpcastOrRead<T>(Held.RawData);
 
     /// <summary>This event, and no other, is done.</summary>
     public Task AcknowledgeAsync(CancellationToken cancellationToken = default) => Held.AcknowledgeAsync(cancellationToken);

@@ -58,7 +58,7 @@ public sealed partial class HistoryTests
             "EarlierDeclarations: ConsumerFilter",
             "EarlierRules: EventStore RuleContext",
             "ErrorTexts: CallFailedException Failover GrpcClient MembersClient ReceivedEventCommits",
-            "EventClasses: DeclaredTopic EventClass",
+            "EventClasses: DeclaredTopic EventClass IdColumns",
             "FiledSegments: ActorLoader",
             "FirstManifests: BackupManifest",
             "FirstReleaseTables: SqliteDatabase",

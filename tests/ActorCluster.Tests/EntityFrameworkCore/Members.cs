@@ -76,9 +76,11 @@ internal sealed class Members(DatabaseTest test, IActorCluster cluster, string s
         public Old Apply(Moved moved) => this with { Email = moved.Email };
 
         public Old Apply(Paid paid) => this with { Balance = Balance + paid.Amount };
+
+        public Old Apply(Rewarded rewarded) => throw new NotSupportedException($"{Id} cannot be Rewarded");
     }
 
-    /// <summary>It counts payments twice, and knows a further event.</summary>
+    /// <summary>It counts payments twice, and supports rewards.</summary>
     internal sealed record New(string Id, string Email, int Balance) : IMember
     {
         public static New Create(Joined joined) => new("", joined.Email, 0);

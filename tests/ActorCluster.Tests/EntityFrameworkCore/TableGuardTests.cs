@@ -124,20 +124,14 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task JSON_text_follows_the_clients_options_and_the_text_of_release_0_8_stays_readable()
+    public async Task JSON_text_is_that_of_release_0_8_unless_only_the_clients_options_can_store_the_value()
     {
-        var options = new JsonSerializerOptions
-        {
-            PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
-            Converters = { new JsonStringEnumConverter(), new SealConverter() },
-        };
-        var cluster = new ActorClusterClient(((ActorClusterClient)Cluster).Calls with { Values = ValueSerializer.For(options) });
-        await using var db = await FillAsync<LetterDb, Letter>(cluster);
+        await using var db = await FillAsync<LetterDb, Letter>(ClientWithOptions());
         using var scope = SpaceScope.Enter(Space);
         var letters = db.Set<Letter>().AsNoTracking().Where(letter => letter.Id == "9");
         Assert.Equal(("bob", new Delivery(DayOfWeek.Friday)), (letters.Single().Seal.Open(), letters.Single().Delivery));
         var text = await db.Database.SqlQueryRaw<string>("""SELECT "Delivery" AS "Value" FROM "Letter" """).FirstAsync();
-        Assert.Contains("""{"first_day":"Friday"}""", text);
+        Assert.Equal("""{"value":{"firstDay":5}}""", text);
 
         await _app.Host.StopAsync();
         var released = """{"value":{"firstDay":1}}""";
@@ -157,6 +151,17 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
+    public async Task JSON_text_follows_the_clients_options_in_a_table_with_complex_types()
+    {
+        await using var db = await FillAsync<RoundDb, Round>(ClientWithOptions());
+        using var scope = SpaceScope.Enter(Space);
+
+        Assert.Equal([new(DayOfWeek.Friday)], (await db.Set<Round>().FirstAsync(round => round.Id == "9")).Deliveries);
+        var text = await db.Database.SqlQueryRaw<string>("""SELECT "Deliveries" AS "Value" FROM "Round" """).FirstAsync();
+        Assert.Contains("""[{"first_day":"Friday"}]""", text);
+    }
+
+    [Fact]
     public async Task The_converters_that_a_compiled_model_repeats_use_only_public_members_and_take_any_default()
     {
         await using var db = new BillDb(new DbContextOptionsBuilder<BillDb>().UseSqlite().Options);
@@ -169,6 +174,16 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
         Assert.Contains(calls.Found, method => method.DeclaringType == typeof(DateTime));
         Assert.All(calls.Found, method => Assert.True(method is { IsPublic: true, DeclaringType.IsPublic: true }, method.Name));
         Assert.True(JsonColumn.Read<Bill, ImmutableArray<int>>(JsonColumn.Write<Bill, ImmutableArray<int>>(default)).IsDefault);
+    }
+
+    private ActorClusterClient ClientWithOptions()
+    {
+        var options = new JsonSerializerOptions
+        {
+            PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+            Converters = { new JsonStringEnumConverter(), new SealConverter() },
+        };
+        return new(((ActorClusterClient)Cluster).Calls with { Values = ValueSerializer.For(options) });
     }
 
     private async Task<TContext> FillAsync<TContext, TAggregate>(IActorCluster? cluster = null)
@@ -244,6 +259,11 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
         public static Letter Create(Billed billed) => new("", Seal.Of(billed.Payer), new(DayOfWeek.Friday), new(billed.Payer));
     }
 
+    internal sealed record Round(string Id, List<Delivery> Deliveries)
+    {
+        public static Round Create(Billed billed) => new("", [new(DayOfWeek.Friday)]);
+    }
+
     private sealed class SealConverter : JsonConverter<Seal>
     {
         public override Seal Read(ref Utf8JsonReader reader, Type type, JsonSerializerOptions options) => Seal.Of(reader.GetString()!);
@@ -277,6 +297,12 @@ public sealed class TableGuardTests(SharedNode node) : DatabaseTest(node)
             bills.ComplexProperty(bill => bill.Total);
             bills.Property(bill => bill.Payer).HasConversion(payer => payer.Name, name => new(name));
         }
+    }
+
+    private sealed class RoundDb(DbContextOptions<RoundDb> options) : DbContext(options)
+    {
+        protected override void OnModelCreating(ModelBuilder modelBuilder) =>
+            modelBuilder.AddActorClusterTables().AggregateTable<Round>(AggregateMapping.ComplexTypes);
     }
 
     private sealed class LetterDb(DbContextOptions<LetterDb> options) : DbContext(options)

@@ -14,8 +14,8 @@ internal sealed class DeclaredTopic
     private static readonly ConcurrentDictionary<Type, DeclaredTopic> s_byRoot = new();
     private static readonly ConcurrentDictionary<Type, DeclaredTopic?> s_byClass = new();
 
-    private readonly Dictionary<string, EventClass> _byStoredType = [];
-    private readonly List<string> _mistakes = [];
+    private Dictionary<string, EventClass> _byStoredType = [];
+    private List<string> _mistakes = [];
 
     private DeclaredTopic(Type root)
     {
@@ -37,13 +37,26 @@ internal sealed class DeclaredTopic
     public Type Root { get; }
 
     /// <summary>The classes that readers get. A class that another one upcasts is not among them.</summary>
-    public IReadOnlyList<EventClass> Classes { get; }
+    public IReadOnlyList<EventClass> Classes { get; private set; }
 
     public IReadOnlyList<string> Mistakes => _mistakes;
 
     /// <summary>The topic of an event class, or of one of its base types; null if it is not declared.</summary>
     public static DeclaredTopic? Of(Type type) => s_byClass.GetOrAdd(type, static type =>
         RootsOf(type) is [var first, ..] ? s_byRoot.GetOrAdd(first, static root => new(root)) : null);
+
+    /// <summary>Finds the classes that hot reload has added. Running readers hold the topics, so the objects stay.</summary>
+    public static void SearchAgain()
+    {
+        s_byClass.Clear();
+        foreach (var topic in s_byRoot.Values)
+        {
+            var found = new DeclaredTopic(topic.Root);
+            topic._byStoredType = found._byStoredType;
+            topic._mistakes = found._mistakes;
+            topic.Classes = found.Classes;
+        }
+    }
 
     /// <summary>The topic to which an event class is published.</summary>
     /// <exception cref="InvalidOperationException">The class is not declared, or its declaration has mistakes.</exception>

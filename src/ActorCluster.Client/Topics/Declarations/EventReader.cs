@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Client.Topics.Streams;
 
@@ -9,7 +10,8 @@ namespace ActorCluster.Client.Topics.Declarations;
 /// </summary>
 internal sealed class EventReader
 {
-    private readonly Dictionary<Type, Type> _targetByClass = [];
+    private readonly ConcurrentDictionary<Type, Type?> _targetByClass = new();
+    private readonly List<Type> _targets = [];
     private readonly List<string> _mistakes = [];
     private readonly bool _takesTombstones;
 
@@ -25,7 +27,8 @@ internal sealed class EventReader
         {
             Topic = only;
             _mistakes.AddRange(only.Mistakes);
-            AddTargets(owner, only, [.. targets.Where(each => each != typeof(Tombstone) && (DeclaredTopic.Of(each) ?? only) == only)]);
+            _targets.AddRange(targets.Where(each => each != typeof(Tombstone) && (DeclaredTopic.Of(each) ?? only) == only));
+            CheckTargets(owner, only);
         }
         else if (topics.Count == 0)
         {
@@ -48,7 +51,7 @@ internal sealed class EventReader
     public bool SkipsOtherTypes { get; init; }
 
     /// <summary>The classes that have a target.</summary>
-    public IEnumerable<EventClass> Classes => _targetByClass.Keys.Select(EventClass.Unchecked);
+    public IEnumerable<EventClass> Classes => (Topic?.Classes ?? []).Where(each => TargetFor(each.Type) is not null);
 
     public static List<DeclaredTopic> TopicsOf(IEnumerable<Type> targets) =>
         [.. targets.Select(DeclaredTopic.Of).OfType<DeclaredTopic>().Distinct()];
@@ -66,7 +69,7 @@ internal sealed class EventReader
 
         if (Topic!.ClassOf(stored.Type) is { } known)
         {
-            return _targetByClass.GetValueOrDefault(known.Type);
+            return TargetFor(known.Type);
         }
 
         return SkipsOtherTypes ? null : throw Topic.Unknown(stored);
@@ -85,23 +88,22 @@ internal sealed class EventReader
         return (data, target);
     }
 
-    private void AddTargets(Type owner, DeclaredTopic topic, List<Type> targets)
+    /// <summary>Hot reload can add a class at any time.</summary>
+    private Type? TargetFor(Type eventClass) =>
+        _targetByClass.GetOrAdd(eventClass, static (type, targets) => targets.ClosestTo(type).FirstOrDefault(), _targets);
+
+    private void CheckTargets(Type owner, DeclaredTopic topic)
     {
-        foreach (var unused in targets.Where(target => !topic.StoredTypesOf(target).Any()))
+        foreach (var unused in _targets.Where(target => !topic.StoredTypesOf(target).Any()))
         {
             _mistakes.Add($"{owner.Name} can never get a {unused.Name}, because {topic.WhyNoEventIs(unused)}");
         }
 
         foreach (var type in topic.Classes.Select(each => each.Type))
         {
-            switch (targets.ClosestTo(type))
+            if (_targets.ClosestTo(type) is [var one, var other, ..])
             {
-                case [var only]:
-                    _targetByClass[type] = only;
-                    break;
-                case [var one, var other, ..]:
-                    _mistakes.Add($"{owner.Name} takes a {type.Name} both as {one.Name} and as {other.Name}: add a method for {type.Name}");
-                    break;
+                _mistakes.Add($"{owner.Name} takes a {type.Name} both as {one.Name} and as {other.Name}: add a method for {type.Name}");
             }
         }
     }

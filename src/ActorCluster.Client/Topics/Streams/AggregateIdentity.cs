@@ -1,8 +1,8 @@
-using System.ComponentModel;
 using System.Globalization;
 using System.Reflection;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Topics.Declarations;
+using ActorCluster.Client.Topics.Streams.Ids;
 using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client.Topics.Streams;
@@ -12,16 +12,18 @@ internal sealed class AggregateIdentity
 {
     private readonly PropertyInfo? _id;
     private readonly PropertyInfo? _version;
-    private readonly TypeConverter? _keyConverter;
+    private readonly FieldInfo? _idField;
+    private readonly IdType? _idType;
     private readonly MethodInfo? _copyRecord;
 
     public AggregateIdentity(Type aggregate)
     {
         var settable = aggregate.WithBaseClasses().SelectMany(type => type.GetProperties(TypeFields.Declared))
             .Where(property => property is { CanRead: true, CanWrite: true }).ToList();
-        _id = settable.Find(each => each.Name == "Id" && TypeDescriptor.GetConverter(each.PropertyType).CanConvertFrom(typeof(string)));
+        _id = settable.Find(each => each.Name == "Id" && IdType.Of(each.PropertyType).CanParse);
         _version = settable.Find(each => each.Name == "Version" && (each.PropertyType == typeof(int) || each.PropertyType == typeof(long)));
-        _keyConverter = _id is null ? null : TypeDescriptor.GetConverter(_id.PropertyType);
+        _idField = TypeFields.All(aggregate).FirstOrDefault(field => TypeFields.NameOf(field) is "Id" or "_id");
+        _idType = (_id?.PropertyType ?? _idField?.FieldType) is { } type ? IdType.Of(type) : null;
         _copyRecord = IsInitOnly(_id) || IsInitOnly(_version) ? CloneOf(aggregate) : null;
     }
 
@@ -34,8 +36,39 @@ internal sealed class AggregateIdentity
     /// <exception cref="InvalidOperationException">The key does not fit the type of <c>Id</c>.</exception>
     public void Set(object state, string key, long version)
     {
-        _id?.SetValue(state, IdOf(key));
+        if (_idType is { HasConverter: true })
+        {
+            _id?.SetValue(state, IdOf(key));
+        }
+        else if (_id is not null && _idType!.IsEmpty(_id.GetValue(state)) && _idType.TryParse(key) is { } id)
+        {
+            // Release 0.8 left a typed ID to the application, whose keys may be something else.
+            _id.SetValue(state, id);
+        }
+
         _version?.SetValue(state, Convert.ChangeType(version, _version.PropertyType, CultureInfo.InvariantCulture));
+    }
+
+    /// <summary>Why a new state's <c>Id</c> does not lead back to its stream; null if it does, or if the application has set it.</summary>
+    public string? ProblemOf(object state, string key)
+    {
+        if (_idType is null || _id?.PropertyType == typeof(string))
+        {
+            return null;
+        }
+
+        var id = _id is null ? _idField!.GetValue(state) : _id.GetValue(state);
+        if (id is not null && id.Equals(_idType.TryParse(key)))
+        {
+            return _idType.KeyOf(id) is { } own && own != key
+                ? $"has the key '{own}', so a call with that ID misses the stream '{key}': make every key with StreamKey.Of(id)"
+                : null;
+        }
+
+        var fix = !_idType.CanParse ? "make its type a record around one string, Guid or number, or give it a TypeConverter"
+            : _id is null ? "make it a property with a setter, which may be private"
+            : "use StreamKey.Of(id) as the key";
+        return _idType.IsEmpty(id) ? $"stays empty, because it cannot be set to the key '{key}': {fix}" : null;
     }
 
     /// <summary>The public method behind a record's <c>with</c> expression; null for another class.</summary>
@@ -49,7 +82,7 @@ internal sealed class AggregateIdentity
     {
         try
         {
-            return _keyConverter!.ConvertFromInvariantString(key);
+            return _idType!.Parse(key);
         }
         catch (Exception cause) when (cause is FormatException or ArgumentException)
         {

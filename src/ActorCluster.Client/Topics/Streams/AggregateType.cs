@@ -11,6 +11,7 @@ internal sealed class AggregateType<T>
 {
     private static AggregateType<T>? s_instance;
 
+    private readonly Guid _code = CodeUpdates.Latest;
     private readonly AggregateAttribute _options = typeof(T).GetCustomAttribute<AggregateAttribute>() ?? new();
     private readonly AggregateFactory<T> _factory = new();
     private readonly ConcurrentDictionary<Type, Route> _routes = new();
@@ -44,7 +45,7 @@ internal sealed class AggregateType<T>
     }
 
     /// <summary>For the check at startup, which collects the <see cref="Mistakes"/> of all classes.</summary>
-    public static AggregateType<T> Unchecked => s_instance ??= new();
+    public static AggregateType<T> Unchecked => s_instance?._code == CodeUpdates.Latest ? s_instance! : s_instance = new();
 
     /// <exception cref="InvalidOperationException">The class has <see cref="Mistakes"/>.</exception>
     public static AggregateType<T> Instance
@@ -68,6 +69,12 @@ internal sealed class AggregateType<T>
 
     public int SnapshotEvery => _options.SnapshotEvery;
 
+    /// <summary>Whether the aggregate has declared events, and skips the stored names that none of them has.</summary>
+    public bool SkipsUnknownNames => _options.SkipOtherTypes && Declaration is not null;
+
+    /// <summary>The declared classes that the aggregate has no method for.</summary>
+    public IEnumerable<Type> PassedOver => (Declaration?.Classes ?? []).Select(each => each.Type).Where(type => RouteOf(type).IsPassedOver);
+
     /// <summary>Whether the state may depend on an event's time or offset, which only the cluster knows.</summary>
     public bool NeedsMetadata { get; }
 
@@ -85,11 +92,11 @@ internal sealed class AggregateType<T>
 
     /// <param name="state">Null before the first event.</param>
     /// <param name="stored">The next event.</param>
-    /// <returns>Null only while all events were skipped.</returns>
+    /// <returns>Null only while all events were passed over.</returns>
     public T? Apply(T? state, StreamEvent stored)
     {
         var next = TryApply(state, stored);
-        if (next is null && !_options.SkipOtherTypes)
+        if (next is null && !_options.SkipOtherTypes && !IsPassedOver(stored.Type))
         {
             throw Missing(stored.Type, stored.Offset > 0 ? $"at offset {stored.Offset}" : "and nothing was appended");
         }
@@ -106,6 +113,9 @@ internal sealed class AggregateType<T>
 
     /// <summary>An object on which <see cref="Apply"/> may set <c>Id</c> and <c>Version</c>, in place of a shared one.</summary>
     public T WithOwnIdentity(T shared) => _identity is null ? shared : _identity.Unshared(shared);
+
+    /// <inheritdoc cref="AggregateIdentity.ProblemOf"/>
+    public string? IdProblemOf(T state, string key) => _identity?.ProblemOf(state, key);
 
     /// <summary>Refuses an event that the aggregate could not fold, or would read as another class.</summary>
     public void RequireMethodsFor(IEnumerable<object> events)
@@ -134,9 +144,6 @@ internal sealed class AggregateType<T>
     private static IEnumerable<Assembly> AssembliesOf(Type type) =>
         type.GenericTypeArguments.SelectMany(AssembliesOf).Append(type.Assembly);
 
-    private static InvalidOperationException Missing(string type, string where) =>
-        new($"{typeof(T).Name} has no Apply for events of type '{type}' {where}: add one, or [Aggregate(SkipOtherTypes = true)]");
-
     private static Type? Closest(IEnumerable<Type> parameterTypes, Type eventClass, string method) =>
         parameterTypes.ClosestTo(eventClass) switch
         {
@@ -146,6 +153,16 @@ internal sealed class AggregateType<T>
                 $"a {eventClass.Name} fits {typeof(T).Name}.{method}({one.Name}) and {method}({other.Name}): "
                 + $"add {method}({eventClass.Name})"),
         };
+
+    private InvalidOperationException Missing(string type, string where)
+    {
+        var fix = Declaration is null ? "add one, or [Aggregate(SkipOtherTypes = true)]"
+            : Declaration.ClassOf(type) is not null ? "add one"
+            : $"add a class of that name to {Declaration.Root.Name}, or give the renamed class [EventType(\"{type}\")]";
+        return new($"{typeof(T).Name} has no Apply for events of type '{type}' {where}: {fix}");
+    }
+
+    private bool IsPassedOver(string storedType) => Declaration?.ClassOf(storedType) is { } known && RouteOf(known.Type).IsPassedOver;
 
     /// <returns>Null if no method takes the event.</returns>
     private T? TryApply(T? state, StreamEvent stored)
@@ -185,7 +202,8 @@ internal sealed class AggregateType<T>
     {
         var applied = Closest(_methods.Select(method => method.EventType), eventClass, "Apply");
         var createFrom = BeginsEmpty && applied is not null ? null : Closest(_factory.EventTypes, eventClass, "Create");
-        return new(createFrom, _methods.Find(method => method.EventType == applied));
+        var isPassedOver = Declaration is not null && applied is null && createFrom is null && !ApplyMethod<T>.HasHelperFor(eventClass);
+        return new(createFrom, _methods.Find(method => method.EventType == applied), isPassedOver);
     }
 
     private UndeclaredEvents<T>? SearchUndeclared()
@@ -223,5 +241,6 @@ internal sealed class AggregateType<T>
 
     /// <param name="CreateFrom">The parameter type of the <c>Create</c> or constructor that takes the event if it is the first.</param>
     /// <param name="Method">The method that takes it otherwise.</param>
-    private sealed record Route(Type? CreateFrom, ApplyMethod<T>? Method);
+    /// <param name="IsPassedOver">Whether no method is meant for the class. A second event for <c>Create</c> remains an error.</param>
+    private sealed record Route(Type? CreateFrom, ApplyMethod<T>? Method, bool IsPassedOver);
 }

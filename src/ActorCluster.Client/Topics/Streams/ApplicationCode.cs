@@ -21,7 +21,7 @@ internal sealed class ApplicationCode
     public string Fingerprint => HashOf(_assemblies.Append(typeof(ApplicationCode).Assembly)
         .Select(assembly => $"{assembly.ManifestModule.ModuleVersionId}")
         .Concat(_otherReferences)
-        .Append($"{Environment.Version}")
+        .Append($"{Environment.Version} {CodeUpdates.Latest}")
         .Order(StringComparer.Ordinal));
 
     /// <summary>

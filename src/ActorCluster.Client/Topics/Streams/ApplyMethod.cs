@@ -65,6 +65,11 @@ internal sealed class ApplyMethod<T>
         return found.FindAll(method => method._role != ApplyRole.Dispatcher);
     }
 
+    /// <summary>Whether a static or generic <c>Apply</c> could take an event, which then must not be passed over in silence.</summary>
+    public static bool HasHelperFor(Type eventClass) => Candidates().Where(method => method.IsStatic || method.IsGenericMethod)
+        .SelectMany(method => method.GetParameters(), (_, parameter) => parameter.ParameterType)
+        .Any(type => (type.IsGenericParameter ? type.GetGenericParameterConstraints() : [type]).All(eventClass.IsAssignableTo));
+
     public T Apply(T state, object data, StreamEvent stored)
     {
         if (_role == ApplyRole.Unknown)

@@ -59,11 +59,16 @@ internal sealed class EventClass
     /// <summary>For a search, which must not fail because of a class that it does not choose.</summary>
     public static EventClass Unchecked(Type type) => s_known.GetOrAdd(type, static type => new(type, []));
 
+    public static void Forget() => s_known.Clear();
+
     /// <inheritdoc cref="Of"/>
     public EventClass Checked() => Problem is null ? this : throw new InvalidOperationException(Problem);
 
     /// <summary>Whether the events of an older class become this one, in one step or several.</summary>
     public bool Upcasts(Type older) => _olderClasses.Contains(older);
+
+    /// <summary>Whether one of the class's upcasts reads a stored type.</summary>
+    public bool Upcasts(string storedType) => _readers.ContainsKey(storedType) && !(_readsNameDirectly && storedType == Name);
 
     /// <summary>Reads an event that has one of the <see cref="StoredTypes"/>.</summary>
     /// <exception cref="JsonException">The data is null or does not fit, or a member seems to have been renamed.</exception>

@@ -19,6 +19,7 @@ internal enum FoldPurpose
 internal sealed class Fold<T>
     where T : class
 {
+    private readonly ClusterCalls _calls;
     private readonly FoldedStream<T> _start;
     private readonly StateKeeper<T>? _keeper;
     private readonly bool _hasTwin;
@@ -33,6 +34,7 @@ internal sealed class Fold<T>
     public Fold(ClusterCalls calls, FoldedStream<T> start, FoldPurpose purpose)
     {
         var kept = start.Kept ?? throw new ArgumentException("the state was not kept", nameof(start));
+        _calls = calls;
         _start = start;
         _keeper = purpose == FoldPurpose.Keep ? new(calls, kept) : null;
         _hasTwin = purpose == FoldPurpose.Snapshot;
@@ -55,7 +57,9 @@ internal sealed class Fold<T>
     public void Apply(StreamEvent stored)
     {
         var type = AggregateType<T>.Instance;
+        var isFirst = State is null;
         State = type.Apply(State, stored);
+        Inspect(type, stored, isFirst);
         Twin = _hasTwin ? type.Apply(Twin, stored) : null;
         Version = stored.Version;
         _requests = _requests.After(stored);
@@ -79,4 +83,17 @@ internal sealed class Fold<T>
         Requests = _requests,
         EventsSinceSnapshot = _start.EventsSinceSnapshot + _count,
     };
+
+    private void Inspect(AggregateType<T> type, StreamEvent stored, bool isFirst)
+    {
+        if (type.SkipsUnknownNames && type.Declaration!.ClassOf(stored.Type) is null)
+        {
+            _calls.State.Get<AggregateWarnings>().Skipped(typeof(T), stored.Type);
+        }
+
+        if (isFirst && State is not null && type.IdProblemOf(State, stored.Key) is { } problem)
+        {
+            _calls.State.Get<AggregateWarnings>().BadId(typeof(T), problem);
+        }
+    }
 }

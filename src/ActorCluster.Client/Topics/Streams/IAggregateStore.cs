@@ -12,7 +12,7 @@ public interface IAggregateStore<T>
     where T : class
 {
     /// <summary>Folds a key's events.</summary>
-    /// <exception cref="InvalidOperationException">The aggregate has no method for the type of an event.</exception>
+    /// <exception cref="InvalidOperationException">The type of an event is unknown.</exception>
     /// <exception cref="System.Text.Json.JsonException">An event does not fit its class.</exception>
     Task<LoadedStream<T?>> LoadAsync(string key, CancellationToken cancellationToken = default);
 

@@ -18,6 +18,8 @@ internal static class StreamEvents
     public static string? TryTypeOf(Type type) => Types.GetOrAdd(type, static type => type.GetCustomAttribute<EventTypeAttribute>()?.Type
         ?? (type.IsGenericType || type.IsArray || type.IsPrimitive || type == typeof(string) || type.Name[0] == '<' ? null : type.Name));
 
+    public static void Forget() => Types.Clear();
+
     public static InvalidOperationException TwoClasses(string storedType, Type one, Type other) =>
         new($"there are two classes for events of type '{storedType}', {one} and {other}: give one of them another [EventType]");
 

@@ -60,6 +60,9 @@ public sealed class AggregateAttribute : Attribute
     /// </summary>
     public int SnapshotEvery { get; set; }
 
-    /// <summary>Whether events without an <c>Apply</c> are passed over. By default they fail the load.</summary>
+    /// <summary>
+    /// Whether events of unknown types are passed over, which includes those of a renamed class. By default they fail the load. A declared
+    /// event that the aggregate has no method for is always passed over.
+    /// </summary>
     public bool SkipOtherTypes { get; set; }
 }

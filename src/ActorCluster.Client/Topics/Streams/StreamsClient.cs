@@ -41,6 +41,7 @@ internal sealed class StreamsClient(ClusterCalls calls, TopicsClient topics) : I
         where T : class
     {
         topic ??= AggregateType<T>.Instance.Topic ?? throw new InvalidOperationException(AggregateType<T>.NoTopic);
+        calls.State.Get<AggregateWarnings>().Announce<T>();
         return new AggregateStore<T>(calls, this, topic);
     }
 

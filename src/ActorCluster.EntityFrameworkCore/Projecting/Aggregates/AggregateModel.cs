@@ -1,9 +1,11 @@
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using Microsoft.Extensions.Logging;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
@@ -25,8 +27,9 @@ internal static class AggregateModel
     public const string CodeVersionAnnotation = "ActorCluster:CodeVersion";
 
     private const string TopicAnnotation = "ActorCluster:Topic";
+    private const string ComplexTypesAnnotation = "ActorCluster:ComplexTypes";
 
-    public static void Configure<T>(EntityTypeBuilder<T> entity, string? topic)
+    public static void Configure<T>(EntityTypeBuilder<T> entity, AggregateMapping mapping, string? topic)
         where T : class
     {
         var name = typeof(T).Name;
@@ -44,7 +47,7 @@ internal static class AggregateModel
         entity.HasAnnotation(TopicAnnotation, topic ?? declared);
         entity.Property<string>(Key);
         entity.HasKey(Key);
-        MemberColumns.AddTo(entity);
+        AddMembers(entity, mapping);
         entity.Property<string>(KeyHash).IsRequired().HasMaxLength(16);
         entity.Property<long>(Version);
         entity.Property<long>(Offset);
@@ -55,6 +58,19 @@ internal static class AggregateModel
     }
 
     public static bool IsAggregate(IReadOnlyEntityType entity) => entity[TopicAnnotation] is not null;
+
+    /// <summary>The table that has an entity, a subclass, a complex type or an owned type; null if that is no aggregate's.</summary>
+    public static IReadOnlyEntityType? TableOf(IReadOnlyTypeBase type)
+    {
+        var root = type.ContainingEntityType.GetRootType();
+        return IsAggregate(root) ? root : root.FindOwnership() is { } ownership ? TableOf(ownership.PrincipalEntityType) : null;
+    }
+
+    public static bool HasComplexTypes(IReadOnlyEntityType table) => table[ComplexTypesAnnotation] is true;
+
+    /// <summary>An entity, its subclasses, and all complex types inside them.</summary>
+    public static IEnumerable<IReadOnlyTypeBase> PartsOf(IReadOnlyTypeBase root) => root.GetDerivedTypesInclusive()
+        .SelectMany(type => type.GetDeclaredComplexProperties().SelectMany(nested => PartsOf(nested.ComplexType)).Prepend(type));
 
     /// <summary>Puts the space first in an aggregate's indexes. SQLite would otherwise scan all rows of a tenant.</summary>
     public static void IndexBySpace(EntityTypeBuilder entity, string spaceColumn)
@@ -72,7 +88,7 @@ internal static class AggregateModel
     }
 
     /// <exception cref="InvalidOperationException">The model has no such table, or some that cannot be kept.</exception>
-    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces)
+    public static List<ProjectionDefinition> DefinitionsIn(DbContext db, SpacePattern? spaces, ILogger log)
     {
         var entities = db.Model.GetEntityTypes().Where(IsAggregate).ToList();
         var mistakes = entities.SelectMany(entity => MistakesOf(entity, spaces)).ToList();
@@ -86,18 +102,44 @@ internal static class AggregateModel
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
         }
 
+        foreach (var cascade in entities.SelectMany(CascadesOf))
+        {
+            log.LogWarning("{Warning}", cascade);
+        }
+
         return entities.ConvertAll(entity =>
         {
             var table = typeof(AggregateTable<>).MakeGenericType(entity.ClrType);
             var build = new TableBuild(entity, (string)entity[TopicAnnotation]!);
+            var deletion = RowDeletion.ConditionOf(db, entity);
             return new ProjectionDefinition(
                 entity.ClrType, $"table:{entity.GetSchemaQualifiedTableName()}", (string)entity[TopicAnnotation]!, spaces,
-                site => (ProjectionTable)Activator.CreateInstance(table, site, build)!)
+                site => (ProjectionTable)Activator.CreateInstance(table, site, build, deletion)!)
             {
                 ShownName = entity.GetSchemaQualifiedTableName() ?? entity.ClrType.Name,
             };
         });
     }
+
+    private static void AddMembers(EntityTypeBuilder entity, AggregateMapping mapping)
+    {
+        if (mapping == AggregateMapping.Compatible)
+        {
+            MemberColumns.AddTo(entity);
+            return;
+        }
+
+        TableConventions.Require(entity.Metadata);
+        entity.HasAnnotation(ComplexTypesAnnotation, true);
+        ComplexMembers.Prepare(entity.Metadata);
+    }
+
+    /// <summary>Release 0.8 allowed these keys, and a program that never deletes the other row is right.</summary>
+    private static IEnumerable<string> CascadesOf(IEntityType entity) =>
+        from key in entity.GetDerivedTypesInclusive().SelectMany(type => type.GetDeclaredForeignKeys())
+        where key.DeleteBehavior is DeleteBehavior.Cascade or DeleteBehavior.SetNull && !key.IsBaseLinking()
+        select $"deleting a {key.PrincipalEntityType.ClrType.Name} would delete or change rows of {entity.ClrType.Name}, which must "
+            + "follow their events: give the foreign key OnDelete(DeleteBehavior.Restrict)";
 
     private static List<IMutableProperty> IndexedIn(IMutableEntityType entity) =>
         [.. entity.GetProperties().Where(column => column.Name is KeyHash or Offset or "Id")];
@@ -114,6 +156,16 @@ internal static class AggregateModel
         if (spaces is null && isPerSpace)
         {
             yield return $"the table of {name} is PerSpace: name the spaces in AddAggregateTables";
+        }
+
+        if (RowDeletion.MistakeOf(entity) is { } mistake)
+        {
+            yield return mistake;
+        }
+
+        foreach (var cascade in HasComplexTypes(entity) ? CascadesOf(entity) : [])
+        {
+            yield return cascade;
         }
 
         foreach (var reference in entity.GetReferencingForeignKeys().Where(key => !key.IsOwnership))

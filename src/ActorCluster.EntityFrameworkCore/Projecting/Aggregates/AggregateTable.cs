@@ -11,7 +11,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// Keeps a row for each stream of an aggregate. A deployment, a restore, an emptied table and a rebuild all end in a takeover, which
 /// starts a <see cref="RowCheck"/>. The position keeps following new events meanwhile, and the old rows stay until they are replaced.
 /// </summary>
-internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build) : ProjectionTable(site)
+internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build, Func<T, bool>? deletesRowWhen) : ProjectionTable(site)
     where T : class
 {
     public ClusterCalls Calls { get; } = (site.Cluster as ActorClusterClient)?.Calls
@@ -79,14 +79,17 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build) :
         Local.WakeOwner();
     }
 
+    public bool HasRow(T? state) => state is not null && deletesRowWhen?.Invoke(state) != true;
+
     public async Task<bool> HasRowAsync(LoadedStream<T?> written, CancellationToken cancellation)
     {
         var found = await UseRowsAsync(rows => rows.FindAsync([written.Key], cancellation)).ConfigureAwait(false);
-        return found.TryGetValue(written.Key, out var row) ? row.Offset > 0 && row.Version >= written.Version : written.State is null;
+        return found.TryGetValue(written.Key, out var row) ? row.Offset > 0 && row.Version >= written.Version : !HasRow(written.State);
     }
 
     public override async Task<ProjectionRun?> TryTakeOverAsync(CancellationToken cancellation)
     {
+        Calls.State.Get<AggregateWarnings>().Announce<T>();
         var end = await Source.ReadEndAsync(cancellation);
         if (end.LastErasure is null)
         {
@@ -211,7 +214,11 @@ internal sealed class AggregateTable<T>(ProjectionSite site, TableBuild build) :
             // Only the position is compared with a restored cluster, so a row that is ahead of it is not trusted.
             var hasStaleRows = await rows.MarkStaleAsync(after.Position, cancellation) > 0;
             var check = after.Check ?? (hasStaleRows ? new(CheckPhase.End, Cursor: 0, IsUrgent: true) : null);
-            var saved = after with { Check = check is null ? null : check with { Step = Guid.NewGuid() } };
+
+            // Nor is a deletion that is ahead of it, which has left no row to mark.
+            var mayLackRows = before.DeletedThrough > after.Position && check?.Phase != CheckPhase.Rows;
+            check = mayLackRows ? new(CheckPhase.Events, Cursor: 0, IsUrgent: true) : check;
+            var saved = after with { Check = check is null ? null : check with { Step = Guid.NewGuid() }, DeletedThrough = 0 };
             await Markers.SaveAsync(db, before, saved, cancellation);
             return true;
         }, hasFirstWrite: null, cancellation));

@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
 
@@ -24,8 +25,13 @@ internal static class ColumnConverters
     /// <summary>PostgreSQL's provider accepts only UTC, and SQLite's cannot compare a DateTimeOffset. Null for other types.</summary>
     public static ValueConverter? ForTime(Type type) => Times.GetValueOrDefault(Nullable.GetUnderlyingType(type) ?? type);
 
-    public static ValueConverter ToJson(Type aggregate, Type member) =>
-        (ValueConverter)Activator.CreateInstance(typeof(JsonText<,>).MakeGenericType(aggregate, member))!;
+    public static void StoreAsJsonText(IMutableProperty column)
+    {
+        var table = AggregateModel.TableOf(column.DeclaringType)!;
+        var converter = AggregateModel.HasComplexTypes(table) ? typeof(JsonText<,>) : typeof(CompatibleJsonText<,>);
+        column.SetValueConverter((ValueConverter?)Activator.CreateInstance(converter.MakeGenericType(table.ClrType, column.ClrType)));
+        column.SetValueComparer(ValueComparer.CreateDefault(column.ClrType, favorStructuralComparisons: false));
+    }
 
     /// <summary>Goes by the expression, because a compiled model has converters of another class.</summary>
     public static bool IsJsonText(IReadOnlyProperty column) =>
@@ -34,4 +40,7 @@ internal static class ColumnConverters
 
     private sealed class JsonText<TAggregate, TMember>() : ValueConverter<TMember, string>(
         value => JsonColumn.Write<TAggregate, TMember>(value), json => JsonColumn.Read<TAggregate, TMember>(json));
+
+    private sealed class CompatibleJsonText<TAggregate, TMember>() : ValueConverter<TMember, string>(
+        value => JsonColumn.WriteCompatible<TAggregate, TMember>(value), json => JsonColumn.Read<TAggregate, TMember>(json));
 }

@@ -4,7 +4,6 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
-using ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 namespace ActorCluster.EntityFrameworkCore;
 
@@ -20,18 +19,32 @@ public static class JsonColumn
     /// <summary>EF Core shares a model among the hosts of a process, and a compiled model is static, so no model can hold these.</summary>
     private static readonly ConcurrentDictionary<Type, ValueSerializer> s_byAggregate = new();
 
-    /// <summary>Returns the text of a member of <typeparamref name="TAggregate"/>.</summary>
+    /// <summary>Returns the text of a member of <typeparamref name="TAggregate"/>, with the client's JSON options.</summary>
     /// <exception cref="JsonException">The value would not come back equal.</exception>
     public static string Write<TAggregate, TMember>(TMember value)
     {
         try
         {
-            return TextOf(value, TypedIds.Include(typeof(TMember)) ? ValueSerializer.Default : ValuesOf(typeof(TAggregate)));
+            return TextOf(value, ValuesOf(typeof(TAggregate)));
         }
         catch (Exception cause) when (cause is JsonException or NotSupportedException && IsDefault(value))
         {
             // Compiling a model converts each struct's default, without the client's options. An ImmutableArray's has no JSON at all.
             return "";
+        }
+    }
+
+    /// <summary>Returns the text that release 0.8 wrote. Only a value that it could not store needs the client's JSON options.</summary>
+    /// <exception cref="JsonException">The value would not come back equal.</exception>
+    public static string WriteCompatible<TAggregate, TMember>(TMember value)
+    {
+        try
+        {
+            return TextOf(value, ValueSerializer.Default);
+        }
+        catch (Exception cause) when (cause is JsonException or NotSupportedException)
+        {
+            return Write<TAggregate, TMember>(value);
         }
     }
 

@@ -8,9 +8,9 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// Finds the places where the database would compare or order a column of JSON text. It compares characters, so 9 would come after 100,
 /// and 20 would differ from 20.00. A query may select such a column, and compare it with null.
 /// </summary>
-/// <param name="model">The context's model.</param>
+/// <param name="types">The model's entities and complex types.</param>
 /// <param name="columns">The query's columns of JSON text by their types. A value that a <c>Select</c> passes on has only its type.</param>
-internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> columns) : ExpressionVisitor
+internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dictionary<Type, IReadOnlyProperty> columns) : ExpressionVisitor
 {
     private Use _use = Use.Select;
 
@@ -25,13 +25,14 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
     /// <exception cref="InvalidOperationException">The query would compare or order JSON text.</exception>
     public static void Refuse(IModel model, Expression query)
     {
+        var types = model.GetEntityTypes().Where(entity => entity.BaseType is null).SelectMany(AggregateModel.PartsOf)
+            .ToLookup(type => type.ClrType);
         var columns = Of(query).Select(MemberOf)
-            .Select(member => member is var (owner, name) ? model.FindEntityType(owner.Type)?.FindProperty(name) : null)
-            .OfType<IProperty>().Where(ColumnConverters.IsJsonText)
+            .Select(member => member is var (owner, name) ? FindText(types[owner.Type], name) : null).OfType<IReadOnlyProperty>()
             .DistinctBy(column => Plain(column.ClrType)).ToDictionary(column => Plain(column.ClrType));
         if (columns.Count > 0)
         {
-            new JsonTextUses(model, columns).Visit(query);
+            new JsonTextUses(types, columns).Visit(query);
         }
     }
 
@@ -94,9 +95,12 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
 
     private static bool IsNull(Expression node) => WithoutCasts(node) is ConstantExpression { Value: null };
 
-    private static Type Plain(Type type) => Nullable.GetUnderlyingType(type) ?? type;
+    private static Type Plain(Type type) => StoredFields.Plain(type);
 
-    private static void Check(IProperty? column, Use use)
+    private static IReadOnlyProperty? FindText(IEnumerable<IReadOnlyTypeBase> owners, string name) =>
+        owners.Select(owner => owner.FindProperty(name)).OfType<IReadOnlyProperty>().FirstOrDefault(ColumnConverters.IsJsonText);
+
+    private static void Check(IReadOnlyProperty? column, Use use)
     {
         if (column is null || use == Use.Select || (use == Use.Match && TypedIds.Include(column.ClrType))
             || (use == Use.Sort && TypedIds.CanOrder(column.ClrType)))
@@ -104,9 +108,12 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
             return;
         }
 
+        var fix = AggregateModel.HasComplexTypes(AggregateModel.TableOf(column.DeclaringType)!)
+            ? "make it a class, a struct, or a List of classes"
+            : "give the table AggregateMapping.ComplexTypes";
         throw new InvalidOperationException(
             $"{column.DeclaringType.ClrType.Name}.{column.Name} is stored as JSON text, which the database cannot compare or order: "
-            + "map it with ComplexProperty or HasConversion on the result of AggregateTable, or filter after AsEnumerable()");
+            + $"{fix}, map the member yourself, or filter after AsEnumerable()");
     }
 
     private void Check(Expression operand, Use use) => Check(ColumnOf(operand), use);
@@ -138,7 +145,7 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
     /// <summary>The items may be the values themselves, or objects that a <c>Select</c> has made of them.</summary>
     private void CheckItems(Type item, Use use)
     {
-        var parts = model.FindEntityType(item) is null ? item.GetProperties().Select(property => property.PropertyType) : [];
+        var parts = types.Contains(item) ? [] : item.GetProperties().Select(property => property.PropertyType);
         foreach (var type in parts.Prepend(item))
         {
             Check(columns.GetValueOrDefault(Plain(type)), use);
@@ -155,12 +162,12 @@ internal sealed class JsonTextUses(IModel model, Dictionary<Type, IProperty> col
     };
 
     /// <summary>The column of JSON text from which a value comes; null for any other value.</summary>
-    private IProperty? ColumnOf(Expression operand)
+    private IReadOnlyProperty? ColumnOf(Expression operand)
     {
         var node = WithoutCasts(operand);
-        if (MemberOf(node) is var (owner, name) && model.FindEntityType(owner.Type) is { } entity)
+        if (MemberOf(node) is var (owner, name) && types.Contains(owner.Type))
         {
-            return entity.FindProperty(name) is { } column && ColumnConverters.IsJsonText(column) ? column : null;
+            return FindText(types[owner.Type], name);
         }
 
         // The caller's variables are extensions.

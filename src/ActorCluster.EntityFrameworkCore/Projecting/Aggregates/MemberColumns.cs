@@ -1,30 +1,23 @@
 using System.Collections;
-using System.ComponentModel.DataAnnotations.Schema;
 using System.Reflection;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.EntityFrameworkCore;
-using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.StoredFields;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
 /// <summary>
-/// Gives each field of an aggregate a column. EF Core's conventions would leave out private state and properties without a setter, and
-/// take nested objects for entities.
+/// Gives each field of an aggregate a column, for <see cref="AggregateMapping.Compatible"/>. EF Core's conventions would leave out private
+/// state and properties without a setter, and take nested objects for entities.
 /// </summary>
 internal static class MemberColumns
 {
-    private static readonly Type[] Scalars =
-    [
-        typeof(string), typeof(decimal), typeof(Guid), typeof(byte[]),
-        typeof(DateTime), typeof(DateTimeOffset), typeof(DateOnly), typeof(TimeOnly), typeof(TimeSpan),
-    ];
-
     public static void AddTo(EntityTypeBuilder entity)
     {
         var type = entity.Metadata.ClrType;
-        var fields = TypeFields.Data(type).Where(IsStored).ToList();
+        var fields = StoredFields.Of(type);
         if (!ConstructorsOf(type).Any())
         {
             throw new InvalidOperationException($"EF Core cannot construct a {type.Name}: add a private constructor without parameters");
@@ -60,11 +53,11 @@ internal static class MemberColumns
         }
         else if (mayNest && IsFlat(type))
         {
-            Complete(entity.ComplexProperty(type, name).IsRequired(false).ToJson().Metadata.ComplexType);
+            Complete(AddDocument(entity, type, name, isCollection: false));
         }
         else if (mayNest && element is not null && IsFlat(element) && type == typeof(List<>).MakeGenericType(element))
         {
-            Complete(entity.ComplexCollection(type, name).IsRequired(false).ToJson().Metadata.ComplexType);
+            Complete(AddDocument(entity, type, name, isCollection: true));
         }
         else
         {
@@ -78,9 +71,23 @@ internal static class MemberColumns
         entity.Metadata.RemoveIgnored(name);
         var replaceable = ((IConventionEntityType)entity.Metadata).Builder.Property(type, name, fromDataAnnotation: true);
         var column = (IMutableProperty?)replaceable?.Metadata ?? entity.Property(type, name).Metadata;
-        column.SetValueConverter(ColumnConverters.ToJson(entity.Metadata.ClrType, type));
-        column.SetValueComparer(ValueComparer.CreateDefault(type, favorStructuralComparisons: false));
+        ColumnConverters.StoreAsJsonText(column);
         return column;
+    }
+
+    /// <summary>It ranks as an attribute's would, so that the application's <c>OwnsOne</c> or <c>OwnsMany</c> replaces it.</summary>
+    private static IMutableComplexType AddDocument(EntityTypeBuilder entity, Type type, string name, bool isCollection)
+    {
+        entity.Metadata.RemoveIgnored(name);
+        var builder = ((IConventionEntityType)entity.Metadata).Builder;
+        var replaceable = isCollection
+            ? builder.ComplexCollection(type, name, fromDataAnnotation: true)
+            : builder.ComplexProperty(type, name, fromDataAnnotation: true);
+        var document = (IMutableComplexProperty?)replaceable?.Metadata
+            ?? (isCollection ? entity.ComplexCollection(type, name).Metadata : entity.ComplexProperty(type, name).Metadata);
+        document.IsNullable = true;
+        document.ComplexType.SetContainerColumnName(name);
+        return document.ComplexType;
     }
 
     /// <summary>EF Core adds a document's items to the constructor's list, and does not assign a null document.</summary>
@@ -121,33 +128,9 @@ internal static class MemberColumns
         }
     }
 
-    private static bool IsStored(FieldInfo field)
-    {
-        var member = PropertyOf(field) ?? (MemberInfo)field;
-        var isLock = member == field && field.IsInitOnly && field.FieldType == typeof(object);
-        return !isLock && !member.IsDefined(typeof(NotMappedAttribute));
-    }
-
-    private static PropertyInfo? PropertyOf(FieldInfo field) =>
-        field.DeclaringType!.GetProperties(TypeFields.Declared).FirstOrDefault(each => TypeFields.StorageOf(each)?.Name == field.Name);
-
     /// <summary>Whether the application's conventions convert the property.</summary>
     private static bool HasConverter(EntityTypeBuilder entity, PropertyInfo property) =>
         entity.Metadata.FindProperty(property.Name)?.GetValueConverter() is not null;
-
-    private static bool IsScalar(Type type)
-    {
-        var plain = Nullable.GetUnderlyingType(type) ?? type;
-        return plain.IsPrimitive || plain.IsEnum || Scalars.Contains(plain);
-    }
-
-    /// <summary>The element of an array, a list or one of a list's interfaces; otherwise null.</summary>
-    private static Type? ElementOf(Type type) => type switch
-    {
-        { IsSZArray: true } => type.GetElementType(),
-        { GenericTypeArguments: [var element] } when type.IsAssignableFrom(typeof(List<>).MakeGenericType(element)) => element,
-        _ => null,
-    };
 
     /// <summary>Whether a class has only public, settable scalars, which EF Core's conventions map completely.</summary>
     private static bool IsFlat(Type type)

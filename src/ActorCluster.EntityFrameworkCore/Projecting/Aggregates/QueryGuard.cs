@@ -1,4 +1,5 @@
 using System.Linq.Expressions;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using ActorCluster.EntityFrameworkCore.Tables;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
@@ -31,7 +32,7 @@ internal sealed class QueryGuard : IQueryExpressionInterceptor
         }
 
         JsonTextUses.Refuse(db.Model, queryExpression);
-        return queryExpression;
+        return BackingLists.Reveal(db.Model, queryExpression);
     }
 
     private static bool IsBulkWrite(MethodCallExpression call) => call.Method.DeclaringType == typeof(EntityFrameworkQueryableExtensions)

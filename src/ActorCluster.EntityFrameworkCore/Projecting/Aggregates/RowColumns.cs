@@ -20,7 +20,7 @@ internal sealed record StreamRow(string Key, long Version, long Offset, object? 
 }
 
 /// <param name="Name">The column's name in the database.</param>
-/// <param name="Property">Its name in the model.</param>
+/// <param name="Property">Its path in the model.</param>
 /// <param name="Mapping">Converts a value to a parameter.</param>
 /// <param name="Read">Takes the value from a row, and writes nothing into its state.</param>
 internal sealed record RowColumn(string Name, string Property, RelationalTypeMapping Mapping, Func<StreamRow, object?> Read);
@@ -45,47 +45,59 @@ internal static class RowColumns
         }
 
         var columns = entity.GetProperties().Select(property => ColumnOf(entity, property))
-            .Concat(entity.GetComplexProperties().Select(nested => ColumnOf(table, nested))).ToList();
+            .Concat(entity.GetComplexProperties().SelectMany(nested => ColumnsOf(table, nested, nested.Name, row => row.State))).ToList();
         return columns.Contains(null) || columns.Count != table.Columns.Count() ? null : [.. columns.OfType<RowColumn>()];
     }
 
     private static RowColumn? ColumnOf(IEntityType entity, IProperty property)
     {
-        var isSpace = property.Name == SpaceColumn.NameIn(entity);
-
-        // A constant default is for the rows that a migration finds. It must not replace a member that is 0 or false.
-        var hasDefault = property.FindAnnotation(RelationalAnnotationNames.DefaultValue) is not null;
-        var isGenerated = (property.ValueGenerated != ValueGenerated.Never && !hasDefault)
-            || property.GetValueGeneratorFactory() is not null;
         Func<StreamRow, object?>? read = property.Name switch
         {
-            _ when isSpace => _ => SpaceColumn.SpaceFor(context: null),
-            _ when isGenerated => null,
+            _ when property.Name == SpaceColumn.NameIn(entity) => _ => SpaceColumn.SpaceFor(context: null),
+            _ when IsGenerated(property) => null,
             AggregateModel.Key => row => row.Key,
             AggregateModel.KeyHash => row => row.Hash,
             AggregateModel.Version => row => row.Version,
             AggregateModel.Offset => row => row.Offset,
             _ when property.IsShadowProperty() => null,
-            _ => ReaderOf(property.GetGetter()),
+            _ => MemberOf(row => row.State, property),
         };
-        return read is not null && property.GetTableColumnMappings().ToList() is [var mapping]
-            ? new(mapping.Column.Name, property.Name, mapping.TypeMapping, read)
-            : null;
-
-        static Func<StreamRow, object?> ReaderOf(IClrPropertyGetter getter) => row => getter.GetClrValue(row.State!);
+        return ColumnOf(property, property.Name, read);
     }
 
-    private static RowColumn? ColumnOf(ITable table, IComplexProperty nested)
+    /// <summary>A complex property is one JSON document, or has a column for each of its members.</summary>
+    private static IEnumerable<RowColumn?> ColumnsOf(ITable table, IComplexProperty nested, string path, Func<StreamRow, object?> owner)
     {
         var type = nested.ComplexType;
-        var isFlat = !type.GetComplexProperties().Any() && type.GetProperties().All(each => !each.IsShadowProperty());
-        if (!isFlat || type.GetContainerColumnName() is not { } name || table.FindColumn(name) is not { } column)
+        var read = MemberOf(owner, nested);
+        if (AggregateModel.PartsOf(type).SelectMany(each => each.GetProperties()).Any(each => each.IsShadowProperty()))
         {
-            return null;
+            return [null];
         }
 
-        var getter = nested.GetGetter();
-        return new(name, nested.Name, column.StoreTypeMapping, row => JsonOf(nested, getter.GetClrValue(row.State!)));
+        if (type.GetContainerColumnName() is { } name)
+        {
+            var mapping = table.FindColumn(name)?.StoreTypeMapping;
+            return [mapping is null ? null : new(name, path, mapping, row => JsonOf(nested, read(row)))];
+        }
+
+        return type.GetProperties().Select(each => IsGenerated(each) ? null : ColumnOf(each, $"{path}.{each.Name}", MemberOf(read, each)))
+            .Concat(type.GetComplexProperties().SelectMany(inner => ColumnsOf(table, inner, $"{path}.{inner.Name}", read)));
+    }
+
+    private static RowColumn? ColumnOf(IProperty property, string path, Func<StreamRow, object?>? read) =>
+        read is not null && property.GetTableColumnMappings().ToList() is [var mapping]
+            ? new(mapping.Column.Name, path, mapping.TypeMapping, read)
+            : null;
+
+    /// <summary>A constant default is for the rows that a migration finds. It must not replace a member that is 0 or false.</summary>
+    private static bool IsGenerated(IProperty property) => property.GetValueGeneratorFactory() is not null
+        || (property.ValueGenerated != ValueGenerated.Never && property.FindAnnotation(RelationalAnnotationNames.DefaultValue) is null);
+
+    private static Func<StreamRow, object?> MemberOf(Func<StreamRow, object?> owner, IPropertyBase member)
+    {
+        var getter = member.GetGetter();
+        return row => owner(row) is { } value ? getter.GetClrValue(value) : null;
     }
 
     private static string? JsonOf(IComplexProperty nested, object? value)
@@ -97,39 +109,50 @@ internal static class RowColumns
 
         var json = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(json);
-        if (nested.IsCollection)
-        {
-            writer.WriteStartArray();
-            foreach (var item in (IEnumerable)value)
-            {
-                Write(writer, nested.ComplexType, item ?? throw new InvalidOperationException($"{nested.Name} has a null item"));
-            }
-
-            writer.WriteEndArray();
-        }
-        else
-        {
-            Write(writer, nested.ComplexType, value);
-        }
-
+        WriteMember(writer, nested, value);
         writer.Flush();
         return Encoding.UTF8.GetString(json.WrittenSpan);
     }
 
-    private static void Write(Utf8JsonWriter writer, IComplexType type, object item)
+    private static void WriteMember(Utf8JsonWriter writer, IPropertyBase member, object? value)
+    {
+        switch (member, value)
+        {
+            case (IProperty property, not null):
+                (property.GetJsonValueReaderWriter() ?? property.GetTypeMapping().JsonValueReaderWriter)!.ToJson(writer, value);
+                break;
+            case (IComplexProperty { IsCollection: true } list, IEnumerable items):
+                writer.WriteStartArray();
+                foreach (var item in items)
+                {
+                    WriteObject(writer, list.ComplexType, item ?? throw new InvalidOperationException($"{list.Name} has a null item"));
+                }
+
+                writer.WriteEndArray();
+                break;
+            case (IComplexProperty nested, not null):
+                WriteObject(writer, nested.ComplexType, value);
+                break;
+            default:
+                writer.WriteNullValue();
+                break;
+        }
+    }
+
+    /// <summary>The order is EF Core's, because SQLite compares a document with a query's parameter as text.</summary>
+    private static void WriteObject(Utf8JsonWriter writer, IComplexType type, object item)
     {
         writer.WriteStartObject();
         foreach (var property in type.GetProperties())
         {
             writer.WritePropertyName(property.GetJsonPropertyName()!);
-            if (property.GetGetter().GetClrValue(item) is { } value)
-            {
-                (property.GetJsonValueReaderWriter() ?? property.GetTypeMapping().JsonValueReaderWriter)!.ToJson(writer, value);
-            }
-            else
-            {
-                writer.WriteNullValue();
-            }
+            WriteMember(writer, property, property.GetGetter().GetClrValue(item));
+        }
+
+        foreach (var nested in type.GetComplexProperties())
+        {
+            writer.WritePropertyName(nested.GetJsonPropertyName()!);
+            WriteMember(writer, nested, nested.GetGetter().GetClrValue(item));
         }
 
         writer.WriteEndObject();

@@ -83,6 +83,7 @@ internal sealed class RowRefresher<T>(AggregateTable<T> table, RowWriter<T> writ
         }
 
         var after = refresh.After with { Parked = parked.ByKey.Count, UndecidedThrough = parked.UndecidedThrough };
+        after = Loads.DeletedThrough > after.Position ? after with { DeletedThrough = Loads.DeletedThrough } : after;
         var rows = load.Rows.Where(row => refresh.AreErased || !HasFailed(row))
             .Select(row => new StreamRow(row.Key, row.Version, load.Offset, HasFailed(row) ? null : row.State)).ToList();
         if (!await InTransactionAsync(WriteAsync, after, cancellation))

@@ -25,8 +25,8 @@ internal sealed class RowWrites : ISaveChangesInterceptor
     {
         var db = eventData.Context!;
         var changed = IsAllowed(db) ? null : db.ChangeTracker.Entries().FirstOrDefault(entry =>
-            entry.State != EntityState.Unchanged && AggregateModel.IsAggregate(entry.Metadata.GetRootType()));
-        return changed is null ? result : throw RefusalOf(changed.Metadata);
+            entry.State != EntityState.Unchanged && AggregateModel.TableOf(entry.Metadata) is not null);
+        return changed is null ? result : throw RefusalOf(AggregateModel.TableOf(changed.Metadata)!);
     }
 
     public ValueTask<InterceptionResult<int>> SavingChangesAsync(

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Reflection;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using Microsoft.EntityFrameworkCore.Metadata;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
@@ -18,7 +19,7 @@ internal sealed class StateGuard(IEntityType root)
             ?? throw new InvalidOperationException($"it is a {type.Name}, which the model lacks: add model.Entity<{type.Name}>()");
         foreach (var nested in shape.Nested)
         {
-            RefuseSubclasses(nested, nested.PropertyInfo?.GetValue(state));
+            Require(nested, state);
         }
 
         // A query passes the stored members to the constructor, which would change them a second time.
@@ -31,21 +32,36 @@ internal sealed class StateGuard(IEntityType root)
         }
     }
 
-    private static void RefuseSubclasses(IComplexProperty nested, object? value)
+    private static void Require(IComplexProperty nested, object owner)
     {
-        var items = value as IEnumerable ?? new[] { value };
-        if (items.OfType<object>().FirstOrDefault(item => item.GetType() != nested.ComplexType.ClrType) is { } other)
+        var value = nested.GetGetter().GetClrValue(owner);
+        if (value is null && !nested.IsNullable)
         {
-            throw new InvalidOperationException(
-                $"{nested.Name} holds a {other.GetType().Name}, which its column cannot store: "
-                + $"make {nested.ComplexType.ClrType.Name} abstract, and give it a [JsonDerivedType] for each subclass");
+            throw new InvalidOperationException($"{nested.Name} is null, but the model requires it: give it IsRequired(false)");
+        }
+
+        var items = nested.IsCollection ? value as IEnumerable : new[] { value };
+        foreach (var item in items?.OfType<object>() ?? [])
+        {
+            if (item.GetType() != nested.ComplexType.ClrType)
+            {
+                throw new InvalidOperationException(
+                    $"{nested.Name} holds a {item.GetType().Name}, which its column cannot store: "
+                    + $"make {nested.ComplexType.ClrType.Name} abstract, and give it a [JsonDerivedType] for each subclass");
+            }
+
+            foreach (var inner in nested.ComplexType.GetComplexProperties())
+            {
+                Require(inner, item);
+            }
         }
     }
 
     private static Shape ShapeOf(IEntityType entity)
     {
-        IComplexProperty[] nested = [.. entity.GetComplexProperties().Where(each => each.ComplexType.ClrType.IsClass)];
-        return entity.ConstructorBinding is ConstructorBinding { ParameterBindings.Count: > 0 } binding
+        IComplexProperty[] nested = [.. entity.GetComplexProperties()];
+        var construction = (entity.ConstructorBinding as ConstructedObject)?.Constructor ?? entity.ConstructorBinding;
+        return construction is ConstructorBinding { ParameterBindings.Count: > 0 } binding
             && binding.ParameterBindings.All(parameter => parameter.ConsumedProperties is [{ FieldInfo: not null }])
             ? new(nested, binding.Constructor, [.. binding.ParameterBindings.Select(each => each.ConsumedProperties[0].FieldInfo!)])
             : new(nested, Constructor: null, Arguments: []);

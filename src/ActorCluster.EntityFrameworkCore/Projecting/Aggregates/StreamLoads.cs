@@ -16,6 +16,9 @@ internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareState
     /// <summary>The highest offset that a row of this run may include. Too low a value would only cost needless loads.</summary>
     public long LoadedThrough { get; private set; }
 
+    /// <summary>The latest event of any stream whose row this run has left out because of <c>DeleteRowWhen</c>.</summary>
+    public long DeletedThrough { get; private set; }
+
     /// <summary>Call it after each erasure, which may concern cached states and events that wait in memory.</summary>
     /// <param name="throughOffset">The topic's last offset when the erasure was noticed. Any later erasure is yet to be noticed.</param>
     public void Distrust(long throughOffset)
@@ -38,7 +41,7 @@ internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareState
         var isCached = mayShareStates && events is not null;
         if (isCached && events![0].Offset > _foldsAfter && _loads.TryFold(keys, events) is { } folded)
         {
-            return folded;
+            return WithoutDeleted(folded);
         }
 
         if (!_isIndexed && await table.Cluster.Topics.GetAsync(table.Topic, cancellation) is { Options.IndexByKey: not true })
@@ -50,6 +53,27 @@ internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareState
         var load = await _loads.LoadAsync(keys, isCached, cancellation);
         LoadedThrough = Math.Max(LoadedThrough, load.Offset);
         _isIndexed |= load.Rows.Exists(row => row.Version > 0);
-        return load;
+        return WithoutDeleted(load);
+    }
+
+    private TableLoad<T> WithoutDeleted(TableLoad<T> load) => load with { Rows = load.Rows.ConvertAll(row => Decide(row, load.Offset)) };
+
+    private LoadedRow<T> Decide(LoadedRow<T> row, long loadedThrough)
+    {
+        try
+        {
+            if (row.State is null || table.HasRow(row.State))
+            {
+                return row;
+            }
+        }
+        catch (Exception cause) when (cause is not OutOfMemoryException)
+        {
+            var reason = $"the condition of DeleteRowWhen fails for stream '{row.Key}' of topic '{table.Topic}': {cause.Message}";
+            return row with { State = null, Failure = new InvalidOperationException(reason, cause) };
+        }
+
+        DeletedThrough = Math.Max(DeletedThrough, row.Offset > 0 ? row.Offset : loadedThrough);
+        return row with { State = null };
     }
 }

@@ -20,7 +20,7 @@ internal sealed class TableBuild(IEntityType entity, string topic)
     private long Hash(string[] code)
     {
         var types = entity.GetDerivedTypesInclusive().ToList();
-        var nested = types.SelectMany(type => type.GetDeclaredComplexProperties()).SelectMany(each => each.ComplexType.GetProperties());
+        var nested = AggregateModel.PartsOf(entity).OfType<IReadOnlyComplexType>().SelectMany(type => type.GetProperties());
         var columns = types.SelectMany(type => type.GetTableMappings()).SelectMany(mapping => mapping.Table.Columns)
             .Select(column => $"{column.Name} {column.StoreType}").Concat(nested.Select(member => member.Name));
         var hash = ApplicationCode.HashOf([topic, .. code, .. columns.Order(StringComparer.Ordinal)]);

@@ -12,7 +12,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// #tenant    tenant
 /// #check     cursor             8 × phase + 2 × finding + urgency  step
 /// #parked    number of streams  undecided through                  request for a retry
-/// #witness                      key's hash
+/// #witness   deleted through    key's hash
 /// </code>
 /// Release 0.8 knows the first two.
 /// </summary>
@@ -57,6 +57,7 @@ internal sealed class TableMarkers(string table)
             Parked = (int)(parked?.Position ?? 0),
             UndecidedThrough = parked?.PublishedAtUnixMs,
             RetryRequest = parked?.Owner ?? Guid.Empty,
+            DeletedThrough = Find("#witness")?.Position ?? 0,
             Witness = Find("#witness")?.PublishedAtUnixMs is { } hash ? HashText(hash) : null,
         };
 
@@ -83,6 +84,7 @@ internal sealed class TableMarkers(string table)
         await SetPositionAsync(_tenant, before.Tenant, after.Tenant).ConfigureAwait(false);
         await SetPositionAsync(_parked, before.Parked, after.Parked).ConfigureAwait(false);
         await SetTimeAsync(_parked, before.UndecidedThrough, after.UndecidedThrough).ConfigureAwait(false);
+        await SetPositionAsync(_witness, before.DeletedThrough, after.DeletedThrough).ConfigureAwait(false);
         await SetTimeAsync(_witness, NumberOf(before.Witness), NumberOf(after.Witness)).ConfigureAwait(false);
         if (before.Check != after.Check)
         {

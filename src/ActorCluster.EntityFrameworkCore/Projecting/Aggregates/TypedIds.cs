@@ -3,10 +3,7 @@ using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 
-/// <summary>
-/// Records such as <c>CustomerId(Guid Value)</c>, whose values are equal if their texts are. Their text never follows the client's
-/// options, because a query's parameter must also match the rows that release 0.8 has written.
-/// </summary>
+/// <summary>Records such as <c>CustomerId(Guid Value)</c>, whose values are equal if their JSON texts are.</summary>
 internal static class TypedIds
 {
     private static readonly Type[] Values = [typeof(string), typeof(Guid), typeof(int), typeof(long)];

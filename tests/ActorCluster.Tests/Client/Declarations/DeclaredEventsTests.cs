@@ -83,6 +83,14 @@ public sealed class DeclaredEventsTests : ConsumerTestBase
     }
 
     [Fact]
+    public void An_undeclared_class_gets_its_upcasts_too_and_reads_other_types_as_before()
+    {
+        Assert.Equal(new(500), ClusterModelFactory.Event(NewEvent.For("k", new MovedMeters(5))).DataAs<Moved>());
+        Assert.Equal(new(7), ClusterModelFactory.Event(new("other", "k", """{"centimeters":7}""")).DataAs<Moved>());
+        Assert.Null(ClusterModelFactory.Event(new("MovedMeters", "k", "null")).DataAs<Moved>());
+    }
+
+    [Fact]
     public void A_workflow_subscription_takes_only_a_class_that_needs_no_code_to_read()
     {
         Assert.Equal(new("doors", "g", "w") { EventType = "DoorOpened" }, WorkflowSubscription.For<DoorOpened>("g", "w"));
@@ -98,6 +106,14 @@ public sealed class DeclaredEventsTests : ConsumerTestBase
     {
         [Upcast]
         public static DoorShut From(DoorClosed old) => new(old.Floor);
+    }
+
+    private sealed record MovedMeters(int Meters);
+
+    private sealed record Moved(int Centimeters)
+    {
+        [Upcast]
+        public static Moved From(MovedMeters old) => new(100 * old.Meters);
     }
 
     [Topic("bells")]

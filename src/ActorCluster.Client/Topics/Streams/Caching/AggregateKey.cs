@@ -4,7 +4,8 @@ using ActorCluster.Client.Wire;
 namespace ActorCluster.Client.Topics.Streams.Caching;
 
 /// <summary>One stream, as one class folds it with one set of JSON options.</summary>
-internal readonly record struct AggregateKey(string? Space, string Topic, string Key, Type Class, ValueSerializer Values)
+internal readonly record struct AggregateKey(string? Space, string Topic, string Key, Type Class, ValueSerializer Values, Guid Code)
 {
-    public static AggregateKey Of<T>(ClusterCalls calls, string topic, string key) => new(calls.Space, topic, key, typeof(T), calls.Values);
+    public static AggregateKey Of<T>(ClusterCalls calls, string topic, string key) =>
+        new(calls.Space, topic, key, typeof(T), calls.Values, CodeUpdates.Latest);
 }

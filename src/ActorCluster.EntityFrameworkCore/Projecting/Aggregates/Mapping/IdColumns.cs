@@ -1,0 +1,48 @@
+using System.Linq.Expressions;
+using System.Reflection;
+using ActorCluster.Client.Legacy.Topics;
+using ActorCluster.Client.Topics.Streams.Ids;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Query;
+using Microsoft.EntityFrameworkCore.Query.SqlExpressions;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
+
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
+
+/// <summary>Stores a typed ID as its value, and translates <c>order.Id.Value</c> to that column.</summary>
+internal sealed class IdColumns(ISqlExpressionFactory sql, IRelationalTypeMappingSource types) : IMemberTranslatorPlugin, IMemberTranslator
+{
+    /// <summary>Tells these converters from the application's, also in a compiled model, which keeps only their expressions.</summary>
+    private const string ParameterName = "aggregateTableId";
+
+    public IEnumerable<IMemberTranslator> Translators => [this];
+
+    /// <summary>A subclass would lose its further members.</summary>
+    public static bool Include(Type type) =>
+        WrappedId.Of(type) is not null && (type.IsSealed || !EventClasses.TypesOf(type.Assembly).Any(each => each.IsSubclassOf(type)));
+
+    /// <returns>Null if the type is no typed ID.</returns>
+    public static ValueConverter? ConverterOf(Type type)
+    {
+        if (!Include(type) || WrappedId.Of(type) is not var (constructor, property))
+        {
+            return null;
+        }
+
+        var id = Expression.Parameter(StoredFields.Plain(type), ParameterName);
+        var value = Expression.Parameter(property.PropertyType, "value");
+        var unwrap = Expression.Lambda(Expression.MakeMemberAccess(id, property), id);
+        var wrap = Expression.Lambda(Expression.New(constructor, value), value);
+        var converter = typeof(ValueConverter<,>).MakeGenericType(id.Type, value.Type);
+        return (ValueConverter?)Activator.CreateInstance(converter, unwrap, wrap, null);
+    }
+
+    public SqlExpression? Translate(
+        SqlExpression? instance, MemberInfo member, Type returnType, IDiagnosticsLogger<DbLoggerCategory.Query> logger) =>
+        instance?.TypeMapping?.Converter?.ConvertToProviderExpression.Body
+            is MemberExpression { Expression: ParameterExpression { Name: ParameterName } } stored && stored.Member.Name == member.Name
+            ? sql.Convert(instance, returnType, types.FindMapping(returnType))
+            : null;
+}

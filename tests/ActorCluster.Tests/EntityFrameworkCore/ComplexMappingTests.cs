@@ -1,0 +1,260 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.ComponentModel.DataAnnotations.Schema;
+using System.Linq.Expressions;
+using System.Text.Json;
+using ActorCluster.Client;
+using ActorCluster.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Infrastructure;
+using Microsoft.EntityFrameworkCore.Metadata;
+using Microsoft.EntityFrameworkCore.Metadata.Builders;
+using Microsoft.EntityFrameworkCore.Storage;
+using Microsoft.Extensions.DependencyInjection;
+using Xunit;
+using static ActorCluster.Tests.EntityFrameworkCore.Carts;
+
+namespace ActorCluster.Tests.EntityFrameworkCore;
+
+/// <summary>How an aggregate's members are mapped, with and without the application's own configuration.</summary>
+public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
+{
+    private static readonly Dictionary<string, Action<EntityTypeBuilder<Parcel>>> s_ownMappings = new()
+    {
+        ["complex"] = parcels =>
+        {
+            parcels.ComplexProperty(parcel => parcel.Label);
+            parcels.ComplexProperty(parcel => parcel.Fee);
+            parcels.ComplexCollection(parcel => parcel.Stops, stops => stops.ToJson());
+            parcels.ComplexCollection(parcel => parcel.Items, items => items.ToJson());
+        },
+        ["owned"] = parcels =>
+        {
+            parcels.OwnsOne(parcel => parcel.Label);
+            parcels.OwnsMany(parcel => parcel.Stops, stops => stops.HasKey("Id"));
+            parcels.OwnsMany(parcel => parcel.Items, items => items.ToJson().OwnsOne(item => item.Weight));
+        },
+    };
+
+    private static readonly Dictionary<string, Func<ComplexMappingTests, Task>> s_shapes = new()
+    {
+        ["struct"] = test => test.RoundTripAsync(new Money(1.5m, "EUR"), box => box.Value.Amount > 1),
+        ["empty struct"] = test => test.RoundTripAsync(default(Money), box => box.Value.Currency == null),
+        ["nullable struct"] = test => test.RoundTripAsync<Money?>(new(1.5m, "EUR"), box => box.Value!.Value.Amount > 1),
+        ["null struct"] = test => test.RoundTripAsync<Money?>(null, box => !box.Value.HasValue),
+        ["struct in a class"] = test => test.RoundTripAsync(new Address("Oslo", null, new(1, 2)), box => box.Value.Place.Longitude > 1),
+        ["class in a struct"] = test => test.RoundTripAsync(new Pair<Label?>(new("a", "b"), null), box => box.Value.One!.Name == "a"),
+        ["struct in a struct"] = test => test.RoundTripAsync(new Pair<Place>(new(1, 2), new(3, 4)), box => box.Value.Other.Latitude > 2),
+        ["structs in a list's item"] = test =>
+            test.RoundTripAsync<List<Item<Pair<Money?>>>>([new(new(new(1.5m, "EUR"), null), 1)], box => box.Value.Count == 1),
+        ["list in a list"] = test => test.RoundTripAsync<IList<Item<List<Label>>>>(
+            [new([new("a", "b")], 1), new([], 2)], box => box.Value.Any(item => item.Weight.Any(label => label.Name == "a"))),
+        ["all null"] = test => test.RoundTripAsync(new Label(null!, null!), box => box.Value != null),
+        ["null list"] = test => test.RoundTripAsync<List<Label>?>(null),
+        ["typed ID"] = test => test.RoundTripAsync<Shelf?>(new(3), box => box.Value == new Shelf(3)),
+        ["typed IDs"] = test => test.RoundTripAsync<IReadOnlyList<Sku>>([new("a")], box => box.Value.Contains(new Sku("a"))),
+        ["times"] = test => test.RoundTripAsync<DateTimeOffset[]>([Noon], box => box.Value.Contains(Noon)),
+        ["validated"] = test => test.RoundTripAsync(new Validated(new("a", "b"), 2), box => box.Value.Cents == 200),
+        ["recursive"] = test => test.RoundTripAsync(new Link(1, new(2, null)), box => box.Value.Number == 1),
+        ["read-only list"] = test => test.RoundTripAsync<IReadOnlyList<Label>>(new List<Label> { new("a", "b") }),
+        ["immutable list"] = test => test.RoundTripAsync(ImmutableList.Create(new Label("a", "b"))),
+        ["dictionary"] = test => test.RoundTripAsync(new Dictionary<string, Money> { ["a"] = new(1.5m, "EUR") }),
+        ["address"] = test => test.RoundTripAsync(new Uri("urn:a")),
+    };
+
+    private static readonly ConcurrentDictionary<int, object?> s_boxed = new();
+    private static int s_boxes;
+
+    public static TheoryData<string> Shapes => [.. s_shapes.Keys];
+
+    private string Space => Topic[..20];
+
+    [Theory]
+    [Long]
+    [MemberData(nameof(Shapes))]
+    public Task A_member_of_any_shape_comes_back_as_it_was(string shape) => s_shapes[shape](this);
+
+    [Theory]
+    [InlineData(AggregateMapping.Compatible, "complex")]
+    [InlineData(AggregateMapping.Compatible, "owned")]
+    [InlineData(AggregateMapping.ComplexTypes, "complex")]
+    [InlineData(AggregateMapping.ComplexTypes, "owned")]
+    public async Task The_applications_own_complex_and_owned_types_replace_the_tables_mapping(AggregateMapping mapping, string kind)
+    {
+        var app = await StartWithAsync(model => s_ownMappings[kind](model.AggregateTable<Parcel>(mapping)));
+        using var scope = SpaceScope.Enter(Space);
+        await FillAsync<Parcel>(app, 1);
+        var state = await FillAsync<Parcel>(app, 60);
+
+        await using var db = app.NewContext<ModelDb>();
+        var found = await db.Set<Parcel>().SingleAsync(parcel => parcel.Label.Name == "n60" && parcel.Stops.Any(stop => stop.Name == "s1")
+            && parcel.Items.Any(item => item.Weight.Percent > 50));
+        Assert.Equivalent(state, found, strict: true);
+        found.Stops[0].Name = "changed";
+        await Assert.ThrowsAsync<InvalidOperationException>(() => db.SaveChangesAsync());
+    }
+
+    [Fact]
+    public async Task A_field_without_a_column_is_initialized_and_the_initial_values_of_the_others_do_not_survive()
+    {
+        var app = await StartWithAsync(model => model.AggregateTable<Route>(AggregateMapping.ComplexTypes));
+        using var scope = SpaceScope.Enter(Space);
+        var state = await FillAsync<Route>(app, 1);
+
+        await using var db = app.NewContext<ModelDb>();
+        Assert.Equivalent(state, await db.Set<Route>().SingleAsync(route => route.Stops.Count == 2), strict: true);
+    }
+
+    [Fact]
+    public void SQL_Server_gets_a_binary_collation_exact_decimals_and_long_durations()
+    {
+        var options = OptionsOf(model => model.AggregateTable<Cart>(AggregateMapping.ComplexTypes))
+            .UseAggregateTables().ReplaceService<IDatabaseProvider, NamedAsSqlServer>();
+        using var db = new ModelDb(options.Options);
+        var carts = db.GetService<IDesignTimeModel>().Model.FindEntityType(typeof(Cart))!;
+
+        Assert.Equal("Latin1_General_100_BIN2", carts.GetProperty("SourceKey").GetCollation());
+        Assert.Equal("Latin1_General_100_BIN2", carts.GetProperty(nameof(Cart.Gift)).GetCollation());
+        Assert.Equal(10, carts.FindComplexProperty(nameof(Cart.Total))!.ComplexType.GetProperty(nameof(Money.Amount)).GetScale());
+        Assert.Equal(typeof(long), carts.GetProperty(nameof(Cart.Window)).GetValueConverter()!.ProviderClrType);
+    }
+
+    [Fact]
+    public void A_context_without_the_services_says_what_it_lacks()
+    {
+        using var db = new ModelDb(OptionsOf(model => model.AggregateTable<Cart>(AggregateMapping.ComplexTypes)).Options);
+        Assert.Contains("UseAggregateTables()", Assert.Throws<InvalidOperationException>(() => db.Model).Message);
+    }
+
+    [Fact]
+    public async Task A_columns_default_does_not_replace_a_zero_in_SaveChanges_and_needs_no_migration()
+    {
+        Action<ModelBuilder> build = model => model.AggregateTable<Parcel>().HasKey(parcel => parcel.Id);
+        build += model => model.Entity<Parcel>().Property(parcel => parcel.Number).HasDefaultValue(5);
+        var app = await StartWithAsync(build);
+        using var scope = SpaceScope.Enter(Space);
+        await FillAsync<Parcel>(app, 0);
+
+        await using var db = app.NewContext<ModelDb>();
+        Assert.Equal(0, (await db.Set<Parcel>().SingleAsync()).Number);
+        await using var before = new ModelDb(OptionsOf(build).Options);
+        await using var after = new ModelDb(OptionsOf(build).UseAggregateTables().Options);
+        var differ = after.GetService<Microsoft.EntityFrameworkCore.Migrations.IMigrationsModelDiffer>();
+        Assert.False(differ.HasDifferences(SchemaOf(before), SchemaOf(after)));
+
+        static IRelationalModel SchemaOf(DbContext db) => db.GetService<IDesignTimeModel>().Model.GetRelationalModel();
+    }
+
+    [Fact]
+    public async Task A_foreign_key_from_the_table_does_not_cascade_in_silence()
+    {
+        await using var db = new ModelDb(OptionsOf(model => KeyOf(model, AggregateMapping.ComplexTypes)).UseAggregateTables().Options);
+        Assert.Equal(DeleteBehavior.Restrict, db.Model.FindEntityType(typeof(Parcel))!.GetForeignKeys().Single().DeleteBehavior);
+
+        await StartWithAsync(model => KeyOf(model, AggregateMapping.Compatible));
+        await Log.WaitForAsync("deleting a Depot would delete or change rows of Parcel");
+        var starting = StartWithAsync(model => KeyOf(model, AggregateMapping.ComplexTypes).OnDelete(DeleteBehavior.Cascade));
+        Assert.Contains("DeleteBehavior.Restrict", (await Assert.ThrowsAsync<InvalidOperationException>(() => starting)).Message);
+
+        static ReferenceCollectionBuilder KeyOf(ModelBuilder model, AggregateMapping mapping) =>
+            model.AggregateTable<Parcel>(mapping).HasOne<Depot>().WithMany().HasForeignKey(parcel => parcel.Number);
+    }
+
+    private static DbContextOptionsBuilder<ModelDb> OptionsOf(Action<ModelBuilder> build) =>
+        ModelDb.Use(new DbContextOptionsBuilder<ModelDb>().UseSqlite().EnableServiceProviderCaching(false), build);
+
+    private async Task<Instance> StartWithAsync(Action<ModelBuilder> build)
+    {
+        await Cluster.Spaces.CreateAsync(Space);
+        return await StartAsync<ModelDb>(services =>
+            services.AddAggregateTables<ModelDb>(Space).ConfigureDbContext<ModelDb>(options => ModelDb.Use(options, build)));
+    }
+
+    private async Task<T> FillAsync<T>(Instance app, int number)
+        where T : class
+    {
+        var stored = await Cluster.Streams.Of<T>().UpdateAsync("a", _ => [new Filled(number)]);
+        await app.Get<DbProjections<ModelDb>>().WaitAsync<T>().WaitAsync(LocalCluster.Patience);
+        return stored.State!;
+    }
+
+    private async Task RoundTripAsync<T>(T value, Expression<Func<Box<T>, bool>>? filter = null)
+    {
+        var number = Interlocked.Increment(ref s_boxes);
+        s_boxed[number] = value;
+        var app = await StartWithAsync(model => model.AggregateTable<Box<T>>(AggregateMapping.ComplexTypes).ToTable("Boxes"));
+        using var scope = SpaceScope.Enter(Space);
+        await FillAsync<Box<T>>(app, number);
+
+        await using var db = app.NewContext<ModelDb>();
+        var found = await db.Set<Box<T>>().AsNoTracking().SingleAsync(filter ?? (box => true));
+        Assert.Equal(JsonSerializer.Serialize(value), JsonSerializer.Serialize(found.Value));
+    }
+
+    internal sealed record Box<T>(T Value)
+    {
+        public static Box<T> Create(Filled filled) => new((T)s_boxed[filled.Number]!);
+    }
+
+    internal readonly record struct Pair<T>(T One, T Other);
+
+    internal sealed record Item<T>(T Weight, int Count);
+
+    internal sealed record Label(string Name, string Street);
+
+    internal sealed record Link(int Number, Link? Next);
+
+    internal sealed record Depot(int Id);
+
+    internal sealed class Validated(Label label, int euros)
+    {
+        public Label Label { get; } = label ?? throw new ArgumentNullException(nameof(label));
+
+        public int Cents { get; } = 100 * euros;
+    }
+
+    internal sealed class Stop
+    {
+        public string Name { get; set; } = "";
+    }
+
+    internal sealed record Parcel(string Id, int Number, Label Label, Money Fee, List<Stop> Stops, List<Item<Discount>> Items)
+    {
+        private Parcel()
+            : this("", 0, null!, default, [], [])
+        {
+        }
+
+        public Parcel Apply(Filled filled) => this with
+        {
+            Number = filled.Number,
+            Label = new($"n{filled.Number}", "here"),
+            Fee = new(filled.Number, "EUR"),
+            Stops = [.. Stops.Select(stop => new Stop { Name = stop.Name }), new() { Name = $"s{filled.Number}" }],
+            Items = [new(new(filled.Number, Noon.UtcDateTime), 1)],
+        };
+    }
+
+    internal sealed class Route
+    {
+        public List<Stop> Stops { get; } = [new() { Name = "home" }];
+
+        public Stop? Next { get; private set; } = new();
+
+        [NotMapped]
+        public List<string> Unsaved { get; } = [];
+
+        public void Apply(Filled filled)
+        {
+            Stops.Add(new() { Name = $"s{filled.Number}" });
+            Next = null;
+        }
+    }
+
+    private sealed class NamedAsSqlServer : IDatabaseProvider
+    {
+        public string Name => "Microsoft.EntityFrameworkCore.SqlServer";
+
+        public bool IsConfigured(IDbContextOptions options) => true;
+    }
+}
