@@ -71,7 +71,7 @@ public static class ForeignProgram
             "ss" => "ip",
             "umount" or "cp" => "mount",
             "node" => Declared.Value?.FirstOrDefault(NodeModules.Contains) ?? NodeModules[0],
-            "initdb" or "runuser" => "postgres",
+            "initdb" or "psql" or "runuser" => "postgres",
             _ => program,
         };
         Require(needed);

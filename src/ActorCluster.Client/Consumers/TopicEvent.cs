@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
+using ActorCluster.Client.Topics;
 using ActorCluster.Client.Values.Serialization;
 
 namespace ActorCluster.Client;
@@ -23,6 +24,10 @@ public sealed record TopicEvent<T>(T Data)
 
     /// <inheritdoc cref="Event.At"/>
     public DateTimeOffset At { get; init; }
+
+    /// <inheritdoc cref="Event.OriginalAt"/>
+    [JsonIgnore]
+    public DateTimeOffset OriginalAt => OriginalTime.In(Headers) ?? At;
 
     /// <inheritdoc cref="Event.Type"/>
     public string Type { get; init; } = "";

@@ -151,8 +151,12 @@ public class Event
     /// <summary>Its place in the topic: 1, 2, 3, …</summary>
     public long Offset { get; }
 
-    /// <summary>When it was published, by the clock of the node that took it.</summary>
+    /// <summary>When it was published, by the clock of the node that took it. For an imported event, when it was imported.</summary>
     public DateTimeOffset At { get; }
+
+    /// <summary>When it first happened: the time that an import has brought along, or else <see cref="At"/>.</summary>
+    [JsonIgnore]
+    public DateTimeOffset OriginalAt => OriginalTime.In(Headers) ?? At;
 
     /// <summary>What happened.</summary>
     public string Type { get; }

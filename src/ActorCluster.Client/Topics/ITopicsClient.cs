@@ -127,6 +127,43 @@ public interface ITopicsClient
     IAsyncEnumerable<EventSearchPage> SearchAsync(string topic, EventSearch search, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(SearchAsync)}");
 
+    /// <summary>
+    /// Writes the events that a topic has now, a line of JSON each, for <see cref="ImportAsync"/>. Each line has the event's original time,
+    /// its version in its stream, and the groups that have yet to handle it.
+    /// </summary>
+    /// <param name="topic">The topic.</param>
+    /// <param name="destination">Gets UTF-8, and stays open.</param>
+    /// <param name="progress">Is told how many events are written so far.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>How many events the export has.</returns>
+    /// <exception cref="ActorClusterException">The topic is missing, retention has overtaken the export, or no node can answer.</exception>
+    Task<long> ExportAsync(
+        string topic, Stream destination, IProgress<long>? progress = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ExportAsync)}");
+
+    /// <summary>
+    /// Exports a topic to a new file. Until it is complete, the file's name ends in <c>.partial</c>, and a later call continues it.
+    /// </summary>
+    /// <returns>How many events the export has.</returns>
+    /// <exception cref="IOException">The file exists already, or cannot be written.</exception>
+    /// <exception cref="ActorClusterException">The topic is missing, retention has overtaken the export, or no node can answer.</exception>
+    Task<long> ExportAsync(string topic, string path, IProgress<long>? progress = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ExportAsync)}");
+
+    /// <summary>
+    /// Appends the events of an export as history. Tables and projections read them, but a group gets only those that name it as pending.
+    /// After any failure, call it again with the same input: it continues, and stores no event twice.
+    /// </summary>
+    /// <param name="topic">The topic, which is created if it is missing.</param>
+    /// <param name="source">A line of JSON for each event, in UTF-8 or with a byte order mark. It stays open.</param>
+    /// <param name="progress">Is told how many events of the input are done so far.</param>
+    /// <param name="cancellationToken">Gives up.</param>
+    /// <returns>How many events this call has stored.</returns>
+    /// <exception cref="StreamsLeftOutException">Some streams already have other events. All the others are imported.</exception>
+    /// <exception cref="ActorClusterException">It has stopped. If a line is the cause, the message has its number.</exception>
+    Task<long> ImportAsync(string topic, Stream source, IProgress<long>? progress = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ImportAsync)}");
+
     /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>
     Task DeleteAsync(string topic, CancellationToken cancellationToken = default);
 

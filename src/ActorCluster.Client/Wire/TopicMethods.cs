@@ -9,4 +9,5 @@ internal static class TopicMethods
     public const string Receive = $"/{Service}/Receive";
     public const string Acknowledge = $"/{Service}/Acknowledge";
     public const string ReadStreams = $"/{Service}/ReadStreams";
+    public const string Import = $"/{Service}/Import";
 }

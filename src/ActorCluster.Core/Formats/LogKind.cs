@@ -85,4 +85,5 @@ internal static class LogKind
     public const int WorkerLimits = 1971; // a worker with its declared limits, or the expiry of declarations and slots
     public const int ReceiveNext = 1980;
     public const int DeclareIgnoredTypes = 1981; // an interest that also names the types that its member only acknowledges
+    public const int ImportEvents = 1990;
 }

@@ -7,6 +7,7 @@ namespace ActorCluster.Core.Storage;
 ///  16–31 sagas               48–63 persistent actors         144–159 workflows        176–191 Kafka        208–223 spaces
 ///                                                           166–175 workflows        224–231 Kafka        240–242 the archive
 ///                                                           139–142, 250 links       252–253 derived IDs
+///                                                           247–249 imports
 /// </code>
 /// Backups copy tables from <see cref="FirstPortable"/> on row by row. Lower ones have records of their own, as in earlier releases.
 /// </summary>

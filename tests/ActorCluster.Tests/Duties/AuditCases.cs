@@ -7,6 +7,7 @@ internal static class AuditCases
     public static ILookup<string, string> OfRoutes { get; } = Parse("""
         /etcdserverpb.KV/DeleteRange | keys.delete the prefix 'k'
         /etcdserverpb.KV/Compact | keys.compact revision 2
+        /actorcluster.topics.Topics/Import | topic.import t
         PUT /v1/topics/{topic} | topic.configure other
         PATCH /v1/topics/{topic} | topic.configure other
         DELETE /v1/topics/{topic} | topic.delete other
@@ -126,6 +127,7 @@ internal static class AuditCases
         Compact | keys.compact revision 1
         SetAlarm | alarm.disarm Nospace
         ConfigureTopic | topic.configure t
+        ImportEvents | topic.import imported
         DeleteTopic | topic.delete none
         ConfigureGroup | group.configure t/g
         RedriveGroup | group.redrive t/g*

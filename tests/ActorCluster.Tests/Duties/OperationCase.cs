@@ -1,6 +1,7 @@
 using ActorCluster.Core.Audit;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
@@ -75,6 +76,8 @@ internal sealed record OperationCase(Adds Adds, WireOperation Wire)
     [
         new(BulkData, Json("publish: {topic: 't', events: [{type: 'e'}]}")),
         new(BulkData, TopicService.OperationOf(new Publish("t", [new("e", "k", "1"u8.ToArray())]) { DelayMs = 3_600_000 })),
+        new(BulkData, WireOperations.Of(
+            LogKind.ImportEvents, new ImportEvents("imported", 1, 0, 1, [new(1, new("e", "k", "1"u8.ToArray()))]).Encode().Span)),
         new(Nothing, Json("fetch: {topic: 'none', group: 'g', member: 'm', maxEvents: 1}")),
         new(Nothing, Json("acknowledge: {topic: 'none', group: 'g', member: 'm', offset: 1}")),
         new(Nothing, Of(new ConfigureTopic("t", new()))),

@@ -218,7 +218,7 @@ internal sealed class AggregateLoader<T>(ClusterCalls calls, string topic, strin
     {
         foreach (var each in events)
         {
-            if (IsBeyond(each.Version, each.At))
+            if (IsBeyond(each.Version, each.OriginalAt))
             {
                 return false;
             }

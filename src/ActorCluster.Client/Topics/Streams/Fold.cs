@@ -63,7 +63,7 @@ internal sealed class Fold<T>
         Twin = _hasTwin ? type.Apply(Twin, stored) : null;
         Version = stored.Version;
         _requests = _requests.After(stored);
-        _latestAt = stored.At > _latestAt ? stored.At : _latestAt;
+        _latestAt = stored.OriginalAt is var at && at > _latestAt ? at : _latestAt;
         _offset = stored.Offset;
         _count++;
         _keeper?.Add(stored);

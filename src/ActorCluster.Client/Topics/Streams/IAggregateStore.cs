@@ -20,7 +20,7 @@ public interface IAggregateStore<T>
     /// <exception cref="ActorClusterException">With <see cref="ErrorCodes.NotFound"/>: the stream has a lower version.</exception>
     Task<LoadedStream<T?>> LoadAtAsync(string key, long version, CancellationToken cancellationToken = default);
 
-    /// <summary>Folds a key's events up to and including a time, by their <see cref="Event.At"/>.</summary>
+    /// <summary>Folds a key's events up to and including a time, by their <see cref="Event.OriginalAt"/>.</summary>
     Task<LoadedStream<T?>> LoadAtAsync(string key, DateTimeOffset time, CancellationToken cancellationToken = default);
 
     /// <summary>

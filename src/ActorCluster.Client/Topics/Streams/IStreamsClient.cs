@@ -48,7 +48,7 @@ public interface IStreamsClient
     Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, long version, CancellationToken cancellationToken = default)
         where T : class, new() => throw new NotSupportedException($"{GetType().Name} cannot load at a version");
 
-    /// <summary>Folds a stream's events up to and including a time, by their <see cref="Event.At"/>.</summary>
+    /// <summary>Folds a stream's events up to and including a time, by their <see cref="Event.OriginalAt"/>.</summary>
     Task<LoadedStream<T>> LoadAtAsync<T>(string topic, string key, DateTimeOffset time, CancellationToken cancellationToken = default)
         where T : class, new() => throw new NotSupportedException($"{GetType().Name} cannot load at a time");
 

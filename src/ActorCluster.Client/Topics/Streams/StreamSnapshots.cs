@@ -79,7 +79,9 @@ internal sealed class StreamSnapshots<T>(ClusterCalls calls)
     {
         using var data = new MemoryStream();
         using var writer = new BinaryWriter(data);
-        writer.Write(stream.LatestAt.ToUnixTimeMilliseconds());
+
+        // Original times can be finer than a millisecond. Rounded down, a load as of a time could take a later state.
+        writer.Write(stream.LatestAt.AddTicks(TimeSpan.TicksPerMillisecond - 1).ToUnixTimeMilliseconds());
         stream.Requests.WriteTo(writer);
         writer.Write(json.Span);
         return data.ToArray();

@@ -9,14 +9,14 @@ using static ActorCluster.Server.Cli.Events.EventOptions;
 
 namespace ActorCluster.Server.Cli.Events;
 
-/// <summary><c>actorcluster topic create|update|list|show|search|abort|delete|batch</c>.</summary>
+/// <summary><c>actorcluster topic create|update|list|show|search|export|import|abort|delete|batch</c>.</summary>
 internal static class TopicCommand
 {
     private static readonly string[] Fields = ["topic", "firstOffset", "lastOffset", "events", "bytes", "groups"];
     private static readonly Option<string?> Prefix = Text("--prefix", "Only topics whose names begin with this");
     private static readonly Argument<string> Transaction = new("transaction") { Description = "The ID that 'topic show' lists" };
 
-    public static Command Create() => new("topic", "Creates, searches and deletes topics, and sets what they keep")
+    public static Command Create() => new("topic", "Creates, searches, moves and deletes topics, and sets what they keep")
     {
         Configure("create", "Creates a topic, or replaces all its options", replaces: true),
         Configure("update", "Changes the given options of a topic, and keeps the others", replaces: false),
@@ -27,6 +27,8 @@ internal static class TopicCommand
             (client, parsed, stop) => client.ResponseOfAsync(cluster => cluster.Topics.GetAsync(parsed.NameOf(Topic), stop)),
             PrintTopic),
         SearchCommand.Create(),
+        TopicFileCommands.Export(),
+        TopicFileCommands.Import(),
         new Command("abort", "Aborts an open Kafka transaction in all its topics, and fences its producer") { Topic, Transaction }.Calling(
             (cluster, parsed) => cluster.Topics.AbortTransactionAsync(parsed.NameOf(Topic), parsed.GetRequiredValue(Transaction)),
             "aborted"),

@@ -1,7 +1,9 @@
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Search;
+using OriginalTime = ActorCluster.Client.Topics.OriginalTime;
 
 namespace ActorCluster.Events;
 
@@ -18,8 +20,46 @@ internal static class EventJson
     public static void Write(Utf8JsonWriter writer, Event each, int delivery = 0, long version = 0, KafkaPlace? kafka = null)
     {
         writer.WriteStartObject();
+        WriteFields(writer, each, DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs), version, kafka);
+        if (delivery > 0)
+        {
+            writer.WriteNumber("delivery", delivery);
+        }
+
+        writer.WriteEndObject();
+    }
+
+    /// <summary>Writes a line of an export. Its time is the original one, so an imported event looks as it did before the import.</summary>
+    public static void Write(Utf8JsonWriter writer, ExportedEvent exported)
+    {
+        var each = exported.Event;
+        var original = OriginalTime.In(each.Headers);
+        if (original is not null)
+        {
+            each = each with { Headers = each.Headers.Where(header => header.Key != OriginalTime.Header).ToDictionary() };
+        }
+
+        writer.WriteStartObject();
+        WriteFields(writer, each, original ?? DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs), exported.Version, kafka: null);
+        if (exported.IsAfterErasure)
+        {
+            writer.WriteBoolean("afterErasure", true);
+        }
+
+        if (exported.PendingFor.Length > 0)
+        {
+            writer.WriteStartArray("pendingFor");
+            Array.ForEach(exported.PendingFor, writer.WriteStringValue);
+            writer.WriteEndArray();
+        }
+
+        writer.WriteEndObject();
+    }
+
+    private static void WriteFields(Utf8JsonWriter writer, Event each, DateTimeOffset at, long version, KafkaPlace? kafka)
+    {
         writer.WriteNumber("offset"u8, each.Offset.Value);
-        writer.WriteString("at"u8, DateTimeOffset.FromUnixTimeMilliseconds(each.AtUnixMs));
+        writer.WriteString("at"u8, at);
         writer.WriteString("type"u8, each.Type);
         writer.WriteString("key"u8, each.Key);
         writer.WritePropertyName("data"u8);
@@ -63,12 +103,6 @@ internal static class EventJson
 
         WriteUnlessEmpty(writer, "traceparent", each.Trace?.Parent);
         WriteUnlessEmpty(writer, "tracestate", each.Trace?.State);
-        if (delivery > 0)
-        {
-            writer.WriteNumber("delivery", delivery);
-        }
-
-        writer.WriteEndObject();
     }
 
     /// <summary>The data on one line; null if they are not JSON, or only look like it.</summary>

@@ -44,6 +44,7 @@ internal sealed class EventsFeature : ServedFeature
         EventRoutes.Declare(routes.Grpc(RouteScope.Space, TopicMethods.Service, ServiceOf, () => TopicsReflection.Descriptor.Services[0]));
         SearchApi.Declare(routes.Http(RouteScope.Space, SearchOf));
         StreamsApi.Declare(routes.Http(RouteScope.Space, StreamsOf));
+        ExportApi.Declare(routes.Http(RouteScope.Space, ExportOf));
     }
 
     public override IEnumerable<string> Warnings(Replica replica, bool withCauses) =>
@@ -74,6 +75,8 @@ internal sealed class EventsFeature : ServedFeature
     private static TopicsService ServiceOf(Replica replica) => new(
         replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers, replica.Settings.Events,
         replica.ConsumerOperations);
+
+    private static ExportApi ExportOf(Replica replica) => new(replica, replica.Settings.Events);
 
     private static StreamsApi StreamsOf(Replica replica) => new(replica, replica.TopicService, replica.Settings.Events);
 }

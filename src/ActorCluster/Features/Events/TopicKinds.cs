@@ -2,6 +2,7 @@ using ActorCluster.Core;
 using ActorCluster.Core.Audit;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Loss;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
@@ -56,12 +57,14 @@ internal sealed class TopicKinds : IOperationSet
         new HandCodedKind<DeclareInterest>(LogKind.DeclareInterest, ChangeCoding.DecodeInterest, CostOf),
         new HandCodedKind<DeclareInterest>(LogKind.DeclareIgnoredTypes, ChangeCoding.DecodeIgnoredTypes, CostOf),
         new HandCodedKind<ReceiveEvents>(LogKind.ReceiveNext, ReceiveNext.Decode, CostOf),
+        new HandCodedKind<ImportEvents>(LogKind.ImportEvents, ImportEvents.Decode, import => BulkData with { Topic = import.Topic }),
     ];
 
     public AuditedChange? Describe(Operation operation) => operation switch
     {
         ConfigureTopic topic => new("topic.configure", topic.Topic),
         DeleteTopic topic => new("topic.delete", topic.Topic),
+        ImportEvents import => new("topic.import", import.Topic),
         ConfigureGroup group => new("group.configure", $"{group.Topic}/{group.Group}"),
         DeleteGroup group => new("group.delete", $"{group.Topic}/{group.Group}"),
         SeekGroup group => new("group.seek", $"{group.Topic}/{group.Group}"),

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Events.Topics;
 using ActorCluster.Core.Formats;
@@ -70,6 +71,12 @@ internal sealed class TopicService
     {
         var answer = await ExecuteAsync([WireOperations.Of(LogKind.Stream, ChangeCoding.Encode(change).Span)], cancellationToken);
         return ((StreamChanged)answer.Results[0].Local!).ErasedEvents;
+    }
+
+    public async Task<ImportProgress> ImportAsync(ImportEvents import, CancellationToken cancellationToken)
+    {
+        var answer = await ExecuteAsync([WireOperations.Of(LogKind.ImportEvents, import.Encode().Span)], cancellationToken);
+        return ((ImportAdvanced)answer.Results[0].Local!).Progress;
     }
 
     public async Task<Answer> ExecuteAsync(Operation[] operations, CancellationToken cancellationToken) =>

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Unicode;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Records;
+using OriginalTime = ActorCluster.Client.Topics.OriginalTime;
 
 namespace ActorCluster.ReadModels;
 
@@ -24,7 +25,7 @@ internal sealed class EventPath(string text)
         "" => 1L,
         "@offset" => view.Event.Offset.Value,
         "@at" when view.Event.AtUnixMs == 0 => null,
-        "@at" => wantsText ? TimeText(view.Event.AtUnixMs) : view.Event.AtUnixMs,
+        "@at" => wantsText ? TimeText(view.OriginalUnixMs) : view.OriginalUnixMs,
         "@type" => view.Event.Type,
         "@key" => view.Event.Key,
         "@data" => Encoding.UTF8.GetString(view.Text.Span),
@@ -49,6 +50,8 @@ internal sealed class ParsedEvent(Event source) : IDisposable
     private JsonDocument? _json;
 
     public Event Event => source;
+
+    public long OriginalUnixMs => OriginalTime.In(source.Headers)?.ToUnixTimeMilliseconds() ?? source.AtUnixMs;
 
     public JsonElement Item { get; set; }
 

@@ -22,6 +22,11 @@ internal static class RouteShapes
         Dictionary<string, string>? Headers = null, string? Traceparent = null, string? Tracestate = null, int? Delivery = null,
         string? Encoding = null, long? ExpiresAfterMs = null, long? Version = null, Core.Events.Search.KafkaPlace? Kafka = null);
 
+    internal sealed record ExportedEvent(
+        long Offset, DateTimeOffset At, string Type, string Key, JsonElement Data, string? MessageId = null,
+        Dictionary<string, string>? Headers = null, string? Traceparent = null, string? Tracestate = null, string? Encoding = null,
+        long? ExpiresAfterMs = null, long? Version = null, bool? AfterErasure = null, string[]? PendingFor = null);
+
     internal sealed record CloudEventPage(
         CloudEvent[] Events, long LastOffset, long FirstOffset, long NextOffset, string[]? Warnings = null);
 

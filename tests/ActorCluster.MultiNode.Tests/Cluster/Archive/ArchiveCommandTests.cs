@@ -36,6 +36,38 @@ public sealed class ArchiveCommandTests : ArchiveTestBase
     }
 
     [Fact]
+    public async Task A_deleted_topic_returns_to_production_and_only_its_unfinished_events_are_handled()
+    {
+        var live = await StartWithShopAsync();
+        await LastAsync(live);
+        var shop = live.Client.InSpace("shop");
+        foreach (var key in new[] { "handled", "begun again", "waiting" })
+        {
+            await shop.Streams.AppendAsync("orders", key, 0, [NewEvent.Of("old", key, 1)]);
+        }
+
+        await shop.Topics.ConfigureGroupAsync("orders", "billing", new(), TopicStart.Offset(3));
+        await shop.Topics.DeleteAsync("orders");
+        await shop.Streams.AppendAsync("orders", "begun again", 0, [NewEvent.Of("new", "begun again", 1)]);
+        await WhenArchivedAsync(live);
+        var history = JsonElement.Parse(await RunAsync(0, "list", "-o", "json")).GetProperty("histories")[1];
+        var before = $"{history.GetProperty("operations").EnumerateArray().Single().GetProperty("indexBefore")}";
+
+        await RunAsync(0, "restore-space", "copy", "--from-space", "shop", "--index", before, "-e", live.Endpoints);
+        await LastAsync(live, "copy");
+        await live.Nodes[0].RunAsync("topic", "export", "orders", PathOf("orders.jsonl"), "--space", "copy");
+        var import = await live.Nodes[0].RunAsync("topic", "import", "orders", PathOf("orders.jsonl"), "--space", "shop");
+
+        Assert.True(import is { ExitCode: 1, Output: "left out: begun again\n" }, import.ToString());
+        Assert.Contains("2 of 3 events are imported", import.Error);
+        Assert.Equal(["new begun again", "old handled", "old waiting"], await shop.Topics.ReadAsync("orders").Select(Text).ToListAsync());
+        var received = shop.Topics.ReceiveAsync("orders", "billing").Take(2).Select(each => Text(each));
+        Assert.Equal(["new begun again", "old waiting"], await received.ToListAsync());
+
+        static string Text(Event each) => $"{each.Type} {each.Key}";
+    }
+
+    [Fact]
     [Long]
     public async Task A_promoted_standby_has_the_writes_of_all_leaders_and_the_primary_refuses_more()
     {

@@ -153,7 +153,10 @@ public sealed class PageTests(PageHost host, Chromium browser) : IClassFixture<P
     {
         await host.Node.Topics.ConfigureGroupAsync("people", "mail", new() { Filter = new() { Types = ["joined*"] } });
         await host.PostAsync("/v1/topics/people/events?envelope=true", """{"key":"ann & co","data":1,"expectedVersions":{"ann & co":0}}""");
+        const string Imported = """{"key":"bob","at":"2020-06-15T12:00:00Z","data":1}""";
+        await CommandLine.RunAsync(["topic", "import", "people", "-e", $"{host.Node.Settings.Self.Client}"], Imported);
         var page = await browser.OpenAsync($"{host.Own}/#/topic?name=people");
+        await page.ShowsAsync("2020-06-1");
         await page.ShowsAsync("type joined*");
         await page.PushAsync("Pause…");
         await page.Locator("dialog .primary").ClickAsync();

@@ -1,8 +1,8 @@
 namespace ActorCluster.Core.Events.Groups;
 
 /// <content>
-/// Which events a group passes over: filtered, expired and erased ones. It passes filtered events within the entry that publishes them, or
-/// within its own next entry, so they cost no entry of their own. Where members want different events, it also chooses the member.
+/// Which events a group passes over: filtered, imported, expired and erased ones. It passes filtered events within the entry that publishes
+/// them, or within its own next entry, so they cost no entry of their own. Where members want different events, it also chooses the member.
 /// </content>
 internal sealed partial class ConsumerGroup
 {
@@ -41,9 +41,22 @@ internal sealed partial class ConsumerGroup
         InterestsChanged();
     }
 
-    /// <summary>Passes the next events that are hidden, or that the filter rejects, with the limits of one scan.</summary>
+    /// <summary>Whether the group has not finished an event. Its filter may still reject it.</summary>
+    public bool HasYetToHandle(long offset) => Backlog.Find(offset) is not null || (offset > Backlog.Scanned && !IsHistory(offset));
+
+    /// <summary>Passes the imported events that come next, without reading them.</summary>
+    public void PassImported()
+    {
+        while (topic.Imported.PassedBy(name, Backlog.Scanned + 1) is { } run)
+        {
+            Backlog.SkipTo(run.Last + 1);
+        }
+    }
+
+    /// <summary>Passes the next events that are hidden or imported, or that the filter rejects, with the limits of one scan.</summary>
     public void SkipFiltered()
     {
+        PassImported();
         if (topic.HasKafkaRecords)
         {
             PassHidden(topic.Log.Stable);
@@ -62,6 +75,7 @@ internal sealed partial class ConsumerGroup
             bytes += EventChunk.SizeOf(next);
         }
 
+        PassImported();
         EndExclusiveIfPassed();
     }
 
@@ -141,10 +155,12 @@ internal sealed partial class ConsumerGroup
     private bool Matches(Event each)
     {
         var viewed = new FilteredEvent(each);
-        return !each.IsErased && !topic.Log.IsHidden(each) && Interests.AnyWants(ref viewed);
+        return !each.IsErased && !topic.Log.IsHidden(each) && !IsHistory(each.Offset.Value) && Interests.AnyWants(ref viewed);
     }
 
-    private bool MatchesOwnFilter(Event each) => !each.IsErased && OwnFilter?.Matches(each) != false;
+    private bool MatchesOwnFilter(Event each) => !each.IsErased && !IsHistory(each.Offset.Value) && OwnFilter?.Matches(each) != false;
+
+    private bool IsHistory(long offset) => topic.Imported.PassedBy(name, offset) is not null;
 
     private bool IsWanted(Event each, long nowUnixMs) => !IsExpired(each, nowUnixMs) && Matches(each);
 

@@ -169,6 +169,11 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
             GroupEpochs.NoteRewind(topic.Store, topic.Name, name);
         }
 
+        if (next <= Backlog.Position)
+        {
+            topic.Imported.NoteRewind(name, Backlog.Position);
+        }
+
         (Backlog, Exclusive) = (new GroupBacklog(next - 1, next - 1), null);
         foreach (var offset in DeadLetters.Keys.Where(offset => offset >= next).ToList())
         {

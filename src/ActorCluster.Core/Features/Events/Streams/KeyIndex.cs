@@ -70,6 +70,9 @@ internal sealed class KeyIndex(Topic topic)
         }
     }
 
+    /// <summary>Gives a key without events the version that an erasure has left it with elsewhere.</summary>
+    public void BeginAfter(string key, long version) => Store.PutNumbers(EventTables.ErasedVersions, HashOf(key), version);
+
     /// <summary>Indexes the next events that the topic had before its index.</summary>
     public void CatchUp()
     {
@@ -138,13 +141,16 @@ internal sealed class KeyIndex(Topic topic)
         rows.Get(EventTables.Entries, KeyOf(key).Number(version)) is { } row ? new CompactReader(row).Number() : 0;
 
     /// <summary>The lowest version of a key at an offset or later; one after its last if there is none.</summary>
-    public long FirstVersionFrom(string key, long offset)
+    public long FirstVersionFrom(string key, long offset) => FirstVersionIn(Store, key, offset);
+
+    /// <inheritdoc cref="FirstVersionFrom"/>
+    public long FirstVersionIn(IStoreReader rows, string key, long offset)
     {
-        var (low, high) = (1L, VersionOf(key) + 1);
+        var (low, high) = (1L, VersionIn(rows, key) + 1);
         while (low < high)
         {
             var middle = (low + high) / 2;
-            (low, high) = OffsetOf(key, middle) < offset ? (middle + 1, high) : (low, middle);
+            (low, high) = OffsetIn(rows, key, middle) < offset ? (middle + 1, high) : (low, middle);
         }
 
         return low;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ActorCluster.Core.Events.Chunks;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.Core.Events.Groups;
+using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Links;
 using ActorCluster.Core.Events.Partitions;
 using ActorCluster.Core.Events.Streams;
@@ -35,6 +36,8 @@ internal sealed partial class Topic(string name, EventStore store)
     public DelayedEvents Delayed => field ??= new(store.Rows, name);
 
     public TopicLinks Links => field ??= new(this);
+
+    public ImportedRuns Imported => field ??= new(this);
 
     public Compactor Compactor => field ??= new(this);
 
@@ -129,12 +132,15 @@ internal sealed partial class Topic(string name, EventStore store)
     public ConsumerGroup CreateGroup(string group, long position)
     {
         GroupEpochs.NoteCreation(store, name, group);
-        return AddGroup(group, position);
+        var created = AddGroup(group, position);
+        created.PassImported();
+        return created;
     }
 
     public void RemoveGroup(string group)
     {
         GroupEpochs.NoteDeletion(store, name, group);
+        Imported.NoteDeletion(group);
         _groups[group].Reweigh(isDeleted: true);
         Groups = _groups.Remove(group);
         _slowest = null;
@@ -318,6 +324,8 @@ internal sealed partial class Topic(string name, EventStore store)
         Ids.Forget(long.MaxValue);
         Keys.Clear();
         Delayed.Clear();
+        Imported.Clear();
+        ImportRows.Clear(store.Rows, name);
         Partitions.Clear();
         _transactions?.Clear();
         _groups.Keys.ToList().ForEach(RemoveGroup);

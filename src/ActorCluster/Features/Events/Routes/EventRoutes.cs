@@ -78,6 +78,13 @@ internal static class EventRoutes
         caller.Require(KeyAccess.Write, Named($"+transactions/{body.Id}"));
     });
 
+    /// <summary>An import decides which groups get its events, and its response tells which streams the topic has.</summary>
+    private static AccessRule OfImporter { get; } = Call<P.ImportRequest>((caller, call) =>
+    {
+        caller.RequireManager(call.Topic);
+        caller.Require(KeyAccess.ReadWrite, Named($"+topics/{call.Topic}"));
+    });
+
     public static void Declare(GrpcRoutes<TopicsService> topics)
     {
         // This parser keeps unknown fields, so that they are refused.
@@ -95,6 +102,7 @@ internal static class EventRoutes
             Call<P.ReceiveRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)), Audited.No);
         topics.Direct("Acknowledge", service => service.AcknowledgeAsync,
             Call<P.AcknowledgeRequest>((caller, call) => CheckGroupAsync(caller, call.Topic, call.Group)), Audited.No);
+        topics.Direct("Import", service => service.ImportAsync, OfImporter, Audited.As("topic.import"));
     }
 
     public static void Declare(HttpRoutes<EventsApi> web, HttpRoutes<EventReadsApi> reads)

@@ -1,6 +1,7 @@
 using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Grpc;
 using ActorCluster.Http;
@@ -66,6 +67,19 @@ internal class TopicsService(
             LastOffset = pages[0].LastOffset,
             LogId = view.ClusterId,
         };
+    }
+
+    public async ValueTask<IMessage?> ImportAsync(UnaryRequest message, UnaryCall call)
+    {
+        var request = message.Read(P.ImportRequest.Parser);
+        if (request.Events.Count > 0)
+        {
+            return ImportMessages.ToWire(await topics.ImportAsync(ImportMessages.ToCore(request), call.RequestAborted), leftOut: []);
+        }
+
+        var query = new ImportQuery(request.Topic, request.Id);
+        var status = await topics.Calls.AskAsync<ImportStatus>(query, Consistency.Linearizable, call.RequestAborted);
+        return ImportMessages.ToWire(status.Progress, status.LeftOut);
     }
 
     public virtual async Task Subscribe(P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context)

@@ -4,6 +4,7 @@ using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Cleanup;
 using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Settings;
+using OriginalTime = ActorCluster.Client.Topics.OriginalTime;
 
 namespace ActorCluster.ReadModels;
 
@@ -103,7 +104,11 @@ public abstract class Projection<T> : Projection
         }
 
         var at = DateTimeOffset.FromUnixTimeMilliseconds(source.AtUnixMs);
-        var next = new ProjectedEvent<T>((T)data, source.Offset, at, source.Type, source.Key) { IsDeleted = isDeleted };
+        var next = new ProjectedEvent<T>((T)data, source.Offset, at, source.Type, source.Key)
+        {
+            IsDeleted = isDeleted,
+            OriginalAt = OriginalTime.In(source.Headers) ?? at,
+        };
         _isAsync ??= AsyncVoidCall.IsNeededFor(Apply) || AsyncVoidCall.IsNeededFor(Retract);
         return Awaited(retracts ? tables => Retract(next, tables) : tables => Apply(next, tables), _isAsync.Value);
 
@@ -173,4 +178,8 @@ public sealed record ProjectedEvent<T>(T Data, Offset Offset, DateTimeOffset At,
 {
     /// <summary>For a version that is retracted: its key or saga was deleted.</summary>
     public bool IsDeleted { get; init; }
+
+    /// <summary>When it first happened: the time that an import has brought along, or else <see cref="At"/>.</summary>
+    [System.Text.Json.Serialization.JsonIgnore]
+    public DateTimeOffset OriginalAt { get; init; } = At;
 }

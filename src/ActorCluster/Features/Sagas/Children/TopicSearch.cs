@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Sagas;
+using OriginalTime = ActorCluster.Client.Topics.OriginalTime;
 
 namespace ActorCluster.Sagas.Children;
 
@@ -34,7 +35,7 @@ internal sealed class TopicSearch(IReplica replica)
 
             await foreach (var each in ReadAsync(wanted.Topic, from, next, token))
             {
-                if ((each.Type, each.Key) == (wanted.Name, wanted.Key) && !each.IsErased && skip-- == 0)
+                if ((each.Type, each.Key) == (wanted.Name, wanted.Key) && IsNews(each) && skip-- == 0)
                 {
                     return each;
                 }
@@ -43,6 +44,9 @@ internal sealed class TopicSearch(IReplica replica)
 
         return null;
     }
+
+    /// <summary>Sagas do not hear imported events.</summary>
+    private static bool IsNews(Event each) => !each.IsErased && OriginalTime.In(each.Headers) is null;
 
     private Task<int[]> HashesAsync(string topic, long first)
     {

@@ -15,11 +15,17 @@ const unitsMs = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 };
 
 export const isSearch = values => criteria.some(name => values[name]);
 
+/** An imported event shows when it first happened. */
+function timeOf({ at, headers }) {
+  const original = headers?.['actorcluster-original-at'];
+  return Date.parse(original) ? [time(original), ' ', h('small', { title: at }, 'imported')] : time(at);
+}
+
 export const eventTable = (topic, events, { isIndexed, ifEmpty = 'There are no events here.' } = {}) => table([
   ...events.some(each => each.version) ? [['Version', each => number(each.version), 'number']] : [],
   ['Offset', each => eventLink(topic, each.offset, `#${each.offset}`), 'number'],
   ...events.some(each => each.kafka) ? [['Partition', ({ kafka }) => kafka ? `${kafka.partition} @ ${kafka.offset}` : '–']] : [],
-  ['Time', each => time(each.at)],
+  ['Time', timeOf],
   ['Type', each => folded(each.type), 'text'],
   ['Key', each => isIndexed && each.key !== '' ? streamLink(topic, each.key) : folded(distinct(each.key)), 'text'],
   ['Data', each => [

@@ -88,7 +88,7 @@ internal static class EventFinder
         {
             topic,
             offset = each.Offset.Value,
-            each.AtUnixMs,
+            atUnixMs = Client.Topics.OriginalTime.In(each.Headers)?.ToUnixTimeMilliseconds() ?? each.AtUnixMs,
             each.Type,
             each.Key,
             data = PageKeys.TextOf(each.Data.Span, ShownBytes),

@@ -1,0 +1,153 @@
+using System.Collections.Concurrent;
+using System.Text.RegularExpressions;
+using ActorCluster.Client;
+using ActorCluster.Hosting;
+using Marten;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Npgsql;
+using Xunit;
+
+namespace ActorCluster.MultiNode.Tests.Docs;
+
+/// <summary>Marten writes a history, and the query and the commands of the guide move it.</summary>
+[Collection(PostgresCollection.Name)]
+public sealed class FromMartenTests(PostgresServer postgres) : IDisposable
+{
+    private const string Note = "Zoë's \"first\" line\nC:\\new\t😀";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("actorcluster-test-").FullName;
+    private readonly string _guide = File.ReadAllText(Manual.PathOf("guides/from-marten.md"));
+
+    private string Query => Regex.Match(_guide, "```sql\r?\n(.*?)```", RegexOptions.Singleline).Groups[1].Value;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [TheoryNeeding("postgres")]
+    [Long]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task States_versions_and_earlier_states_equal_those_of_Marten_and_no_handler_runs(bool hasMetadata)
+    {
+        var database = postgres.NewDatabase();
+        await using var marten = DocumentStore.For(options =>
+        {
+            options.Connection(database);
+            options.Events.MetadataConfig.HeadersEnabled = hasMetadata;
+            options.Events.MetadataConfig.CorrelationIdEnabled = hasMetadata;
+        });
+        Guid[] ids = [Guid.NewGuid(), Guid.NewGuid(), Guid.NewGuid()];
+        await using var node = await ServedNode.AloneAsync();
+        using var client = new ActorClusterClient(node.Client);
+        ConcurrentQueue<int> handled = [];
+        using var host = await new HostBuilder().ConfigureServices(services =>
+            services.AddSingleton<IActorCluster>(client).AddSingleton(handled).AddConsumer<Billing>("billing")).StartAsync();
+
+        // The second round has the events that came while the first one ran.
+        for (var round = 0; round < 2; round++)
+        {
+            await WriteAsync(marten, ids, isFirst: round == 0);
+            await ExportAsync(database, Query);
+            var imported = await ImportAsync(node);
+            Assert.True(imported.Output == "imported 9 events\n", imported.ToString());
+        }
+
+        foreach (var id in ids)
+        {
+            await AssertSameAsync(marten, client, id, hasMetadata);
+        }
+
+        await client.Topics.PublishAsync($"{ids[0]}", new ItemAdded(-1, "new"));
+        await Eventually.HoldsAsync("the group has no lag", async () =>
+            await client.Topics.GetGroupAsync("orders", "billing") is { Lag: 0 });
+        Assert.Equal([-1], handled);
+        await host.StopAsync();
+
+        await ExportAsync(database, Regex.Replace(Query, "(select.*);", "copy ($1) to stdout;", RegexOptions.Singleline));
+        Assert.Contains("line 1: its backslashes are doubled", (await ImportAsync(node)).Error);
+    }
+
+    private static async Task WriteAsync(DocumentStore marten, Guid[] ids, bool isFirst)
+    {
+        for (var step = 0; step < 3; step++)
+        {
+            foreach (var id in ids)
+            {
+                await using var session = marten.LightweightSession();
+                session.CorrelationId = "request-7";
+                session.SetHeader("isAdmin", true);
+                _ = isFirst && step == 0
+                    ? session.Events.StartStream<Order>(id, new OrderPlaced(Note))
+                    : session.Events.Append(id, new ItemAdded(step + 1, Note));
+                session.Events.StartStream(Guid.NewGuid(), new OrderPlaced("a stream of another type"));
+                await session.SaveChangesAsync();
+            }
+        }
+    }
+
+    private static async Task AssertSameAsync(DocumentStore marten, ActorClusterClient client, Guid id, bool hasMetadata)
+    {
+        await using var session = marten.QuerySession();
+        var theirs = await session.Events.FetchStreamAsync(id);
+        var ours = await AsyncEnumerable.ToListAsync(client.Streams.ReadAsync("orders", $"{id}"));
+        Assert.Equal(
+            theirs.Select(each => (each.Version, each.Timestamp, (string?)$"{each.Id}")),
+            ours.Select(each => (each.Version, each.OriginalAt, each.MessageId)));
+        Assert.Equal(hasMetadata ? "true" : null, ours[0].Headers.GetValueOrDefault("isAdmin"));
+        Assert.Equal(hasMetadata ? theirs[0].CorrelationId : null, ours[0].Headers.GetValueOrDefault("correlation-id"));
+
+        var loaded = await client.Streams.LoadAsync<Order>("orders", $"{id}");
+        Assert.Equal((await session.Events.AggregateStreamAsync<Order>(id))!.Text, loaded.State.Text);
+        Assert.Equal(theirs[^1].Version, loaded.Version);
+        foreach (var time in theirs.Skip(1).SelectMany(each => new[] { each.Timestamp, each.Timestamp.AddMicroseconds(-1) }))
+        {
+            var earlier = await session.Events.AggregateStreamAsync<Order>(id, timestamp: time.ToUniversalTime());
+            Assert.Equal(earlier!.Text, (await client.Streams.LoadAtAsync<Order>("orders", $"{id}", time)).State.Text);
+        }
+    }
+
+    private string[] ArgumentsOf(string program) =>
+        Regex.Match(_guide, $@"^{program} ([^\r\n]*)", RegexOptions.Multiline).Groups[1].Value.Split(' ');
+
+    private async Task ExportAsync(string database, string query)
+    {
+        await File.WriteAllTextAsync(Path.Combine(_folder, "export.sql"), query);
+        var server = new NpgsqlConnectionStringBuilder(database);
+        var address = $"postgresql://{server.Username}@{server.Host}:{server.Port}/{server.Database}";
+        var psql = ForeignProgram.Command("psql", ArgumentsOf("psql").Select(word => word == "shop" ? address : word));
+        psql.WorkingDirectory = _folder;
+        var run = await Tool.RunAsync(psql);
+        Assert.True(run.ExitCode == 0, run.ToString());
+    }
+
+    private Task<ToolResult> ImportAsync(ServedNode node) =>
+        node.RunAsync([.. ArgumentsOf("actorcluster").Select(word => word == "orders.jsonl" ? Path.Combine(_folder, word) : word)]);
+
+    private sealed class Billing(ConcurrentQueue<int> handled) : ITopicHandler<ItemAdded>
+    {
+        public Task HandleAsync(TopicEvent<ItemAdded> received, CancellationToken cancellationToken)
+        {
+            handled.Enqueue(received.Data.Cents);
+            return Task.CompletedTask;
+        }
+    }
+}
+
+// Marten generates code that calls these types, so they are public.
+[Topic("orders")]
+public interface IOrderEvent;
+
+public sealed record OrderPlaced(string Customer) : IOrderEvent;
+
+public sealed record ItemAdded(int Cents, string Note) : IOrderEvent;
+
+public sealed partial class Order
+{
+    public Guid Id { get; set; }
+
+    public string Text { get; set; } = "";
+
+    public void Apply(OrderPlaced placed) => Text = placed.Customer;
+
+    public void Apply(ItemAdded added) => Text += $"; {added.Cents} {added.Note}";
+}
