@@ -81,6 +81,9 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>Replace the headers of HTTP requests that name no level; null: they keep their own.</summary>
     public IReadOnlyList<(string Name, string Value)>? Headers { get; init; }
 
+    /// <summary>The operator's reason, which each HTTP request but a GET gives to the audit trail; null for none.</summary>
+    public string? Reason { get; init; }
+
     public EndpointChoice Choice { get; private init; } = new(probed: []);
 
     public bool IsInProcess => _inProcess is not null;
@@ -304,6 +307,11 @@ internal sealed record ClusterCalls : IDisposable
     public Task<JsonElement> SendAsync(ApiRequest request, Attempts attempts, CancellationToken cancellation)
     {
         var sent = Headers is null ? request : request with { Headers = Headers };
+        if (Reason is not null && sent.Method != HttpMethod.Get)
+        {
+            sent = sent with { Path = $"{sent.Path}{(sent.Path.Contains('?') ? '&' : '?')}reason={Uri.EscapeDataString(Reason)}" };
+        }
+
         var sending = attempts.RunAsync(node => node.SendAsync(sent, cancellation), cancellation);
         OnSend?.Invoke(sending);
         return sending;

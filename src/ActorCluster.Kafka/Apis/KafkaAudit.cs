@@ -25,10 +25,10 @@ internal sealed class KafkaAudit(Session session, AuditTrail trail, LoginAudit l
 
     public void NoteUser()
     {
-        if (session.User is { } user && user != _notedUser)
+        if (session.Login is { } login && login.User != _notedUser)
         {
-            _notedUser = user;
-            logins.NoteUse(user, Address, Protocol);
+            _notedUser = login.User;
+            logins.NoteUse(login, Address, Protocol);
         }
     }
 
@@ -69,7 +69,7 @@ internal sealed class KafkaAudit(Session session, AuditTrail trail, LoginAudit l
         }
     }
 
-    private AuditCaller FindCaller() => LoginAudit.CallerOf(session.User, Address, Protocol);
+    private AuditCaller FindCaller() => LoginAudit.CallerOf(session.Login, Address, Protocol);
 
     private void NoteDeniedLogin(string reason) => logins.NoteDenial(session.Credentials?.User, Address, Protocol, "", reason);
 

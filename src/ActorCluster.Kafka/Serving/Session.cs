@@ -48,7 +48,10 @@ internal sealed class Session(
 
     public SaslCredentials? Credentials { get; set; }
 
-    /// <summary>The verified user; null before a login, and while authentication is off.</summary>
+    /// <summary>Null before a login, and while authentication is off.</summary>
+    public Login? Login => _login;
+
+    /// <summary>The verified user, if there is a <see cref="Login"/>.</summary>
     public string? User => _login?.User;
 
     /// <summary>The time until the access token expires; null for any other login.</summary>

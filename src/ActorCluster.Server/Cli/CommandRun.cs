@@ -16,6 +16,19 @@ internal static partial class CommandRun
 {
     private const string SpaceVariable = "ACTORCLUSTER_SPACE";
 
+    private static readonly Option<string?> Reason = new("--reason") { Description = "Why; it is kept in the audit trail" };
+
+    /// <summary>Gives some subcommands the option <c>--reason</c>. Their changes must be HTTP requests with an audited action.</summary>
+    public static Command WithReasons(this Command parent, params string[] subcommands)
+    {
+        foreach (var name in subcommands)
+        {
+            parent.Subcommands.Single(command => command.Name == name).Options.Add(Reason);
+        }
+
+        return parent;
+    }
+
     /// <summary>The output format.</summary>
     public static Option<string> OutputOption() =>
         new Option<string>("--output", "-o") { Description = "The output format", DefaultValueFactory = _ => "table" }
@@ -56,7 +69,7 @@ internal static partial class CommandRun
             using var client = ClusterCalls.Probing(
                 KnownEndpoints.Resolve(parsed.GetValue(endpoints)), credentials.Read(parsed), answersWithin);
             var named = parsed.GetValue(space) ?? (Environment.GetEnvironmentVariable(SpaceVariable) is { Length: > 0 } set ? set : null);
-            return await action(client.InSpace(named), parsed, cancellation);
+            return await action(client.InSpace(named) with { Reason = parsed.GetValue(Reason) }, parsed, cancellation);
         });
     }
 

@@ -62,7 +62,8 @@ internal static class ExplainCommand
         var margin = $"{TextOf(item.At, timeFormat).PadRight(timeFormat.Length)} {(item.IsSubject ? '>' : ' ')} ";
         margin += new string(' ', 2 * item.Depth);
         var name = $"{item.Kind} {item.Title}".TrimEnd();
-        var facts = Excerpts.Join(item.State, item.Note, item.DueAt is null ? null : $"due {TextOf(item.DueAt, DayAndClock)}", item.Data);
+        var due = item.DueAt is null ? null : $"due {TextOf(item.DueAt, DayAndClock)}";
+        var facts = Excerpts.Join(item.State, item.Note, due, item.Data, item.Reason is null ? null : $"\"{item.Reason}\"");
         yield return facts is null ? margin + name : $"{margin}{name}: {facts}";
 
         var below = new string(' ', margin.Length + 2);

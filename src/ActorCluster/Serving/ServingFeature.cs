@@ -46,7 +46,7 @@ internal sealed class ServingFeature : ServedFeature
             await metadata.ReadAgainAsync(cancellation);
             return NextRun.After(oidc.RefreshKeysEvery);
         }));
-        return new(oidc, metadata, replica.UpkeepTime);
+        return new(oidc, metadata, new(replica.Scope.Log, replica.UpkeepTime), replica.UpkeepTime);
     }
 }
 

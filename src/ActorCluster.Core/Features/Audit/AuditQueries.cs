@@ -9,6 +9,7 @@ internal sealed record AuditQuery(int Limit) : RuleQuery
 
     private static readonly Comparer<byte[]> KeyOrder = Comparer<byte[]>.Create((a, b) => a.AsSpan().SequenceCompareTo(b));
 
+    /// <summary>A user, or the readable name of one.</summary>
     public string? User { get; init; }
 
     /// <summary>A whole action, or its part before the dot.</summary>
@@ -16,7 +17,7 @@ internal sealed record AuditQuery(int Limit) : RuleQuery
 
     public AuditOutcome? Outcome { get; init; }
 
-    /// <summary>A part of the target, the reason or the address.</summary>
+    /// <summary>A part of the target, the details, a reason, the user's name or the address.</summary>
     public string? Text { get; init; }
 
     public long SinceUnixMs { get; init; }
@@ -86,10 +87,12 @@ internal sealed record AuditQuery(int Limit) : RuleQuery
 
     private bool Matches(AuditRecord record)
     {
-        var hasAction = Action is null || record.Change.Action == Action || record.Change.Subject == Action;
-        string[] texts = [record.Change.Target, record.Reason, record.Caller.Address];
+        var (_, caller, change, outcome, reason) = record;
+        var hasAction = Action is null || change.Action == Action || change.Subject == Action;
+        var hasUser = User is null || caller.User == User || caller.Name == User;
+        string[] texts = [change.Target, change.Details, change.OperatorReason, reason, caller.Name, caller.Address];
         var hasText = Text is null || Array.Exists(texts, text => text.Contains(Text, StringComparison.OrdinalIgnoreCase));
-        return hasAction && hasText && (User is null || record.Caller.User == User) && (Outcome is null || record.Outcome == Outcome);
+        return hasAction && hasText && hasUser && (Outcome is null || outcome == Outcome);
     }
 }
 

@@ -37,9 +37,12 @@ internal sealed record AuditCaller(string User, string Address, string Protocol)
     public static AuditCaller Offline { get; } = new("(offline)", "", "");
 
     public static AuditCaller Several { get; } = new("(several)", "", "");
+
+    /// <summary>The identity provider's readable name for the user; empty if there is none.</summary>
+    public string Name { get; init; } = "";
 }
 
-/// <summary>An action such as "topic.delete", and the names that it applies to. A target holds no secret and no payload.</summary>
+/// <summary>An action such as "topic.delete", and the names that it applies to. It holds no secret and no payload.</summary>
 internal sealed record AuditedChange(string Action, string Target = "")
 {
     public const string Login = "login";
@@ -47,12 +50,24 @@ internal sealed record AuditedChange(string Action, string Target = "")
     /// <summary>A denied request whose route declares no action.</summary>
     public const string Access = "access";
 
+    /// <summary>The settings or arguments with their values, such as "maxAgeMs=1000, compact=true".</summary>
+    public string Details { get; init; } = "";
+
+    /// <summary>Why the caller has asked for it, in the caller's words.</summary>
+    public string OperatorReason { get; init; } = "";
+
     /// <summary>The action's part before the dot.</summary>
     public string Subject => Action.Split('.')[0];
 }
 
 internal sealed record AuditRecord(AuditId Id, AuditCaller Caller, AuditedChange Change, AuditOutcome Outcome, string Reason = "")
 {
+    /// <summary>
+    /// The details, the operator's reason and the caller's name are stored behind the target, each after a tab. No text of a record has a
+    /// control character. Release 0.8 takes the whole for the target, so its members store and merge such records as later ones do.
+    /// </summary>
+    private const char Separator = '\t';
+
     /// <summary>How many requests the record stands for.</summary>
     public long Count { get; init; } = 1;
 
@@ -69,14 +84,16 @@ internal sealed record AuditRecord(AuditId Id, AuditCaller Caller, AuditedChange
     {
         var id = new AuditId(reader.Number(), reader.Number(), reader.Text());
         var caller = new AuditCaller(reader.Text(), reader.Text(), reader.Text());
-        var change = new AuditedChange(reader.Text(), reader.Text());
+        var action = reader.Text();
+        string[] parts = [.. reader.Text().Split(Separator, 4), "", "", ""];
+        var change = new AuditedChange(action, parts[0]) { Details = parts[1], OperatorReason = parts[2] };
         var outcome = (AuditOutcome)reader.Octet();
         if (!Enum.IsDefined(outcome))
         {
             throw new FormatException($"an audit record has no outcome {outcome}");
         }
 
-        return new(id, caller, change, outcome, reader.Text()) { Count = reader.Number() };
+        return new(id, caller with { Name = parts[3] }, change, outcome, reader.Text()) { Count = reader.Number() };
     }
 
     public static AuditRecord Decode(byte[] row)
@@ -89,7 +106,8 @@ internal sealed record AuditRecord(AuditId Id, AuditCaller Caller, AuditedChange
     {
         var writer = new RecordWriter();
         writer.Numbers(Id.AtUnixMs, Id.Number);
-        Array.ForEach([Id.Node, Caller.User, Caller.Address, Caller.Protocol, Change.Action, Change.Target], writer.Text);
+        var parts = string.Join(Separator, Change.Target, Change.Details, Change.OperatorReason, Caller.Name).TrimEnd(Separator);
+        Array.ForEach([Id.Node, Caller.User, Caller.Address, Caller.Protocol, Change.Action, parts], writer.Text);
         writer.Octet((byte)Outcome);
         writer.Text(Reason);
         writer.Number(Count);

@@ -23,6 +23,12 @@ internal sealed class AuditTable(IStore store)
     /// <summary>The time of the first record that <see cref="Expire"/> would remove; null if there is none.</summary>
     public long? OldestUnixMs => AllSeries().Min(series => (long?)TimeAt(series, BoundsOf(series).First));
 
+    /// <summary>The records of one series, from the last one stored back to a time.</summary>
+    public static IEnumerable<AuditRecord> LatestOf(IStoreReader rows, string series, long sinceUnixMs) => rows
+        .Rows(Queues, KeyOf(series, 0).Span.ToArray(), KeyOf(series, long.MaxValue).Span.ToArray(), isDescending: true)
+        .TakeWhile(place => new StoreKeyReader(place.Value).Number() >= sinceUnixMs)
+        .Select(place => AuditRecord.Decode(rows.Get(Records, place.Value)!));
+
     /// <summary>Adding a record again changes nothing, unless the stored one has an unknown outcome.</summary>
     public void Add(AuditRecord record, long maxRecords)
     {

@@ -40,7 +40,11 @@ internal sealed class AuditThrottle(int maxPerWindow)
 
     private static AuditRecord Add(AuditRecord sum, AuditRecord record) => sum with
     {
-        Change = new(Common(sum.Change.Action, record.Change.Action), Common(sum.Change.Target, record.Change.Target)),
+        Change = new(Common(sum.Change.Action, record.Change.Action), Common(sum.Change.Target, record.Change.Target))
+        {
+            Details = Common(sum.Change.Details, record.Change.Details),
+            OperatorReason = Common(sum.Change.OperatorReason, record.Change.OperatorReason),
+        },
         Reason = Common(sum.Reason, record.Reason),
         Count = sum.Count + 1,
     };

@@ -26,6 +26,9 @@ internal sealed record GroupState(string Group, DeliveryState State)
 
     public DeadLetter? DeadLetter { get; init; }
 
+    /// <summary>Null for a Kafka group, and for one that is deleted.</summary>
+    public string? DeadLetterTopic { get; init; }
+
     /// <summary>An earlier event of the same key for which this one waits.</summary>
     public long? Behind { get; init; }
 
@@ -56,6 +59,7 @@ internal sealed record GroupStatesQuery(string Topic, Event Event, int Limit) : 
             {
                 Failing = open?.AsFailing(),
                 DeadLetter = group.DeadLetters.GetValueOrDefault(Offset),
+                DeadLetterTopic = group.DeadLetterTopic,
                 Behind = FirstOfKey(open?.Previous),
                 IsPaused = group.IsPaused,
                 LacksMembers = group.Backlog.Members.All.Count == 0 && group.Exclusive is null,

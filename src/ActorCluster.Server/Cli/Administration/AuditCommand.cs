@@ -21,7 +21,7 @@ internal static class AuditCommand
         ["action"] = new("--action") { Description = "Such as topic.delete, or topic for all that begin so" },
         ["outcome"] = new Option<string>("--outcome") { Description = "Only this outcome" }
             .AcceptOnlyFromAmong([.. Formatting.Words.All<Core.Audit.AuditOutcome>()]),
-        ["text"] = new("--text") { Description = "A part of the target, the reason or the address" },
+        ["text"] = new("--text") { Description = "A part of the target, details, reasons, name or address" },
         ["since"] = new("--since") { Description = "A time, or a duration before now such as 2h" },
         ["until"] = new("--until") { Description = "A time, or a duration before now" },
     };
@@ -70,10 +70,13 @@ internal static class AuditCommand
     private static string[] CellsOf(AuditEntry record) =>
     [
         $"{record.At:u}",
-        record.User,
+        string.IsNullOrEmpty(record.UserName) ? record.User : $"{record.UserName} ({record.User})",
         $"{record.Address} {record.Protocol}".Trim(),
         record.Action,
         record.Count > 1 ? $"{record.Outcome} {record.Count} times" : record.Outcome,
-        record.Reason == "" ? record.Target : $"{record.Target} ({record.Reason})".TrimStart(),
+        (record.Target + Part(": ", record.Details) + Part(" \"", record.OperatorReason, "\"") + Part(" (", record.Reason, ")")).Trim(),
     ];
+
+    /// <summary>The text is null if the node's release lacks its field.</summary>
+    private static string Part(string before, string? text, string after = "") => string.IsNullOrEmpty(text) ? "" : before + text + after;
 }

@@ -26,7 +26,7 @@ internal static class GroupCommand
     private static readonly Option<string[]> Where =
         new("--where") { Description = "Filter: a condition like '$.total >= 100'; repeatable" };
 
-    public static Command Create() => new("group", "Shows and moves consumer groups, and sets how they treat failures")
+    public static Command Create() => new Command("group", "Shows and moves consumer groups, and sets how they treat failures")
     {
         Configure("create", "Creates a group, or replaces all its options", replaces: true),
         Configure("update", "Changes the given options of a group, and keeps the others", replaces: false),
@@ -42,7 +42,7 @@ internal static class GroupCommand
         Redrive(),
         new Command("delete", "Deletes a group") { Topic, Group }
             .Calling((cluster, parsed) => cluster.Topics.DeleteGroupAsync(parsed.NameOf(Topic), parsed.NameOf(Group)), "deleted"),
-    };
+    }.WithReasons("create", "update", "seek", "pause", "resume", "redrive", "delete");
 
     private static Command Configure(string name, string description, bool replaces)
     {

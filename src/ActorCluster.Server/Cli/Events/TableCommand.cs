@@ -13,7 +13,7 @@ internal static class TableCommand
     private static readonly TimeSpan StatusTimeout = TimeSpan.FromSeconds(5);
     private static readonly Argument<string> Name = new("name") { Description = "The table or projection, or its ID" };
 
-    public static Command Create() => new("table", "Shows and rebuilds the tables and projections of applications")
+    public static Command Create() => new Command("table", "Shows and rebuilds the tables and projections of applications")
     {
         new Command("list", "Shows each table's state, lag and parked streams").Printing(async (client, _, stop) =>
         {
@@ -28,7 +28,7 @@ internal static class TableCommand
         Changing(new("rebuild", "Asks the application to build all rows again. A projection is emptied first"), TableRequest.Rebuild),
         Changing(new("retry", "Asks the application to retry the parked streams now"), TableRequest.Retry),
         Changing(new("forget", "Drops the last report and the waiting requests of a table"), request: null),
-    };
+    }.WithReasons("rebuild", "retry", "forget");
 
     /// <summary>For <c>status</c>, which must also work without the tables.</summary>
     /// <returns>No list if the node runs release 0.8, or the user may not enter the space. Any other failure is the problem.</returns>

@@ -16,7 +16,7 @@ internal static class TopicCommand
     private static readonly Option<string?> Prefix = Text("--prefix", "Only topics whose names begin with this");
     private static readonly Argument<string> Transaction = new("transaction") { Description = "The ID that 'topic show' lists" };
 
-    public static Command Create() => new("topic", "Creates, searches, moves and deletes topics, and sets what they keep")
+    public static Command Create() => new Command("topic", "Creates, searches, moves and deletes topics, and sets what they keep")
     {
         Configure("create", "Creates a topic, or replaces all its options", replaces: true),
         Configure("update", "Changes the given options of a topic, and keeps the others", replaces: false),
@@ -37,7 +37,7 @@ internal static class TopicCommand
         new Command("batch", """Publishes to several topics, all or nothing. Standard input: {"batches": [{"topic", "events"}]}""")
             .Printing(PublishAsync),
         TopicSpaceCommands.Spread(),
-    };
+    }.WithReasons("create", "update", "abort", "delete");
 
     private static void PrintTopic(JsonElement topic)
     {

@@ -1,4 +1,6 @@
+using System.Globalization;
 using ActorCluster.Access;
+using ActorCluster.Audit;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
 using ActorCluster.Core.Auth;
@@ -31,7 +33,10 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
         web.Strict("POST", Path + "/rebuild", api => api.RebuildAsync, manages, Audited.As("table.rebuild"),
             new("rebuildTable", "Asks a table's application for a rebuild", typeof(TableAccepted)));
         web.Strict("POST", Path + "/retry", api => api.RetryAsync, manages, Audited.As("table.retry"),
-            new("retryTable", "Asks a table's application to retry its parked streams", typeof(TableAccepted)));
+            new("retryTable", "Asks a table's application to retry its parked streams", typeof(TableAccepted))
+            {
+                Query = [new("offset", typeof(long)) { Description = "The event whose timeline is to show the retry" }],
+            });
         web.Strict("DELETE", Path, api => api.ForgetAsync, manages, Audited.As("table.forget"),
             new("forgetTable", "Drops a table's last report and its waiting requests", typeof(TableAccepted)));
     }
@@ -89,6 +94,16 @@ internal sealed class TablesApi(IReplica replica, TableSpace space, BoardSharing
 
     private Task RetryAsync(HttpContext context)
     {
+        if (context.Request.Query["offset"].ToString() is { Length: > 0 } text)
+        {
+            if (!long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
+            {
+                throw new BadRequestException("the offset must be a whole number");
+            }
+
+            AuditedCall.NameDetails(("offset", offset));
+        }
+
         var table = Find(context);
         return table.Report.IsProjection
             ? throw new BadRequestException($"{table.Report.Name} is a projection, which parks no streams")

@@ -25,7 +25,7 @@ internal sealed class AuditApi(IReplica replica, AuditTrail trail, TimeProvider 
                     "user",
                     new("action", typeof(string)) { Description = "Such as topic.delete, or topic for all that begin so" },
                     QueryParameter.OneOf("outcome", Words.All<AuditOutcome>()),
-                    new("text", typeof(string)) { Description = "A part of the target, the reason or the address" },
+                    new("text", typeof(string)) { Description = "A part of the target, details, reasons, name or address" },
                     new("since", typeof(string)) { Description = $"Inclusive: {TimeForms}" },
                     new("until", typeof(string)) { Description = $"Exclusive: {TimeForms}" },
                     "after",

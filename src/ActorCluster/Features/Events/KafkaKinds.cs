@@ -31,7 +31,7 @@ internal sealed class KafkaKinds : IOperationSet
 
     public AuditedChange? Describe(Core.Operation operation) => operation switch
     {
-        ShapeTopic shape => new(shape.IsNew ? "topic.create" : "topic.configure", shape.Topic),
+        ShapeTopic shape => new(shape.IsNew ? "topic.create" : "topic.configure", shape.Topic) { Details = EventDetails.Of(shape) },
         DeleteRecords trim => new("topic.delete-records", $"{trim.Topic}/{trim.Partition} before {trim.Offset}"),
         AbortTransaction abort => new("topic.abort-transaction", $"{abort.Topic}/{abort.Id}"),
         DeleteKafkaGroup group => new("group.delete", group.Group),

@@ -18,6 +18,9 @@ namespace ActorCluster.Events;
 /// <summary>Topics and consumer groups.</summary>
 internal sealed class TopicKinds : IOperationSet
 {
+    /// <summary>Ends the audit target of a redrive that discards.</summary>
+    public const string DiscardMark = " (discarded)";
+
     public IEnumerable<DeclaredKind> Kinds =>
     [
         new ProtobufKind<Proto.Publish, Publish>(LogKind.Publish, EventsTranslation.ToCore, CostOf)
@@ -62,17 +65,21 @@ internal sealed class TopicKinds : IOperationSet
 
     public AuditedChange? Describe(Operation operation) => operation switch
     {
-        ConfigureTopic topic => new("topic.configure", topic.Topic),
+        ConfigureTopic topic => new("topic.configure", topic.Topic) { Details = EventDetails.OfOptions(topic.Options, topic.Only) },
         DeleteTopic topic => new("topic.delete", topic.Topic),
         ImportEvents import => new("topic.import", import.Topic),
-        ConfigureGroup group => new("group.configure", $"{group.Topic}/{group.Group}"),
+        ConfigureGroup group =>
+            new("group.configure", $"{group.Topic}/{group.Group}") { Details = EventDetails.OfOptions(group.Options, group.Only) },
         DeleteGroup group => new("group.delete", $"{group.Topic}/{group.Group}"),
-        SeekGroup group => new("group.seek", $"{group.Topic}/{group.Group}"),
-        RedriveGroup group => new("group.redrive", $"{group.Topic}/{group.Group}{(group.Discard ? " (discarded)" : "")}"),
+        SeekGroup group => new("group.seek", $"{group.Topic}/{group.Group}") { Details = EventDetails.Of(group) },
+        RedriveGroup group =>
+            new("group.redrive", RedriveTarget(group.Topic, group.Group, group.Discard)) { Details = EventDetails.Of(group) },
         AcceptLoss loss => new("loss.accept", $"{loss.Topic} from {loss.First} to {loss.Last}"),
         EraseStream stream => new("stream.erase", stream.Topic), // The key often names a person, and must go with the stream.
         _ => null,
     };
+
+    public static string RedriveTarget(string topic, string group, bool discards) => $"{topic}/{group}{(discards ? DiscardMark : "")}";
 
     /// <summary>The operations that tie a command to one delivery, and acknowledge its event.</summary>
     public static Machine.Wire.Operation[] Acknowledging(RequireDelivery delivery) =>

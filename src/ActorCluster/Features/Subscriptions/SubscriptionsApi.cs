@@ -1,4 +1,5 @@
 using ActorCluster.Access;
+using ActorCluster.Audit;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Auth;
 using ActorCluster.Core.Subscriptions;
@@ -51,6 +52,9 @@ internal sealed class SubscriptionsApi(IReplica replica, TimeProvider time)
             SignalName = body.EventName ?? "",
             Owner = context.Features.Get<Caller>()?.Owner ?? "",
         };
+        AuditedCall.NameDetails(
+            ("action", action), ("workflow", body.Workflow), ("eventType", body.EventType), ("version", body.Version),
+            ("idFromKey", body.IdFromKey), ("eventName", body.EventName), ("fromFirst", body.FromFirst));
         await ChangeAsync(context, new PutSubscription(subscription, body.FromFirst), ReplyOf(subscription));
     }
 

@@ -1,7 +1,8 @@
-using System.Globalization;
 using ActorCluster.Core;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Links;
+using ActorCluster.Core.Events.Search;
 using ActorCluster.Core.Timelines;
 
 namespace ActorCluster.Timelines;
@@ -17,6 +18,9 @@ internal sealed class EventStep : TimelineStep
     public string Topic => Item.Topic!;
 
     public long Offset => Item.Offset!.Value;
+
+    /// <summary>0 unless the event <see cref="Exists"/>.</summary>
+    public long AtUnixMs => Item.At?.ToUnixTimeMilliseconds() ?? 0;
 
     public override string Identity => $"event {Topic} {Offset}";
 
@@ -43,9 +47,14 @@ internal sealed class EventStep : TimelineStep
         {
             At = TimeOf(found.AtUnixMs),
             Note = Excerpts.OfEvent(found.Type, found.Key),
+            Key = found.Key == "" ? null : Excerpts.Of(found.Key),
             Data = Excerpts.Of(found.Data),
             Error = found.Headers.TryGetValue("dead-letter-reason", out var reason) ? Excerpts.Of(reason) : null,
         };
+        if (item.Error is not null && await IsSettledAsync(source, topic, found))
+        {
+            item = item with { Error = null, Note = Excerpts.Join(item.Note, "no longer a dead letter") };
+        }
 
         // An event from an outbox has its trace in a header.
         var trace = TraceContext.Parse(found.Headers.GetValueOrDefault("traceparent"), null) ?? found.Trace;
@@ -70,6 +79,9 @@ internal sealed class EventStep : TimelineStep
     public async Task<GroupStep> GroupAsync(string name) =>
         await GroupsAsync(name) is [var group] ? group : new(_source, this, new(name, DeliveryState.Done), []);
 
+    private static async Task<bool> IsSettledAsync(TimelineSource source, string topic, Event copy) =>
+        (await source.AskAsync<SettledCopies>(new SettledCopiesQuery(topic, [copy], source.MayReadTopic))).HasOriginal.Count > 0;
+
     /// <summary>A step does not keep its event, because a timeline has hundreds of steps and an event can be large.</summary>
     private Task<LinkedEvent> ReadAsync() => _source.AskAsync<LinkedEvent>(new LinkedEventQuery(Topic, Offset));
 
@@ -81,7 +93,7 @@ internal sealed class EventStep : TimelineStep
 
     private async Task<List<TimelineStep>> TablesAsync() =>
         _source.Tables.Any(table => table.Topic == Topic) && (await ReadAsync()).Event is { } found
-            ? [.. TableItems.Of(_source.Tables, Topic, Offset, found.Key, _source.HidesReasons).Select(item => new TimelineStep(item))]
+            ? [.. TableStep.AllOf(_source, this, found.Key)]
             : [];
 
     private async Task<List<GroupStep>> GroupsAsync(string? only)
@@ -108,9 +120,7 @@ internal sealed class EventStep : TimelineStep
     /// <summary>Any publisher can set these headers, so they become a link only if they name an event with the same content.</summary>
     private async Task<TimelineStep?> CauseOfDeadLetterAsync(Event copy)
     {
-        var topic = copy.Headers.GetValueOrDefault("dead-letter-topic", "");
-        var hasOffset = long.TryParse(copy.Headers.GetValueOrDefault("dead-letter-offset"), CultureInfo.InvariantCulture, out var offset);
-        if (!hasOffset || topic == Topic || Names.Check("topic", topic) is not null)
+        if (DeadLetterEvents.OriginOf(copy) is not var (topic, group, offset) || topic == Topic)
         {
             return null;
         }
@@ -120,7 +130,6 @@ internal sealed class EventStep : TimelineStep
             return null;
         }
 
-        var group = copy.Headers.GetValueOrDefault("dead-letter-group", "");
         var claim = $"the headers say that group {Excerpts.Of(group)} gave up on {original.Item.Title}";
         if ((await original.ReadAsync()).Event is not { } content)
         {

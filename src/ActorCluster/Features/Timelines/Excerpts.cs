@@ -9,8 +9,7 @@ internal static class Excerpts
 {
     private const int MaxLength = 500;
 
-    public static string Of(string text) =>
-        text.Length <= MaxLength ? text : $"{text[..(char.IsLowSurrogate(text[MaxLength]) ? MaxLength - 1 : MaxLength)]}…";
+    public static string Of(string text) => PlainText.Cut(text, MaxLength);
 
     /// <summary>Bytes that are not UTF-8 are shown in hexadecimal.</summary>
     public static string Of(ReadOnlyMemory<byte> bytes)

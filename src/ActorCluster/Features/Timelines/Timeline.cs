@@ -18,15 +18,43 @@ internal static class Timeline
             await ExpandAsync(root);
         }
 
+        var key = subject.Item.Key;
         var cause = await subject.CauseAsync();
         for (var count = 0; cause is not null && count < MaxCauses; count++)
         {
             root = Above(root, cause, withEffects ? await cause.EffectsAsync() : []);
+            key ??= cause.Item.Key;
             cause = await cause.CauseAsync();
         }
 
-        return new([.. Flatten(root, subject, depth: 0)], source.IsRestricted, HasEarlierCauses: cause is not null);
+        if (withEffects)
+        {
+            await AddOperatorsAsync(source, root);
+        }
+
+        List<TimelineItem> items = [.. Flatten(root, subject, depth: 0)];
+        return new(items, source.IsRestricted, HasEarlierCauses: cause is not null) { Key = key ?? OnlyKeyOf(items) };
     }
+
+    private static string? OnlyKeyOf(List<TimelineItem> items) =>
+        items.Select(item => item.Key).OfType<string>().Distinct().ToList() is [var only] ? only : null;
+
+    /// <summary>Puts each action below its step, before the first effect that is not older.</summary>
+    private static async Task AddOperatorsAsync(TimelineSource source, Branch root)
+    {
+        var branches = BranchesOf(root).ToList();
+        var actions = await OperatorSteps.FindAsync(source, branches.Select(branch => branch.Step));
+        foreach (var (step, effects) in branches)
+        {
+            foreach (var action in actions.GetValueOrDefault(step, []))
+            {
+                var later = effects.FindIndex(effect => effect.Step.Item.At >= action.Item.At && !actions[step].Contains(effect.Step));
+                effects.Insert(later < 0 ? effects.Count : later, new(action, []));
+            }
+        }
+    }
+
+    private static IEnumerable<Branch> BranchesOf(Branch root) => root.Effects.SelectMany(BranchesOf).Prepend(root);
 
     /// <summary>Goes level by level, so that one large branch does not crowd out the subject's other effects.</summary>
     private static async Task ExpandAsync(Branch subject)

@@ -18,12 +18,46 @@ internal enum ItemKind
     Table,
     Projection,
     Note,
+    Operator,
+}
+
+internal enum RepairAction
+{
+    Retry,
+    Redrive,
+    Rewind,
+    Cancel,
+}
+
+/// <summary>A change that applies to a failed item, and that the caller may make. Its action ends the path of the item's route.</summary>
+[method: JsonConstructor]
+internal sealed record TimelineRepair(string Action)
+{
+    public TimelineRepair(RepairAction action)
+        : this(Words.Of(action))
+    {
+    }
+
+    /// <summary>The event, for a group or a table.</summary>
+    public long? Offset { get; init; }
+
+    /// <summary>A table's name, or its ID if the name is ambiguous.</summary>
+    public string? Table { get; init; }
+
+    /// <summary>The workflow's task to retry, unless <see cref="Activity"/> names it.</summary>
+    public int? Task { get; init; }
+
+    public string? Activity { get; init; }
 }
 
 /// <param name="Items">A tree in reading order: each item is followed by its effects, which are one level deeper.</param>
 /// <param name="IsRestricted">Whether the caller's permissions may hide items.</param>
 /// <param name="HasEarlierCauses">Whether the first item has a cause that was left out.</param>
-internal sealed record TimelineReply(IReadOnlyList<TimelineItem> Items, bool IsRestricted, bool HasEarlierCauses);
+internal sealed record TimelineReply(IReadOnlyList<TimelineItem> Items, bool IsRestricted, bool HasEarlierCauses)
+{
+    /// <summary>The key of the event, or of the nearest event among the causes, or else of all events. Null if there is none.</summary>
+    public string? Key { get; init; }
+}
 
 /// <summary>One line of a timeline.</summary>
 [method: JsonConstructor]
@@ -64,6 +98,15 @@ internal sealed record TimelineItem(string Kind, string Title)
 
     /// <summary>The ID or name of a workflow instance, saga, entity, schedule, group or table. A key is in Base64.</summary>
     public string? Id { get; init; }
+
+    /// <summary>The beginning of an event's key.</summary>
+    public string? Key { get; init; }
+
+    /// <summary>The reason that an operator has given.</summary>
+    public string? Reason { get; init; }
+
+    /// <summary>Null if there are none.</summary>
+    public IReadOnlyList<TimelineRepair>? Repairs { get; init; }
 
     public string? TraceId { get; init; }
 

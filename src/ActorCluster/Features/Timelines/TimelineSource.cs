@@ -24,6 +24,10 @@ internal sealed class TimelineSource(Func<Query, Task<QueryResult?>> ask, Grants
 
     public bool MayReadTopic(string topic) => MayRead(NamedPermissions.Named($"+topics/{topic}"));
 
+    public bool MayWrite(KeyRange keys) => grants is null || grants.Allow(KeyAccess.Write, keys);
+
+    public bool MayManage(string topic) => grants is null || grants.AllowManaging(NamedPermissions.ManagementOf(topic));
+
     public async Task<T?> FindAsync<T>(Query query)
         where T : QueryResult => (T?)await ask(query);
 

@@ -1,15 +1,24 @@
+using ActorCluster.Core.Audit;
+using ActorCluster.Core.Timelines;
+
 namespace ActorCluster.Timelines;
 
 /// <summary>An item that can find its neighbors. A step exists only for things that the caller may read.</summary>
 internal class TimelineStep(TimelineItem item)
 {
     /// <summary>The most effects of one kind that a step lists.</summary>
-    protected const int MaxEffects = 20;
+    public const int MaxEffects = 20;
 
     public TimelineItem Item { get; protected set; } = item;
 
     /// <summary>Equal for two steps of the same thing; null for a step without neighbors.</summary>
     public virtual string? Identity => null;
+
+    /// <summary>Null unless operators can act on this step.</summary>
+    public virtual ActionFilter? Actions => null;
+
+    /// <summary>Narrows the matches of <see cref="Actions"/>, the oldest first, to those that concern this step.</summary>
+    public virtual Task<List<AuditRecord>> ChooseAsync(List<AuditRecord> matches) => Task.FromResult(matches);
 
     public virtual Task<TimelineStep?> CauseAsync() => Task.FromResult<TimelineStep?>(null);
 
@@ -17,7 +26,7 @@ internal class TimelineStep(TimelineItem item)
 
     public void MarkIncomplete() => Item = Item with { HasMore = true };
 
-    protected static DateTimeOffset TimeOf(long unixMs) =>
+    public static DateTimeOffset TimeOf(long unixMs) =>
         DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(unixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));
 
     /// <summary>Takes <see cref="MaxEffects"/> of a list, and marks the item if that leaves some out.</summary>

@@ -10,6 +10,12 @@ namespace ActorCluster.Timelines;
 /// <summary>A workflow instance. Its cause is a commit or its parent. Below it are its signals, activities, commits and children.</summary>
 internal sealed class WorkflowStep : TimelineStep
 {
+    private static readonly string[] Changes =
+    [
+        "workflow.retry", "workflow.fail", "workflow.skip", "workflow.rewind", "workflow.restart", "workflow.cancel", "workflow.terminate",
+        "workflow.suspend", "workflow.resume",
+    ];
+
     private readonly TimelineSource _source;
     private readonly LinkedCommit? _start;
     private readonly string? _parentId;
@@ -24,7 +30,14 @@ internal sealed class WorkflowStep : TimelineStep
         _parentId = linked.Workflow.ParentId;
         _hasParent = linked.HasParent;
         _isEnded = linked.Workflow.Status.IsEnded();
+        Actions = new(Changes, [linked.Workflow.Id], linked.Workflow.CreatedUnixMs);
+        if (source.MayWrite(WorkflowPermissions.Of(linked.Workflow.Name)) && RepairsOf(linked.Workflow) is [_, ..] repairs)
+        {
+            Item = Item with { Repairs = repairs };
+        }
     }
+
+    public override ActionFilter Actions { get; }
 
     public override string Identity => $"workflow {Item.Id}";
 
@@ -84,6 +97,40 @@ internal sealed class WorkflowStep : TimelineStep
         Note = Excerpts.Join(
             workflow.Waits is [var wait, ..] ? $"waits for {Excerpts.Of(wait.Text)}" : null,
             workflow.AfterCancel is { } steps ? $"after the cancel: {string.Join("; ", steps.Select(step => Excerpts.Of(step)))}" : null),
+    };
+
+    private static List<TimelineRepair> RepairsOf(WorkflowInfo workflow)
+    {
+        List<TimelineRepair> repairs = workflow.Status == WorkflowStatus.Failed ? [new(RepairAction.Rewind)] : [];
+        if (workflow.Waits is not [var wait, ..] || wait is { Problem: null, Kind: not WaitKind.Retry })
+        {
+            return repairs;
+        }
+
+        if (RetryOf(wait, isOnlyWait: workflow.WaitCount == 1) is { } retry)
+        {
+            repairs.Add(retry);
+        }
+
+        if (!workflow.Status.IsEnded() && !workflow.IsCanceling)
+        {
+            repairs.Add(new(RepairAction.Cancel));
+        }
+
+        return repairs;
+    }
+
+    /// <summary>
+    /// Each attempt of a retry policy has a new task, which may begin while the operator decides. The activity's name stays, but would
+    /// also select the other calls of that activity.
+    /// </summary>
+    private static TimelineRepair? RetryOf(Wait wait, bool isOnlyWait) => wait switch
+    {
+        { Problem: WaitProblem.Unserved } or { Kind: WaitKind.Cleanup } or { Target: not null } => null,
+        { Problem: WaitProblem.Parked or WaitProblem.Mismatch } => new(RepairAction.Retry),
+        { TaskId: not null, Activity: { } activity } when isOnlyWait => new(RepairAction.Retry) { Activity = activity },
+        { TaskId: { } task } => new(RepairAction.Retry) { Task = task },
+        _ => null,
     };
 
     private TimelineStep ActivityOf(ActivityRun run) => new(new(ItemKind.Activity, run.Call.Name!)

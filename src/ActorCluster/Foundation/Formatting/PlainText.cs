@@ -18,6 +18,10 @@ public static class PlainText
 
     private static bool IsControl(char character) => char.IsControl(character) || character is '\u2028' or '\u2029';
 
+    /// <summary>The beginning of a long text, followed by an ellipsis. It splits no surrogate pair.</summary>
+    internal static string Cut(string text, int maxLength) =>
+        text.Length <= maxLength ? text : $"{text[..(char.IsLowSurrogate(text[maxLength]) ? maxLength - 1 : maxLength)]}…";
+
     /// <summary>A number with its noun, such as "1 event" or "1,200 events".</summary>
     internal static string Count(long count, string one, string many) =>
         FormattableString.Invariant($"{count:N0} {(count == 1 ? one : many)}");

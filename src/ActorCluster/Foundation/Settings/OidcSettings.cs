@@ -11,6 +11,11 @@ internal sealed record OidcSettings(
     TimeSpan RefreshKeysEvery,
     DashboardClient? Dashboard)
 {
+    /// <summary>Null for the standard claim.</summary>
+    public string? AudienceClaim { get; init; }
+
+    public IReadOnlyList<string> NameClaims { get; init; } = [];
+
     /// <returns>Null if the section names no provider.</returns>
     public static OidcSettings? Read(SettingsReader reader)
     {
@@ -22,7 +27,11 @@ internal sealed record OidcSettings(
             reader.Text("user-claim", "must name a claim", claim => claim.Length > 0),
             [.. mappings.Keys.Select(name => mappings.Section(name, ClaimMapping.Read))],
             reader.Duration("refresh-keys-every", TimeSpan.FromSeconds(1), TimeSpan.FromDays(1)),
-            reader.Section("dashboard", DashboardClient.Read));
+            reader.Section("dashboard", DashboardClient.Read))
+        {
+            AudienceClaim = reader.OptionalText("audience-claim"),
+            NameClaims = reader.OneOrMore("name-claims"),
+        };
         if (settings.Issuer == "")
         {
             return null;

@@ -12,6 +12,9 @@ internal sealed record Login(string User, long Stamp, ReadOnlyMemory<byte> Token
     /// <summary>Null for a local user.</summary>
     public ProviderIdentity? Provider { get; private init; }
 
+    /// <summary>A provider's readable name for the user; empty if there is none. It proves nothing, so no check uses it.</summary>
+    public string Name { get; init; } = "";
+
     public static Login? Of(string name, AuthState state) =>
         state.Users.TryGetValue(name, out var user) ? new Login(name, user.Stamp, state.TokenKey) : null;
 

@@ -6,8 +6,11 @@ namespace ActorCluster.Audit;
 internal sealed record AuditEntry(
     DateTimeOffset At,
     string User,
+    string UserName,
     string Action,
     string Target,
+    string Details,
+    string OperatorReason,
     string Outcome,
     string Reason,
     long Count,
@@ -19,8 +22,11 @@ internal sealed record AuditEntry(
     public static AuditEntry Of(AuditRecord record, string space) => new(
         DateTimeOffset.FromUnixTimeMilliseconds(record.Id.AtUnixMs),
         record.Caller.User,
+        record.Caller.Name,
         record.Change.Action,
         record.Change.Target,
+        record.Change.Details,
+        record.Change.OperatorReason,
         record.Outcome.ToString().ToLowerInvariant(),
         record.Reason,
         record.Count,

@@ -17,6 +17,7 @@ internal sealed class AuditTrail(NodeId node, string space, AuditSettings settin
     public const int MaxWaitingPerSeries = 1000;
 
     private const int MaxTextLength = 400;
+    private const int MaxDetailsLength = 1000;
     private const long WindowMs = 60_000;
 
     private static readonly JsonSerializerOptions Json =
@@ -40,8 +41,13 @@ internal sealed class AuditTrail(NodeId node, string space, AuditSettings settin
 
     public AuditRecord Create(AuditCaller caller, AuditedChange change, AuditOutcome outcome, string reason = "") => new(
         new(time.GetUtcNow().ToUnixTimeMilliseconds(), Interlocked.Increment(ref _lastNumber), node.Name),
-        caller with { User = Shortened(caller.User) },
-        change with { Target = Shortened(change.Target) },
+        caller with { User = Shortened(caller.User), Name = Shortened(caller.Name) },
+        change with
+        {
+            Target = Shortened(change.Target),
+            Details = Shortened(change.Details, MaxDetailsLength),
+            OperatorReason = Shortened(change.OperatorReason),
+        },
         outcome,
         Shortened(reason));
 
@@ -139,16 +145,6 @@ internal sealed class AuditTrail(NodeId node, string space, AuditSettings settin
     }
 
     /// <summary>Escapes make a text longer, and a huge text should not be escaped.</summary>
-    private static string Shortened(string text) => Cut(PlainText.OneLine(Cut(text)));
-
-    private static string Cut(string text)
-    {
-        if (text.Length <= MaxTextLength)
-        {
-            return text;
-        }
-
-        var splitsPair = char.IsLowSurrogate(text[MaxTextLength]);
-        return $"{text[..(splitsPair ? MaxTextLength - 1 : MaxTextLength)]}…";
-    }
+    private static string Shortened(string text, int maxLength = MaxTextLength) =>
+        PlainText.Cut(PlainText.OneLine(PlainText.Cut(text, maxLength)), maxLength);
 }

@@ -43,6 +43,15 @@ internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller
         }
     }
 
+    /// <summary>Lets a handler name the settings of an action that no operation describes. They must hold no secret or payload.</summary>
+    public static void NameDetails(params IEnumerable<(string Name, object? Value)> settings)
+    {
+        if (Current is { Declared: { } change } call)
+        {
+            call.Declared = change with { Details = AuditDetails.Of(settings) };
+        }
+    }
+
     /// <summary>Adds the named target to the record that was stored ahead. For an action that may stop this node.</summary>
     public static Task StoreTargetAsync() =>
         Current is { _writeAhead: { } writeAhead } call ? writeAhead(call.Revise(AuditOutcome.Unknown, "")) : Task.CompletedTask;
@@ -65,6 +74,11 @@ internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller
             if ((isFirst ? AsDeclared(described) : described) is not { } change)
             {
                 return null;
+            }
+
+            if (Declared is { OperatorReason: not "" and var reason })
+            {
+                change = change with { OperatorReason = reason };
             }
 
             _proposed ??= [];

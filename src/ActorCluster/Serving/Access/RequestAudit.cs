@@ -11,8 +11,8 @@ using Microsoft.AspNetCore.WebUtilities;
 namespace ActorCluster.Access;
 
 /// <summary>
-/// Records one replica's HTTP requests and gRPC calls, as their routes declare. A record gets no query, no body and no error message of
-/// a handler, because those can hold data, such as the key of an erased stream.
+/// Records one replica's HTTP requests and gRPC calls, as their routes declare. Of the query, a record gets only the operator's reason.
+/// The rest, the body and a handler's error message can hold data, such as the key of an erased stream.
 /// </summary>
 internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<AuditRecord, Task> writeAhead)
 {
@@ -21,7 +21,7 @@ internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<Aud
     /// <summary>Answers a request whose route is audited.</summary>
     public async Task RunAsync(HttpContext context, Route route, Func<Task> answer)
     {
-        var declared = route.Audit.Action is { } action ? new AuditedChange(action, TargetOf(context, route)) : null;
+        var declared = route.Audit.Action is { } action ? DeclaredBy(context, route, action) : null;
         var call = AuditedCall.Current = new AuditedCall(trail, () => CallerOf(context), declared);
         var result = (Outcome: AuditOutcome.Unknown, Reason: "aborted");
         try
@@ -60,10 +60,10 @@ internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<Aud
         route.Audit.IsBesideLog ? AuditedCall.Current!.BeginBesideLogAsync(writeAhead) : Task.CompletedTask;
 
     public void NoteUse(HttpContext context, Login login) =>
-        logins.NoteUse(login.User, context.Connection.RemoteIpAddress, ProtocolOf(context));
+        logins.NoteUse(login, context.Connection.RemoteIpAddress, ProtocolOf(context));
 
     public void NoteLogin(HttpContext context, Login login) =>
-        logins.NoteLogin(login.User, context.Connection.RemoteIpAddress, ProtocolOf(context));
+        logins.NoteLogin(login, context.Connection.RemoteIpAddress, ProtocolOf(context));
 
     /// <param name="context">The request.</param>
     /// <param name="refusal">Why it is refused.</param>
@@ -91,11 +91,14 @@ internal sealed class RequestAudit(AuditTrail trail, LoginAudit logins, Func<Aud
 
     private static AuditCaller CallerOf(HttpContext context) => OwnCaller.HasSent(context)
         ? AuditCaller.Host
-        : LoginAudit.CallerOf(context.Features.Get<Login>()?.User, context.Connection.RemoteIpAddress, ProtocolOf(context));
+        : LoginAudit.CallerOf(context.Features.Get<Login>(), context.Connection.RemoteIpAddress, ProtocolOf(context));
 
     private static string ProtocolOf(HttpContext context) => GrpcEndpoint.IsGrpc(context.Request) ? "grpc" : "http";
 
     private static string NameOf(HttpRequest request) => $"{request.Method} {request.Path.Value}";
+
+    private static AuditedChange DeclaredBy(HttpContext context, Route route, string action) =>
+        new(action, TargetOf(context, route)) { OperatorReason = context.Request.Query[Audited.ReasonParameter].ToString() };
 
     private static string TargetOf(HttpContext context, Route route) =>
         string.Join('/', RoutePatternFactory.Parse(route.Path).Parameters.Select(part => context.NameInPath(part.Name)));

@@ -14,7 +14,7 @@ internal static class IgnoredNames
     private const int MaxWarnings = 10;
 
     public static IEnumerable<string> InQuery(HttpContext context, params string[] known) =>
-        from name in context.Request.Query.Keys
+        from name in QueryParameters.ForHandler(context)
         where !known.Contains(name, StringComparer.OrdinalIgnoreCase)
         select Warning("query parameter", name, known);
 

@@ -1,3 +1,5 @@
+using ActorCluster.Audit;
+using ActorCluster.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace ActorCluster.Http;
@@ -40,11 +42,15 @@ internal static class QueryParameters
         }
     }
 
+    /// <summary>The names of a request's parameters, except the reason that the audit trail takes.</summary>
+    public static IEnumerable<string> ForHandler(HttpContext context) => context.Request.Query.Keys.Where(name =>
+        AuditedCall.Current?.Declared is null || !name.Equals(Audited.ReasonParameter, StringComparison.OrdinalIgnoreCase));
+
     /// <summary>A mistyped condition must not become a write without one.</summary>
     /// <exception cref="BadRequestException">The request has a query parameter that is not <paramref name="known"/>.</exception>
     public static void AllowOnly(HttpContext context, params string[] known)
     {
-        foreach (var name in context.Request.Query.Keys)
+        foreach (var name in ForHandler(context))
         {
             if (!known.Contains(name, StringComparer.OrdinalIgnoreCase))
             {

@@ -40,35 +40,51 @@ internal sealed class CodeFlow(DashboardClient client, ProviderMetadata metadata
         return new(request.CreateAuthenticationRequestUrl(), request.State, verifier);
     }
 
-    /// <inheritdoc cref="RequestAsync"/>
-    public Task<OpenIdConnectMessage> RedeemAsync(string code, string verifier, string redirectUri, CancellationToken cancellation)
+    /// <summary>Returns a response with an access token.</summary>
+    /// <exception cref="AccessRefusedException">The provider refuses.</exception>
+    /// <exception cref="ReadUnavailableException">The provider is down.</exception>
+    public async Task<OpenIdConnectMessage> RedeemAsync(string code, string verifier, string redirectUri, CancellationToken cancellation)
     {
         var grant = new OpenIdConnectMessage { GrantType = OpenIdConnectGrantTypes.AuthorizationCode, Code = code };
         grant.RedirectUri = redirectUri;
         grant.SetParameter("code_verifier", verifier);
-        return RequestAsync(grant, cancellation);
+        return Issued(await RequestAsync(grant, cancellation), code);
     }
 
-    /// <inheritdoc cref="RequestAsync"/>
-    public Task<OpenIdConnectMessage> RenewAsync(string refreshToken, CancellationToken cancellation) =>
-        RequestAsync(new() { GrantType = OpenIdConnectGrantTypes.RefreshToken, RefreshToken = refreshToken }, cancellation);
+    /// <inheritdoc cref="RedeemAsync"/>
+    public async Task<OpenIdConnectMessage> RenewAsync(string refreshToken, CancellationToken cancellation)
+    {
+        // Entra ID needs the scope. A provider that has granted only a part of it refuses the whole (RFC 6749, section 6).
+        var response = await RequestAsync(GrantWith(client.Scope), cancellation);
+        if (response.Error == "invalid_scope")
+        {
+            response = await RequestAsync(GrantWith(scope: null), cancellation);
+        }
+
+        return Issued(response, refreshToken);
+
+        OpenIdConnectMessage GrantWith(string? scope) =>
+            new() { GrantType = OpenIdConnectGrantTypes.RefreshToken, RefreshToken = refreshToken, Scope = scope };
+    }
 
     private static string NewSecret() => Base64Url.EncodeToString(RandomNumberGenerator.GetBytes(32));
 
-    /// <summary>The reason goes to the audit trail, and some providers quote the code or the token that they refuse.</summary>
-    private static string ReasonOf(OpenIdConnectMessage refusal, OpenIdConnectMessage grant)
+    /// <summary>A refusal's reason goes to the audit trail, and some providers quote the code or the token that they refuse.</summary>
+    private static OpenIdConnectMessage Issued(OpenIdConnectMessage response, string secret)
     {
-        var secret = grant.RefreshToken ?? grant.Code;
-        return refusal.ErrorDescription is { } text && !text.Contains(secret, StringComparison.Ordinal) ? text : refusal.Error;
+        if (response.AccessToken is not null)
+        {
+            return response;
+        }
+
+        var reason = response.ErrorDescription is { } text && !text.Contains(secret, StringComparison.Ordinal) ? text : response.Error;
+        throw AccessRefusedException.InvalidProviderToken($"was not issued: {reason}");
     }
 
-    /// <summary>Returns a response with an access token.</summary>
-    /// <exception cref="AccessRefusedException">The provider refuses.</exception>
-    /// <exception cref="ReadUnavailableException">The provider is down.</exception>
     private async Task<OpenIdConnectMessage> RequestAsync(OpenIdConnectMessage grant, CancellationToken cancellation)
     {
         var provider = metadata.Current ?? await metadata.RefreshAsync(cancellation);
-        grant.ClientId = client.Id;
+        grant.ClientId = client.Secret is null ? client.Id : null; // Okta refuses it beside Basic credentials.
         grant.Resource = QueryHelpers.ParseQuery(client.Parameters).GetValueOrDefault("resource"); // RFC 8707, section 2.2
         using var request = new HttpRequestMessage(HttpMethod.Post, provider.TokenEndpoint);
         request.Content = new FormUrlEncodedContent(grant.Parameters);
@@ -78,10 +94,7 @@ internal sealed class CodeFlow(DashboardClient client, ProviderMetadata metadata
             request.Headers.Authorization = new("Basic", Convert.ToBase64String(Encoding.ASCII.GetBytes(pair)));
         }
 
-        var response = await SendAsync(request, cancellation);
-        return response.AccessToken is null
-            ? throw AccessRefusedException.InvalidProviderToken($"was not issued: {ReasonOf(response, grant)}")
-            : response;
+        return await SendAsync(request, cancellation);
     }
 
     private async Task<OpenIdConnectMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation)

@@ -10,7 +10,7 @@ using static ActorCluster.Access.AccessRefusedException;
 namespace ActorCluster.Oidc;
 
 /// <summary>Checks the access tokens of the OpenID Connect provider. Each node does so by itself, and stores nothing in the log.</summary>
-internal sealed class ProviderTokens(OidcSettings settings, ProviderMetadata metadata, TimeProvider time)
+internal sealed class ProviderTokens(OidcSettings settings, ProviderMetadata metadata, MismatchLog mismatches, TimeProvider time)
 {
     /// <summary>The room for a request's headers. A token may list hundreds of groups.</summary>
     public const int MaxHeaderBytes = 64 << 10;
@@ -54,6 +54,8 @@ internal sealed class ProviderTokens(OidcSettings settings, ProviderMetadata met
         return verified.Login;
     }
 
+    private static TokenClaims ClaimsOf(JsonWebToken jwt) => new(JsonElement.Parse(Base64UrlEncoder.DecodeBytes(jwt.EncodedPayload)));
+
     /// <summary>Makes the checks that need no key, so that such a token causes no request to the provider.</summary>
     private JsonWebToken Read(string token)
     {
@@ -62,18 +64,43 @@ internal sealed class ProviderTokens(OidcSettings settings, ProviderMetadata met
             var jwt = _handler.ReadJsonWebToken(token);
             var now = time.GetUtcNow().UtcDateTime;
             var problem = !jwt.IsSigned || !Algorithms.Contains(jwt.Alg) ? "is not signed with RSA or ECDSA"
-                : jwt.Issuer != settings.Issuer ? "has another issuer than auth.oidc.issuer"
-                : !jwt.Audiences.Intersect(settings.Audiences).Any() ? "has another audience than auth.oidc.audience"
+                : !HasIssuer(jwt) ? "has another issuer than auth.oidc.issuer"
+                : !HasAudience(jwt) ? "has another audience than auth.oidc.audience"
                 : jwt.ValidTo == DateTime.MinValue ? "has no expiry"
                 : jwt.ValidTo <= now ? "has expired"
                 : jwt.ValidFrom > now + EarlyAllowance ? "is not valid yet"
                 : null;
             return problem is null ? jwt : throw InvalidProviderToken(problem);
         }
-        catch (Exception cause) when (cause is ArgumentException or FormatException or JsonException or SecurityTokenException)
+        catch (Exception cause)
+            when (cause is ArgumentException or FormatException or InvalidOperationException or JsonException or SecurityTokenException)
         {
             throw InvalidProviderToken("is not a valid JWT");
         }
+    }
+
+    private bool HasIssuer(JsonWebToken jwt)
+    {
+        var matches = jwt.Issuer == settings.Issuer;
+        if (!matches)
+        {
+            mismatches.Warn("iss", [jwt.Issuer], "issuer", [settings.Issuer]);
+        }
+
+        return matches;
+    }
+
+    private bool HasAudience(JsonWebToken jwt)
+    {
+        var claims = ClaimsOf(jwt);
+        var claim = settings.AudienceClaim ?? claims.StandardAudienceClaim;
+        var matches = claims.ValuesOf(claim).Intersect(settings.Audiences).Any();
+        if (!matches)
+        {
+            mismatches.Warn(claim, claims.ValuesOf(claim), "audience", settings.Audiences);
+        }
+
+        return matches;
     }
 
     private async Task<Verified> VerifyAsync(JsonWebToken jwt, CancellationToken cancellation)
@@ -88,9 +115,11 @@ internal sealed class ProviderTokens(OidcSettings settings, ProviderMetadata met
             }
         }
 
-        var claims = new TokenClaims(JsonElement.Parse(Base64UrlEncoder.DecodeBytes(jwt.EncodedPayload)));
+        var claims = ClaimsOf(jwt);
         var expires = new DateTimeOffset(jwt.ValidTo.Ticks, TimeSpan.Zero);
-        return new(Login.OfProvider(claims.NameBy(settings.UserClaim), claims.RolesBy(settings.Mappings), expires), keys);
+        var user = claims.UserBy(settings.UserClaim);
+        var name = claims.NameBy(settings.NameClaims);
+        return new(Login.OfProvider(user, claims.RolesBy(settings.Mappings), expires) with { Name = name == user ? "" : name }, keys);
     }
 
     /// <summary>A provider may reuse a key's ID. While it is down, the known key of that ID decides, so a forgery is refused.</summary>
@@ -111,7 +140,7 @@ internal sealed class ProviderTokens(OidcSettings settings, ProviderMetadata met
         var rules = new TokenValidationParameters
         {
             ValidIssuer = settings.Issuer,
-            ValidAudiences = settings.Audiences,
+            AudienceValidator = (_, _, _) => HasAudience(jwt),
             ValidAlgorithms = Algorithms,
             IssuerSigningKeys = keys.SigningKeys,
             ValidateLifetime = false, // Read has checked it, by the node's clock.

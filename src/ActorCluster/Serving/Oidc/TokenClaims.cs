@@ -6,12 +6,30 @@ using ActorCluster.Settings;
 
 namespace ActorCluster.Oidc;
 
-/// <summary>Finds the name and the roles in a verified token's payload. A refusal is an <see cref="AccessRefusedException"/>.</summary>
+/// <summary>Finds the audience, the caller and the roles in a token. A refusal is an <see cref="AccessRefusedException"/>.</summary>
 internal sealed class TokenClaims(JsonElement payload)
 {
-    public string NameBy(string claim) => ValuesOf(claim).ToList() is [{ Length: <= AuthRules.MaxUserNameLength } name]
-        ? PlainText.OneLine(name)
-        : throw AccessRefusedException.InvalidProviderToken($"has no name in the claim '{claim}' (auth.oidc.user-claim)");
+    /// <summary>Cognito marks its access tokens with token_use, and names their recipient in client_id instead of aud.</summary>
+    public string StandardAudienceClaim =>
+        !payload.TryGetProperty("aud", out _) && ValuesOf("token_use").Contains("access") ? "client_id" : "aud";
+
+    /// <summary>A service's token has no claims about a person, and Duende's has no subject either.</summary>
+    public string UserBy(string claim)
+    {
+        var present = Array.Find([claim, "sub", "client_id"], each => ValuesOf(each).Any()) ?? claim;
+        return ValuesOf(present).ToList() is [{ Length: <= AuthRules.MaxUserNameLength } user]
+            ? PlainText.OneLine(user)
+            : throw AccessRefusedException.InvalidProviderToken($"has no name in the claim '{present}' (auth.oidc.user-claim)");
+    }
+
+    /// <summary>Empty if the token has none of the claims.</summary>
+    public string NameBy(IEnumerable<string> claims) => claims.SelectMany(ValuesOf).FirstOrDefault("");
+
+    /// <summary>Scopes are one string with spaces (RFC 8693, section 4.2). Any other value may contain spaces.</summary>
+    public IEnumerable<string> ValuesOf(string claim) => Find(payload, claim)
+        .Select(TextOf)
+        .SelectMany(text => claim is "scope" or "scp" ? text.Split(' ') : [text])
+        .Where(text => text.Length > 0);
 
     /// <summary>The roles of all mappings that match. As for a local user, the default space is one of the roles.</summary>
     public HashSet<string> RolesBy(IEnumerable<ClaimMapping> mappings)
@@ -75,10 +93,4 @@ internal sealed class TokenClaims(JsonElement payload)
         JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False => value.GetRawText(),
         _ => "",
     };
-
-    /// <summary>Scopes are one string with spaces (RFC 8693, section 4.2). Any other value may contain spaces.</summary>
-    private IEnumerable<string> ValuesOf(string claim) => Find(payload, claim)
-        .Select(TextOf)
-        .SelectMany(text => claim is "scope" or "scp" ? text.Split(' ') : [text])
-        .Where(text => text.Length > 0);
 }

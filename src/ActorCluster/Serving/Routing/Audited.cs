@@ -3,6 +3,9 @@ namespace ActorCluster.Routing;
 /// <summary>What the audit trail records of a route or of a Kafka API. Logins and denials are recorded for all of them.</summary>
 internal sealed class Audited
 {
+    /// <summary>The query parameter that every HTTP route with an <see cref="Action"/> takes.</summary>
+    public const string ReasonParameter = "reason";
+
     private Audited()
     {
     }

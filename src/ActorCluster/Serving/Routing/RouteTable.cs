@@ -68,7 +68,7 @@ internal sealed record HttpRoutes<T>(List<Route> All, Func<Replica, T> Create) w
 
     public void Route(
         string method, string path, Func<T, RequestDelegate> answer, AccessRule access, Audited audit, RouteDescription about) =>
-        All.Add(RouteOf(method, path, answer, access, audit) with { About = about, IsMeasured = true });
+        All.Add(RouteOf(method, path, answer, access, audit) with { About = WithReason(about, audit), IsMeasured = true });
 
     /// <summary>Declares a GET for load balancers and monitors, which often ask with HEAD.</summary>
     public void Probe(string path, Func<T, RequestDelegate> answer, AccessRule access, RouteDescription about)
@@ -80,6 +80,11 @@ internal sealed record HttpRoutes<T>(List<Route> All, Func<Replica, T> Create) w
     /// <summary>Declares a route that is not in the OpenAPI document.</summary>
     public void Unlisted(string method, string path, Func<T, RequestDelegate> answer, AccessRule access, Audited audit) =>
         All.Add(RouteOf(method, path, answer, access, audit));
+
+    private static RouteDescription WithReason(RouteDescription about, Audited audit) =>
+        audit.Action is null || about.Query.Any(parameter => parameter.Name == Audited.ReasonParameter)
+            ? about
+            : about with { Query = [.. about.Query, Audited.ReasonParameter] };
 
     private HttpRoute RouteOf(string method, string path, Func<T, RequestDelegate> answer, AccessRule access, Audited audit) =>
         new(method, path, Scope, access, audit, replica => answer(replica.Served.Get(Create))) { Place = Place };

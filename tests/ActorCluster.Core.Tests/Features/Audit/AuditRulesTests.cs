@@ -3,6 +3,7 @@ using ActorCluster.Core.Auth;
 using ActorCluster.Core.Kafka;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Machine;
+using ActorCluster.Core.Records;
 using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Tests.StateMachine;
 using Xunit;
@@ -69,6 +70,42 @@ public sealed class AuditRulesTests
         Change(put, "grant");
 
         Assert.Equal(["grant 1", "grant 1", "revoke 1", "grant 2"], Search(new(10)).Select(each => $"{each.Change.Action} {each.Count}"));
+    }
+
+    [Fact]
+    public void Records_with_another_setting_reason_or_name_are_not_merged()
+    {
+        var first = Next("topic.configure");
+        var configured = first with { Change = first.Change with { Details = "maxAgeMs=1000" } };
+        var explained = first with { Change = first.Change with { OperatorReason = "maxAgeMs=1000" } };
+        var named = explained with { Caller = first.Caller with { Name = "Zoë" } };
+        AuditRecord[] all = [.. new[] { first, configured, explained, named, named }.Select(each => each with { Id = Next("").Id })];
+        Array.ForEach(all, record => Apply(new Put("k"u8.ToArray(), default), new AuditChanges(MaxRecords, [(0, record)])));
+
+        Assert.Equal([all[3] with { Count = 2 }, all[2], all[1], all[0]], Search(new(9)));
+        Assert.Equal(3, Search(new(9) { Text = "maxAgeMs" }).Count);
+        Assert.Single(Search(new(9) { User = "Zoë" }));
+    }
+
+    /// <summary>Members of release 0.8 apply the same entries, so the layout must stay: only the text of the target is longer.</summary>
+    [Theory]
+    [InlineData("t", "", "", "")]
+    [InlineData("t\ta=1", "a=1", "", "")]
+    [InlineData("t\t\t\tZoë", "", "", "Zoë")]
+    [InlineData("t\ta=1\twhy\tZoë", "a=1", "why", "Zoë")]
+    public void A_record_has_the_layout_of_the_previous_release(string storedTarget, string details, string reason, string name)
+    {
+        var writer = new RecordWriter();
+        writer.Numbers(5, 1);
+        Array.ForEach(["n1", "ann", "10.0.0.1", "http", "topic.configure", storedTarget], writer.Text);
+        writer.Octet(0);
+        writer.Text("");
+        writer.Number(1);
+        var change = new AuditedChange("topic.configure", "t") { Details = details, OperatorReason = reason };
+        var record = new AuditRecord(new(5, 1, "n1"), new("ann", "10.0.0.1", "http") { Name = name }, change, AuditOutcome.Succeeded);
+
+        Assert.Equal(record, AuditRecord.Decode(writer.Written.ToArray()));
+        Assert.Equal(writer.Written.ToArray(), record.Encode().ToArray());
     }
 
     [Fact]

@@ -20,6 +20,7 @@ public sealed class ProviderTokensTests
     [InlineData("{'alg':'RS256'}", $"{{{Addressed},'exp':'never'}}")]
     [InlineData("{'alg':'RS256'}", $"{{{Addressed},'exp':9000000000,'nbf':8000000000}}")]
     [InlineData("{'alg':'RS256'}", "{'iss':{},'aud':[1],'exp':1e99}")]
+    [InlineData("{'alg':'RS256'}", $"{{'iss':'{Issuer}','token_use':'access','client_id':'\\ud800','exp':9000000000}}")]
     [InlineData("{'alg':7}", "[]")]
     [InlineData("no", "JSON")]
     public Task An_unusable_token_is_refused_without_the_provider(string header, string payload) =>
@@ -79,8 +80,9 @@ public sealed class ProviderTokensTests
         await TokensOf(http).CheckAsync(TokenOf(header, payload), default);
     }
 
-    private static ProviderTokens TokensOf(HttpClient http) =>
-        new(new(Issuer, ["cluster"], "sub", [], TimeSpan.FromHours(1), null), new(Issuer, http, TimeProvider.System), TimeProvider.System);
+    private static ProviderTokens TokensOf(HttpClient http) => new(
+        new(Issuer, ["cluster"], "sub", [], TimeSpan.FromHours(1), null), new(Issuer, http, TimeProvider.System),
+        new(Akka.Event.NoLogger.Instance, TimeProvider.System), TimeProvider.System);
 
     private static string TokenOf(string header, string payload) => $"{Encode(header)}.{Encode(payload)}.{Encode("signature")}";
 

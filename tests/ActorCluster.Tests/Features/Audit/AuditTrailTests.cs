@@ -96,6 +96,47 @@ public sealed class AuditTrailTests
     }
 
     [Fact]
+    public async Task A_record_has_the_changed_settings_and_the_reason_but_no_secret_and_no_payload()
+    {
+        await using var served = await StartAsync();
+        var before = await served.ReplicaOf(null).AuditAsync();
+        await served.RequireAsync("PUT /v1/topics/t", "{maxEvents:5}");
+        await served.RequireAsync($"PATCH /v1/topics/t?reason={Uri.EscapeDataString("für 李 & Co")}", "{maxAgeMs:1000}");
+        await served.RequireAsync("PATCH /v1/topics/t", "{maxAgeMs:0}");
+        const string hook = "{webhook:{url:'https://hooks.invalid/hunter2?a=hunter2',secret:'hunter2'},filter:{keyPrefix:'ü'}}";
+        await served.RequireAsync("PATCH /v1/topics/t/groups/g", hook);
+        await served.RequireAsync("POST /v1/topics/t/groups/g/seek", "{to:'last'}");
+        await served.RequireAsync("PUT /v1/schedules/s", "{cron:'0 0 1 1 *',workflow:{name:'order',input:'hunter2'}}");
+        await served.RequireAsync("POST /v1/workflow-limits/activity/a", "{perSecond:0.5}");
+        await served.RequireAsync("POST /v1/workflows", "{id:'w',name:'order'}");
+        await served.RequireAsync("/TaskHubSidecarService/SuspendInstance", "{instanceId:'w',reason:'fraud check'}");
+        await served.RequireAsync("/TaskHubSidecarService/TerminateInstance", "{instanceId:'w',output:'hunter2'}");
+        await served.RequireAsync("POST /v1/breakers/bank/isolate?reason=outage");
+        using var kafka = await ConnectAsync(served, Root);
+        var retention = new AlterConfigsRequest<ConfigChange>([new(2, "t", [new("retention.ms", 0, "2000")])], false);
+        await kafka.SendAsync(new(Effect.Writes, 44, 0, typeof(AlterConfigsResponse), _ => retention));
+
+        string[] expected =
+        [
+            "topic.configure | maxEvents=5, others=default | ",
+            "topic.configure | maxAgeMs=1000 | für 李 & Co",
+            "topic.configure | maxAgeMs=0 | ",
+            "group.configure | webhook=https://hooks.invalid, cloudEvents=false, filter.keyPrefix=ü | ",
+            "group.seek | to=last | ",
+            "schedule.put | cron=0 0 1 1 *, workflow=order, overlap=allow, missed=once | ",
+            "workflow-limit.set | perSecond=0.5 | ",
+            "workflow.suspend |  | fraud check",
+            "workflow.terminate |  | ",
+            "breaker.isolate |  | outage",
+            "topic.configure | retention.ms=2000 | ",
+        ];
+        var records = (await served.ReplicaOf(null).AuditAsync()).Except(before);
+        var changes = records.Select(each => each.Change).Where(each => each.Action != "login");
+        Assert.Equal(expected, changes.Select(each => $"{each.Action} | {each.Details} | {each.OperatorReason}"));
+        Assert.DoesNotContain("hunter2", await served.RequireAsync("GET /v1/audit"));
+    }
+
+    [Fact]
     public async Task Only_the_user_who_has_ended_or_purged_a_workflow_is_recorded_for_that()
     {
         await using var served = await StartAsync();

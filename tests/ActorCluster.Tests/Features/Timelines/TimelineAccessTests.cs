@@ -25,7 +25,12 @@ public sealed class TimelineAccessTests
             var seen = (await AskAsync(way)).Text;
             Assert.All(["open #1", "open w", "open-key", "\"isRestricted\":true"], shown => Assert.Contains(shown, seen));
             Assert.DoesNotContain("secret", seen);
+            Assert.DoesNotContain("redrive", seen);
         }
+
+        const string member = "{name:'eve',perm:{permType:'WRITE',key:<+groups/open/group>}}";
+        await node.RequireAsync("/etcdserverpb.Auth/RoleGrantPermission", member);
+        Assert.Contains("\"action\":\"redrive\"", (await AskAsync(OfEvent)).Text);
 
         Assert.Equal(403, (await AskAsync("GET /v1/workflows/{id=secret-id}/timeline")).Status);
         Assert.Equal(403, (await AskAsync(OfEvent.Replace("open", "secret-topic"))).Status);

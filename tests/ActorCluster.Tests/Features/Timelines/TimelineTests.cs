@@ -1,8 +1,10 @@
 using ActorCluster.Core;
+using ActorCluster.Core.Audit;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Kv;
 using ActorCluster.Core.Schedules;
+using ActorCluster.Core.StateMachine;
 using ActorCluster.Core.Subscriptions;
 using ActorCluster.Core.Tests.Timelines;
 using ActorCluster.Core.Tests.Workflows;
@@ -81,6 +83,49 @@ public sealed class TimelineTests
         Assert.Equal([$"{Claim}; that group is gone", ".*event t.g.dead #1 boom"], Lines(await OfEventAsync("t.g.dead", 1)));
         _rig.Must(new DeleteTopic("t"));
         Assert.Equal([$"{Claim}; that event is gone", ".*event t.g.dead #1 boom"], Lines(await OfEventAsync("t.g.dead", 1)));
+    }
+
+    [Fact]
+    public async Task A_redrive_shows_only_at_the_events_that_it_has_reached_and_their_copies_are_dead_letters_no_more()
+    {
+        _rig.Must(To("t", count: 3));
+        _rig.Must(_rig.Take("t", "g", Settlement.DeadLetter)!);
+        _rig.Must(_rig.Take("t", "g", Settlement.DeadLetter)!);
+        _rig.Must(_rig.Take("t")!);
+        Assert.Equal(new TimelineRepair(RepairAction.Redrive) { Offset = 2 }, (await OfEventAsync("t", 2)).Items[1].Repairs!.Single());
+
+        Act(new RedriveGroup("t", "g", [1]), "one");
+        Assert.Equal(["event t #1", ".group g waiting", "..*event t.g.dead #1", "..operator redrive one"], await LinesAsync("t.g.dead", 1));
+        Assert.Equal(["*event t #2", ".group g dead", "..event t.g.dead #2 boom"], await LinesAsync("t", 2));
+
+        Act(new RedriveGroup("t", "g", [], Discard: true), "the rest");
+        Act(new RedriveGroup("t", "g", []), "none");
+        Assert.Equal(["*event t #1", ".group g waiting", "..operator redrive one"], await LinesAsync("t", 1));
+        Assert.Equal(["*event t #2", ".group g done", "..operator discard the rest"], await LinesAsync("t", 2));
+        Assert.Equal(["*event t #3", ".group g done"], await LinesAsync("t", 3));
+        Assert.All((await OfEventAsync("t", 2)).Items, item => Assert.Null(item.Repairs));
+
+        async Task<string[]> LinesAsync(string topic, long offset) => Lines(await OfEventAsync(topic, offset));
+    }
+
+    [Fact]
+    public async Task A_failed_workflow_offers_a_rewind_and_has_the_key_of_its_order_but_not_the_actions_of_an_earlier_instance()
+    {
+        _rig.Do(new StartWorkflow("w", "flow", null));
+        Act(new TerminateWorkflow("w", null), "earlier");
+        _rig.NowUnixMs++;
+        _rig.Must(To("orders", "1050"));
+        _rig.Commit(_rig.Take("orders")!, new StartWorkflow("w", "flow", null) { Replaces = WorkflowStatuses.All });
+        _rig.Turn("w", Activity(0));
+        Assert.Null((await OfEventAsync("orders", 1)).Items[3].Repairs);
+        _rig.Finish("w", 0, Failure());
+        _rig.Turn("w", Failed("Declined", "no"));
+        Assert.Equal("rewind", (await OfEventAsync("orders", 1)).Items[3].Repairs!.Single().Action);
+
+        Act(new RewindWorkflow("w", null), "fixed");
+        var timeline = await Timeline.OfAsync(Source, (await WorkflowStep.FindAsync(Source, "w"))!);
+        var action = Assert.Single(timeline.Items, item => item.Kind == "operator");
+        Assert.Equal(("1050", "rewind", "by Ann (oidc:7)", "fixed"), (timeline.Key, action.Title, action.Note, action.Reason));
     }
 
     [Theory]
@@ -178,9 +223,18 @@ public sealed class TimelineTests
     private static string[] Lines(TimelineReply timeline) =>
     [
         .. from item in timeline.Items
-           let words = new[] { item.Kind, item.Title, item.State, item.Error }.Where(word => !string.IsNullOrEmpty(word))
+           let words = new[] { item.Kind, item.Title, item.State, item.Error, item.Reason }.Where(word => !string.IsNullOrEmpty(word))
            select new string('.', item.Depth) + (item.IsSubject ? "*" : "") + string.Join(' ', words),
     ];
+
+    /// <summary>Applies an operator's change with its audit record.</summary>
+    private void Act(Operation operation, string reason)
+    {
+        IOperationSet kinds = operation is TopicChange ? new ActorCluster.Events.TopicKinds() : new ActorCluster.Workflows.WorkflowKinds();
+        var change = kinds.Describe(operation)! with { OperatorReason = reason };
+        var record = new AuditRecord(new(++_rig.NowUnixMs, 1, "n1"), new("oidc:7", "", "") { Name = "Ann" }, change, default);
+        _rig.Must(operation, new AuditChanges(MaxRecords: 9, [(0, record)]));
+    }
 
     private async Task<TimelineReply> OfEventAsync(string topic, long offset) =>
         await Timeline.OfAsync(Source, (await EventStep.FindAsync(Source, topic, offset))!);

@@ -74,6 +74,16 @@ public sealed class CommandAuditTests
         Assert.Equal((@"a\nb", @"c\u2028d", 401), (record.Caller.User, record.Reason, record.Change.Target.Length));
     }
 
+    [Fact]
+    public void No_text_of_a_user_can_pass_for_another_field_of_the_stored_record()
+    {
+        var change = new AuditedChange("role.add", "a\tb") { Details = "c\td", OperatorReason = "e\tf" };
+        var record = _trail.Create(AuditCaller.Host with { Name = "g\th" }, change, AuditOutcome.Succeeded);
+
+        Assert.Equal(record, AuditRecord.Decode(record.Encode().ToArray()));
+        Assert.Equal((@"e\tf", @"g\th"), (record.Change.OperatorReason, record.Caller.Name));
+    }
+
     private async Task AddRoleAsync(int format, params Answer[] answers)
     {
         var peers = new FakePeers((_, _) => new Abilities(format, 0), "n2");

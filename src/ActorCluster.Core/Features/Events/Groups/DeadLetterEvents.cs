@@ -32,6 +32,16 @@ internal static class DeadLetterEvents
         },
     };
 
+    /// <summary>What an event's headers say about its original; null if they name none. Any publisher can set them.</summary>
+    public static (string Topic, string Group, long Offset)? OriginOf(Event copy)
+    {
+        var topic = copy.Headers.GetValueOrDefault("dead-letter-topic", "");
+        var hasOffset = long.TryParse(copy.Headers.GetValueOrDefault("dead-letter-offset"), CultureInfo.InvariantCulture, out var offset);
+        return hasOffset && Names.Check("topic", topic) is null
+            ? (topic, copy.Headers.GetValueOrDefault("dead-letter-group", ""), offset)
+            : null;
+    }
+
     private static string LineOf(FailedAttempt attempt)
     {
         var at = DateTimeOffset.FromUnixTimeMilliseconds(Math.Min(attempt.AtUnixMs, DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()));

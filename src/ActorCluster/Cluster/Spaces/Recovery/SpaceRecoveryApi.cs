@@ -1,3 +1,4 @@
+using ActorCluster.Audit;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Machine.Restoring;
@@ -60,6 +61,9 @@ internal sealed class SpaceRecoveryApi(SpaceRestorer restorer, SpaceRebuilder re
                 NumberOf(context, "writesPerSecond", long.MaxValue), NumberOf(context, "bytesPerSecond", long.MaxValue)),
             BumpRevision = NumberOf(context, Bump.Name, RevisionBump.MaxRevision) ?? 0,
         };
+        AuditedCall.NameDetails(
+            ("fromSpace", options.FromSpace), ("replace", options.Replace), ("paused", options.Paused), ("replicas", options.Replicas),
+            ("quotaBytes", options.QuotaBytes));
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
         {
             limit.MaxRequestBodySize = null;

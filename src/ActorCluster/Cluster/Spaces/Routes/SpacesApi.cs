@@ -1,3 +1,4 @@
+using ActorCluster.Audit;
 using ActorCluster.Client.Administration;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core;
@@ -61,6 +62,9 @@ internal sealed class SpacesApi(
     {
         var (name, body) = (context.NameInPath("space"), await context.BodyAsync<NewSpaceBody>());
         var create = new CreateSpace(name, body.Replicas, body.QuotaBytes, settings.MaxCount);
+        AuditedCall.NameDetails(
+            ("replicas", body.Replicas), ("quotaBytes", body.QuotaBytes),
+            ("writesPerSecond", body.WritesPerSecond), ("bytesPerSecond", body.BytesPerSecond));
         await plans.ChangeWithAsync(create, isPaused: null, SpaceRateLimit.OrNull(body.WritesPerSecond, body.BytesPerSecond));
         await plans.ReadAsync(Consistency.Local, context.RequestAborted);
         for (var waited = TimeSpan.Zero; !plans.IsServed(replies.Find(name).Layout); waited += LookAgain)

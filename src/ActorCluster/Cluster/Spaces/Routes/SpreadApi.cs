@@ -1,3 +1,4 @@
+using ActorCluster.Audit;
 using ActorCluster.Client.Messages;
 using ActorCluster.Http;
 using ActorCluster.Routing;
@@ -18,6 +19,7 @@ internal sealed class SpreadApi(TopicSpreading spreading, bool isDefaultSpace)
         var body = isDefaultSpace
             ? await context.BodyAsync<SpreadBody>()
             : throw new BadRequestException("spread it from the default space");
+        AuditedCall.NameDetails(("partitions", body.Partitions), ("spaces", body.Spaces));
         await spreading.CreateAsync(new(context.NameInPath("topic"), body.Partitions, body.Spaces), context.RequestAborted);
         await HttpReplies.WriteAsync(context, body);
     }

@@ -1,4 +1,5 @@
 using ActorCluster.Access;
+using ActorCluster.Audit;
 using ActorCluster.Client.Messages;
 using ActorCluster.Core.Schedules;
 using ActorCluster.Http;
@@ -56,6 +57,8 @@ internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, 
         caller.Require(Write, NamedPermissions.Named(ScheduleActions.PermissionOf(spec.Action)));
     }
 
+    private static long? UnlessZero(long value) => value == 0 ? null : value;
+
     private static string UserOf(HttpContext context) => context.Features.Get<Caller>()?.Owner ?? "";
 
     private async Task ListAsync(HttpContext context)
@@ -70,6 +73,12 @@ internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, 
     private async Task PutAsync(HttpContext context)
     {
         var put = new PutSchedule(context.NameInPath("name"), ToCore(await context.BodyAsync<ScheduleBody>()), UserOf(context));
+        var (timing, action, overlap, missed) = put.Spec;
+        AuditedCall.NameDetails(
+            ("cron", timing.Cron), ("timeZone", timing.TimeZone), ("everyMs", UnlessZero(timing.EveryMs)),
+            ("startUnixMs", UnlessZero(timing.StartUnixMs)), ("endUnixMs", UnlessZero(timing.EndUnixMs)),
+            (Words.Of(action.Kind), action.Name), ("eventType", action.EventType), ("version", action.WorkflowVersion),
+            ("overlap", overlap), ("missed", missed));
         await HttpReplies.WriteAsync(context, ToReply(await schedules.PutAsync(put, context.RequestAborted), NextShown));
     }
 

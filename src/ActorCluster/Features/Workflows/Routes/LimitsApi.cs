@@ -1,3 +1,4 @@
+using ActorCluster.Audit;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Flow;
 using ActorCluster.Http;
@@ -45,6 +46,10 @@ internal sealed class LimitsApi(IReplica replica, WorkflowService service)
             throw new BadRequestException("give at least one value of the limit");
         }
 
+        AuditedCall.NameDetails(
+            ("maxConcurrent", settings.MaxConcurrent), ("perSecond", settings.PerSecond),
+            ("maxConcurrentPerKey", settings.MaxConcurrentPerKey), ("perSecondPerKey", settings.PerSecondPerKey),
+            ("keyFrom", settings.KeyFrom), ("priority", settings.Priority));
         var outcome = await service.ExecuteAsync(new ChangeLimit(kind, name, action, settings), context.RequestAborted);
         var workers = await service.AskAsync<WorkerList>(new WorkersQuery(), Consistency.Local, context.RequestAborted);
         await HttpReplies.WriteAsync(context, new LimitChangeReply(outcome.Changed > 0, workers.Workers.Any(each => Offers(each.Worker))));

@@ -1,7 +1,7 @@
 // Buttons that change something. The node decides whether the user may; its refusal is shown.
 
 import { h } from './dom.js';
-import { refresh } from './parts.js';
+import { field, refresh } from './parts.js';
 
 const waiting = 'Waiting for the answer…';
 
@@ -45,6 +45,9 @@ export function form(send, content, buttons) {
   }
   return h('form', { class: 'stack', onsubmit }, content, problem, h('div', { class: 'buttons' }, progress, buttons));
 }
+
+/** Asks for the reason that the audit trail keeps with a change. */
+export const reasonField = () => field('Reason', 'reason', '', { maxlength: 400 });
 
 /** A button that acts at once: for what does no harm when it is done twice. */
 export function action(label, done, send) {

@@ -78,7 +78,7 @@ function draw() {
   const { view, values, error } = shown;
   const data = view.load ? shown.data : cluster.overview;
   patch(main, [
-    h('div', { 'data-key': 'head' }, view.head(values)),
+    h('div', { 'data-key': 'head' }, view.head(values, data)),
     error && !cluster.error && h('p', { class: 'note bad', role: 'alert' }, error.message),
     h('div', { 'data-key': 'body' }, data ? view.body(data, values) : !error && h('p', { class: 'loading' }, 'Loading…')),
   ]);
@@ -96,7 +96,8 @@ function drawFrame() {
   const seen = needsLogin() ? null : cluster.overview;
   const count = seen ? concerns().length : 0;
   const mark = cluster.error ? '(!) ' : count > 0 ? `(${count}) ` : '';
-  document.title = `${mark}${shown.values.id ?? shown.values.name ?? shown.view.tab} · ActorCluster`;
+  const title = shown.view.title?.(shown.data) ?? shown.values.id ?? shown.values.name ?? shown.view.tab;
+  document.title = `${mark}${title} · ActorCluster`;
   main.classList.toggle('stale', Boolean(cluster.error) && !needsLogin());
   patch(document.querySelector('nav'), tabs.filter(name => views.get(name).tab === shown.view.tab || isInUse(name, seen)).map(name =>
     h('a', { 'href': address(name), 'aria-current': views.get(name).tab === shown.view.tab && 'page' },

@@ -3,9 +3,13 @@
 import { get } from './api.js';
 import { h } from './dom.js';
 import { number, time, visible } from './format.js';
-import { address, badge, field, heading, link, pager, search, table } from './parts.js';
+import { address, badge, code, field, heading, link, pager, search, table } from './parts.js';
 
 const tones = { succeeded: 'good', denied: 'bad', failed: 'warn', unknown: 'busy' };
+
+/** Users may choose their own names at a provider, so the subject is always shown. */
+const userOf = ({ user, userName }) =>
+  [link(visible(userName || user), 'audit', { user }), userName ? h('div', {}, h('small', {}, visible(user))) : null];
 
 export const audit = {
   tab: 'Audit',
@@ -27,11 +31,11 @@ export const audit = {
   body: (page, values) => [
     table([
       ['Time', each => time(each.at)],
-      ['User', each => link(visible(each.user), 'audit', { user: each.user }), 'text'],
+      ['User', userOf, 'text'],
       ['Action', each => link(each.action, 'audit', { action: each.action })],
-      ['Target', each => visible(each.target), 'text main'],
+      ['Target', each => [visible(each.target), each.details ? h('div', {}, code(each.details)) : null], 'text main'],
       ['Outcome', each => [badge(each.outcome, tones[each.outcome]), each.count > 1 && ` × ${number(each.count)}`]],
-      ['Reason', each => visible(each.reason), 'text'],
+      ['Reason', each => [each.operatorReason, each.reason].filter(Boolean).map(text => h('div', {}, visible(text))), 'text'],
       ['From', each => `${each.address} ${each.protocol}`],
       ['Node', each => each.node],
     ], page.records, null, page.next ? 'No record matches so far.' : 'No record matches.'),

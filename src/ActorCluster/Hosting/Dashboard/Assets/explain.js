@@ -2,9 +2,10 @@
 
 import { get, path } from './api.js';
 import { h } from './dom.js';
-import { time, visible } from './format.js';
+import { distinct, shorten, time, visible } from './format.js';
 import { binaryKeyLink, eventLink, topicLink } from './links.js';
 import { badge, code, heading, link, toneOf } from './parts.js';
+import { repairButtons } from './repairs.js';
 import { value } from './values.js';
 
 const effectsKeptInOrder = 8;
@@ -56,7 +57,7 @@ const subjectFirst = effects =>
 
 /** A trace is named where it begins. */
 function branch({ item, effects }, traceAbove) {
-  const tone = tones[item.state] ?? toneOf(item.state);
+  const tone = item.kind === 'operator' ? 'other' : tones[item.state] ?? toneOf(item.state);
   return h('li', {},
     h('div', { 'class': `step ${tone}`, 'aria-current': item.isSubject },
       h('div', { class: 'heading' },
@@ -67,8 +68,10 @@ function branch({ item, effects }, traceAbove) {
         item.dueAt && h('span', {}, `due ${time(item.dueAt)}`),
         item.at && h('small', { title: item.at }, time(item.at))),
       item.error && h('div', { class: 'error' }, visible(item.error)),
+      item.reason && h('div', {}, h('q', {}, visible(item.reason))),
       item.data && h('div', {}, value(item.data)),
       item.traceId && item.traceId !== traceAbove && h('div', {}, traceOf(item)),
+      item.repairs && h('div', { class: 'buttons' }, repairButtons(item)),
       item.hasMore && h('small', {}, 'Further effects may be left out.')),
     effects.length > 0 && h('ol', {}, subjectFirst(effects).map(effect => branch(effect, item.traceId ?? traceAbove))));
 }
@@ -89,11 +92,18 @@ export function startedBy(id, { items, isRestricted }) {
   ];
 }
 
+const subjectLink = ({ topic = '', offset = '', workflow }) =>
+  workflow ? link(visible(workflow), 'workflow', { id: workflow }) : [topicLink(topic), visible(` #${offset}`)];
+
+const keyOf = timeline => timeline?.key && visible(shorten(distinct(timeline.key)));
+
 export const explain = {
   tab: 'Cause and effect',
-  head: ({ topic = '', offset = '', workflow }) => heading(
-    ['What happened to ', workflow ? link(visible(workflow), 'workflow', { id: workflow }) : [topicLink(topic), visible(` #${offset}`)]],
-    !workflow && h('div', { class: 'buttons' }, link('Show in the topic', 'topic', { name: topic, to: offset }))),
+  title: keyOf,
+  head: (values, timeline) => heading(
+    ['What happened to ', keyOf(timeline) ?? subjectLink(values)],
+    keyOf(timeline) && h('span', {}, subjectLink(values)),
+    !values.workflow && h('div', { class: 'buttons' }, link('Show in the topic', 'topic', { name: values.topic, to: values.offset }))),
   load: ({ topic, offset, workflow }) =>
     get(workflow ? path`v1/workflows/${workflow}/timeline` : path`v1/topics/${topic}/events/${offset}/timeline`),
   body: ({ items, isRestricted, hasEarlierCauses }) => [

@@ -17,7 +17,10 @@ const eventColumns = [
   ['Time', each => time(each.atUnixMs)],
   ['Type', each => folded(each.type), 'text'],
   ['Key', each => folded(distinct(each.key)), 'text'],
-  ['Data', each => [value(each.data), each.failedIn.map(group => [' ', badge(`failed in ${group}`, 'bad')]), reasonOf(each)], 'text main'],
+  ['Data', each => [
+    value(each.data), each.failedIn.map(group => [' ', badge(`failed in ${group}`, 'bad')]),
+    each.isFormerDeadLetter && [' ', badge('no longer a dead letter')], reasonOf(each),
+  ], 'text main'],
 ];
 
 const instanceColumns = linkTo => [

@@ -1,6 +1,6 @@
 // The tables and projections that applications keep in their own databases.
 
-import { action, confirmed } from './actions.js';
+import { action, confirmed, reasonField } from './actions.js';
 import { get, path, post, remove } from './api.js';
 import { h } from './dom.js';
 import { counted, duration, number, visible } from './format.js';
@@ -18,8 +18,9 @@ function buttons({ id, name, kind, topic, state, parked }, hasNamesake) {
   const own = path`v1/topics/${topic}/tables/${hasNamesake ? id : name}`;
   return [
     parked > 0 && action('Retry parked streams', 'The retry is requested.', () => post(`${own}/retry`)),
-    confirmed('Rebuild', { question: `Rebuild ${visible(name)}?`, effect: effects[kind], done: 'The rebuild is requested.' },
-      () => post(`${own}/rebuild`)),
+    confirmed('Rebuild', {
+      question: `Rebuild ${visible(name)}?`, effect: effects[kind], input: reasonField(), done: 'The rebuild is requested.',
+    }, ({ reason }) => post(`${own}/rebuild`, { reason })),
     state === 'silent' && confirmed('Forget', {
       question: `Forget ${visible(name)}?`,
       effect: 'Its last report and its waiting requests are dropped. It returns when its application reports again.',

@@ -1,4 +1,4 @@
-import { confirmed } from './actions.js';
+import { confirmed, reasonField } from './actions.js';
 import { get, path, post, queryString, remove } from './api.js';
 import { h } from './dom.js';
 import { eventTable, isSearch, loadNewest, newestEvents, searchForm, searchResults } from './events.js';
@@ -29,16 +29,18 @@ export const topics = {
 };
 
 function groupButtons(name, { group }) {
-  const redrive = discard => () => post(path`v1/topics/${name}/groups/${group}/redrive`, {}, { discard });
+  const redrive = discard => ({ reason }) => post(path`v1/topics/${name}/groups/${group}/redrive`, { reason }, { discard });
   return [
     confirmed('Redrive', {
       question: `Redrive the dead letters of ${group}?`,
       effect: 'The group gets these events again.',
+      input: reasonField(),
       done: 'The dead letters are back in their group.',
     }, redrive(false)),
     confirmed('Discard', {
       question: `Discard the dead letters of ${group}?`,
       effect: 'They can no longer be redriven. Their copies stay in the dead-letter topic.',
+      input: reasonField(),
       done: 'The dead letters are discarded.',
     }, redrive(true)),
   ];

@@ -84,7 +84,10 @@ internal static class EventFinder
 
         var events = step.Hits.Select(hit => hit.Event).ToList();
         var failed = await request.AskAsync<FailedGroups>(new FailedGroupsQuery(topic, events.ConvertAll(each => each.Offset.Value)));
-        return events.Select(each => new
+        var settled = (await request.AskAsync<SettledCopies>(new SettledCopiesQuery(topic, events, request.MayReadTopic))).HasOriginal;
+
+        // A former dead letter is a hit only where the search cannot find its original instead.
+        return events.Where(each => !settled.GetValueOrDefault(each.Offset.Value)).Select(each => new
         {
             topic,
             offset = each.Offset.Value,
@@ -93,7 +96,8 @@ internal static class EventFinder
             each.Key,
             data = PageKeys.TextOf(each.Data.Span, ShownBytes),
             failedIn = failed.ByOffset[each.Offset.Value],
-            reason = each.Headers.GetValueOrDefault("dead-letter-reason"),
+            isFormerDeadLetter = settled.ContainsKey(each.Offset.Value),
+            reason = settled.ContainsKey(each.Offset.Value) ? null : each.Headers.GetValueOrDefault("dead-letter-reason"),
         });
     }
 }
