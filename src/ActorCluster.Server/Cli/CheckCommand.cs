@@ -15,7 +15,7 @@ internal static class CheckCommand
     private static Command History()
     {
         var file = new Argument<string>("file") { Description = "Recorded operations, a line of JSON each; 'load --history' writes them" };
-        var command = new Command("history", "Judges a record of operations: is it linearizable, and does every read keep its promise?") { file };
+        var command = new Command("history", "Checks that recorded operations are linearizable, and that each read met its level") { file };
         return command.Running((parsed, _) => RunAsync(parsed.GetValue(file)!));
     }
 

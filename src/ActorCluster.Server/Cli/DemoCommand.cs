@@ -12,13 +12,13 @@ internal static class DemoCommand
     {
         var orders = new Option<int>("--orders") { Description = "How many orders are placed", DefaultValueFactory = _ => 100 }.Between(30, 10_000);
         var verbose = new Option<bool>("--verbose") { Description = "Print the nodes' log lines too" };
-        var command = new Command("orders", "100 orders as sagas, with a payment service that fails and a leader that is killed; ends with books that add up")
+        var command = new Command("orders", "Runs 100 sagas while payments fail and the leader is killed, and then checks the books")
         {
             orders, verbose,
         };
         command.SetAction((parsed, _) =>
             Interruption.AllowCleanupAsync(stop => OrdersDemo.RunAsync(parsed.GetValue(orders), parsed.GetValue(verbose), stop)));
-        var cap = new Command("cap", "Writes of three kinds while a node is cut off and another is killed: what each side of a partition can do") { verbose };
+        var cap = new Command("cap", "Cuts off one node, kills another, and shows which kinds of writes work on each side") { verbose };
         cap.SetAction((parsed, _) => Interruption.AllowCleanupAsync(stop => CapDemo.RunAsync(parsed.GetValue(verbose), stop)));
         return new Command("demo", "Runs a demonstration, on free ports and in a temporary folder") { command, cap };
     }

@@ -18,7 +18,7 @@ internal static class NodeCommand
             Required = true,
         };
         var name = new Option<string?>("--name") { Description = "Which of the members this node is. Default: $ACTORCLUSTER_NAME" };
-        var data = new Option<string?>("--data") { Description = "The data directory; the node's own folder in it bears its name" };
+        var data = new Option<string?>("--data") { Description = "The data directory; the node uses a subfolder with its name" };
         var settings = new Option<string[]>("-D") { Description = "A setting on top of the file: key=value", Arity = ArgumentArity.ZeroOrMore };
         var join = new Option<string?>("--join") { Description = "Client addresses of members, comma-separated, of the cluster that this node was added to; only the first start needs it" };
         var stopWithInput = new Option<bool>("--stop-with-input") { Description = "Stop when standard input ends", Hidden = true };

@@ -21,18 +21,18 @@ internal static class RegisterCommand
 
     public static Command Create() => new("register", "Reads and writes registers: single keys that need no leader")
     {
-        With(new("get", "Reads a register; exit code 1 where there is none") { Key }, (all, key, _) => all.GetAsync(key), PrintValue),
+        With(new("get", "Reads a register; exit code 1 if it is missing") { Key }, (all, key, _) => all.GetAsync(key), PrintValue),
         With(
             new("set", "Writes a register and prints its version") { Key, Value },
             async (all, key, parsed) => await all.SetAsync(key, await ValueOfAsync(parsed))),
         With(
-            new("cas", "Writes a register if it has a version, and prints the new one; exit code 1 where it has another")
+            new("cas", "Writes a register if it has a version, and prints the new one; exit code 1 if it has another")
             {
                 Key, Version, Value,
             },
             async (all, key, parsed) => await all.SetIfVersionAsync(key, await ValueOfAsync(parsed), parsed.GetValue(Version))),
         With(
-            new("delete", "Deletes a register; exit code 1 where there is none") { Key, IfVersion },
+            new("delete", "Deletes a register; exit code 1 if it is missing") { Key, IfVersion },
             (all, key, parsed) => parsed.GetValue(IfVersion) is { } only ? all.DeleteIfVersionAsync(key, only) : all.DeleteAsync(key)),
     };
 

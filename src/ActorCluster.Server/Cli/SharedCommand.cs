@@ -29,13 +29,13 @@ internal static class SharedCommand
 
     public static Command Create() => new("shared", "Counters, flags, sets and maps that a node changes also when it is cut off from the others")
     {
-        new Command("list", "Lists all that the node knows of").Calling(
+        new Command("list", "Lists the shared data on this node").Calling(
             (cluster, _) => cluster.Shared.NamesAsync(), answer => EventAnswers.PrintTable(answer.GetProperty("names"), "kind", "name")),
         new Command("counter", "Numbers")
         {
             With(new("increment", "Adds to a counter and prints it") { Name, By },
                 (shared, name, demand, parsed) => shared.Counter(name).IncrementAsync(Amount(parsed), demand)),
-            With(new("decrement", "Takes from a counter and prints it") { Name, By },
+            With(new("decrement", "Subtracts from a counter and prints it") { Name, By },
                 (shared, name, demand, parsed) => shared.Counter(name).DecrementAsync(Amount(parsed), demand)),
             With(new("get", "Prints a counter") { Name }, (shared, name, demand, _) => shared.Counter(name).GetAsync(demand)),
         },

@@ -9,13 +9,13 @@ internal static class UpCommand
 {
     public static Command Create()
     {
-        var nodes = new Option<int>("--nodes") { Description = "How many nodes; a data directory that has some keeps their number", DefaultValueFactory = _ => 3 }.Between(1, 9);
+        var nodes = new Option<int>("--nodes") { Description = "How many nodes a new cluster has", DefaultValueFactory = _ => 3 }.Between(1, 9);
         var data = new Option<string?>("--data") { Description = "Where the nodes keep their data. Default: data-directory of the settings, ./data" };
         data.Validators.Add(result =>
         {
             if (result.GetValueOrDefault<string?>() is "") result.AddError("--data: give a folder");
         });
-        var config = new Option<string?>("--config") { Description = "A HOCON file with settings; where it names members, they are the nodes" };
+        var config = new Option<string?>("--config") { Description = "A HOCON file with settings; if it lists members, those are started" };
         var noRestart = new Option<bool>("--no-restart") { Description = "Do not restart a node that exits" };
         var fresh = new Option<bool>("--fresh") { Description = "Delete the data of all nodes in the data directory first" };
         var command = new Command("up", "Starts a cluster of node processes on 127.0.0.1 and keeps it running until Ctrl-C")

@@ -18,7 +18,7 @@ internal static class AuditCommand
     private static readonly OrderedDictionary<string, Option<string>> Filters = new()
     {
         ["user"] = new("--by") { Description = "Only this user's records" },
-        ["action"] = new("--action") { Description = "Such as topic.delete, or topic for all that begin so" },
+        ["action"] = new("--action") { Description = "Such as topic.delete, or topic for all topic.* actions" },
         ["outcome"] = new Option<string>("--outcome") { Description = "Only this outcome" }
             .AcceptOnlyFromAmong([.. Formatting.Words.All<Core.Audit.AuditOutcome>()]),
         ["text"] = new("--text") { Description = "A part of the target, details, reasons, name or address" },

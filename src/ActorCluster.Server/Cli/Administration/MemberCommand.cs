@@ -21,7 +21,7 @@ internal static class MemberCommand
         Changing(new("promote", "Gives a learner a vote"), "A learner that has caught up",
             (members, name, stop) => members.PromoteAsync(name, stop)),
         DrainCommand.Create(),
-        Changing(new("remove", "Removes a member; its node stops for good"), "The member that goes, whether it runs or not",
+        Changing(new("remove", "Removes a member; its node stops for good"), "The member to remove, whether it runs or not",
             (members, name, stop) => members.RemoveAsync(name, stop)),
         Update(),
         RepairCommand.Create(),
@@ -34,7 +34,7 @@ internal static class MemberCommand
     {
         var name = NameArgument("The new member");
         var remoting = new Option<string>("--remoting") { Description = "Where the other members reach it, host:port", Required = true };
-        var learner = new Option<bool>("--learner") { Description = "It only learns until it is promoted; otherwise it votes as soon as it has caught up" };
+        var learner = new Option<bool>("--learner") { Description = "It votes only after 'promote'. Default: once it has caught up" };
         var command = new Command("add", "Adds a member, before its node is started with --join") { name, remoting, Client, Http, learner };
         return command.Printing(async (cluster, parsed, cancellation) =>
         {
@@ -62,7 +62,7 @@ internal static class MemberCommand
     {
         var name = NameArgument("The member whose addresses change");
         var remoting = new Option<string?>("--remoting") { Description = "Where the other members reach it, host:port" };
-        var command = new Command("update", "Changes a member's addresses in the log; a node that starts at others does it by itself") { name, remoting, Client, Http };
+        var command = new Command("update", "Changes a member's addresses in the log; a moved node does that itself") { name, remoting, Client, Http };
         return command.Printing(async (client, parsed, cancellation) =>
         {
             if ((parsed.GetValue(remoting) ?? parsed.GetValue(Client) ?? parsed.GetValue(Http)) is null)

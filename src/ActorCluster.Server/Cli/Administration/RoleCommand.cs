@@ -38,7 +38,7 @@ internal static class RoleCommand
         }),
         new Command("list", "Lists the roles").Lists("roles", (auth, _) => auth.ListRolesAsync()),
         new Command("grant-permission", "Lets a role read or write") { Name, Kind, Key, End, Prefix, FromKey }.Shows(GrantAsync),
-        new Command("revoke-permission", "Takes back the permission for this very range") { Name, Key, End, Prefix, FromKey }
+        new Command("revoke-permission", "Revokes the permission for exactly this range") { Name, Key, End, Prefix, FromKey }
             .Shows(RevokeAsync),
     };
 

@@ -34,7 +34,7 @@ internal static class SnapshotCommand
 
     private static Command Save()
     {
-        var local = new Option<bool>("--local") { Description = "Take what the node has, if it has lost its majority" };
+        var local = new Option<bool>("--local") { Description = "Save the node's own data, even without a majority" };
         var command = new Command("save", "Writes the data of all spaces into a file, or only of the one in --space") { Backup, local };
         return command.Printing(async (client, parsed, _) =>
         {
@@ -148,7 +148,7 @@ internal static class SnapshotCommand
         {
             Description = "Compact the keys at the new revision, so that watchers read them again. Needs --bump-revision",
         };
-        var command = new Command("restore", "Prepares an empty data directory: a cluster founded there begins with the backup")
+        var command = new Command("restore", "Prepares an empty data directory: a new cluster there starts from the backup")
         {
             Source, data, bump, compacted, Paused, SkipHashCheck,
         };

@@ -3,11 +3,10 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using ActorCluster.Client.Administration;
 using ActorCluster.Runtime;
-using ActorCluster.Server.Cli.Administration;
 using ActorCluster.Server.Cli.Events;
 using ActorCluster.Server.Terminal;
 
-namespace ActorCluster.Server.Cli;
+namespace ActorCluster.Server.Cli.Administration;
 
 /// <summary><c>actorcluster status</c>: where every member stands.</summary>
 internal static class StatusCommand
@@ -19,7 +18,7 @@ internal static class StatusCommand
     {
         var output = CommandRun.OutputOption();
         var watch = new Option<bool>("--watch", "-w") { Description = "Show the dashboard's overview every second, until Ctrl-C" };
-        var command = new Command("status", "Shows every member: role, term, leader, how far its log, its state and its snapshot go") { output, watch };
+        var command = new Command("status", "Shows each member's role, term, leader and log positions") { output, watch };
         return command.OnCluster(async (client, parsed, cancellation) =>
         {
             if (parsed.GetValue(watch))

@@ -28,7 +28,7 @@ internal static class UserCommand
     {
         new Command("add", "Adds a user without roles") { Name, PasswordFile, NoPassword }
             .Changes(AddAsync, parsed => $"user {UserOf(parsed)} added"),
-        new Command("passwd", "Changes a user's password, which voids the user's tokens") { Name, PasswordFile }
+        new Command("passwd", "Changes a user's password, which revokes the user's tokens") { Name, PasswordFile }
             .Changes(PasswdAsync, parsed => $"password of user {UserOf(parsed)} changed"),
         new Command("delete", "Deletes a user") { Name }
             .Changes((auth, parsed) => auth.DeleteUserAsync(UserOf(parsed)), parsed => $"user {UserOf(parsed)} deleted"),

@@ -25,7 +25,7 @@ internal static class ArchiveRestoreCommands
     private static readonly Option<long?> Index = new("--index") { Description = "The last entry; for a cluster, of the default space" };
     private static readonly Option<bool> Resume = new("--resume") { Description = "Run automatic work at once. Default: start paused" };
     private static readonly Option<bool> Partial =
-        new("--partial") { Description = "Accept an earlier state or a missing space where the archive does not reach the point" };
+        new("--partial") { Description = "Accept an earlier state or a missing space if the archive lacks that point" };
     private static readonly Option<long?> Bump = new("--bump-revision")
     {
         Description = "Add this to the revision of the keys and compact them. Default: a billion; 0 for a copy under another name",

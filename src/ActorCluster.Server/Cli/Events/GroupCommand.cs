@@ -49,7 +49,7 @@ internal static class GroupCommand
         var from = Text("--from", $"Where a new group begins: {Starts}; default: first");
         var hold = Text("--redeliver-after", "How long a member may hold an event; default: the node's setting, or 30s for a webhook");
         var session = Text("--session-timeout", "A silent member loses its keys after this time; default: 10s");
-        var attempts = new Option<long?>("--max-attempts") { Description = "Failures that make a dead letter; 0: never; default: 10" };
+        var attempts = new Option<long?>("--max-attempts") { Description = "Attempts before a dead letter; 0: never; default: 10" };
         var backoff = Text("--backoff", "The pause after an event's first failure, which then doubles; default: 1s");
         var longest = Text("--max-backoff", "The longest such pause; default: 1m, or --backoff if that is longer");
         var dead = Text("--dead-letter-topic", "Default: TOPIC.GROUP.dead");
@@ -112,7 +112,7 @@ internal static class GroupCommand
     private static Command Redrive()
     {
         var offsets = new Option<long[]>("--offset") { Description = "Only this event, by its offset in the group's topic; repeatable" };
-        var discard = new Option<bool>("--discard") { Description = "Give them up instead, so that blocked keys go on" };
+        var discard = new Option<bool>("--discard") { Description = "Discard them instead, which unblocks their keys" };
         return new Command("redrive", "Hands dead letters out again; prints how many") { Topic, Group, offsets, discard }.Calling(
             (cluster, parsed) => cluster.Topics.RedriveAsync(
                 parsed.NameOf(Topic), parsed.NameOf(Group), parsed.GetValue(offsets) is [_, ..] few ? few : null, parsed.GetValue(discard)),

@@ -42,7 +42,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
 
     private static readonly Option<string?> Delay = Text("--delay", "The events enter the topic after this time, like 15m");
     private static readonly Option<string?> At = Text("--deliver-at", "The events enter the topic at a time like 2030-01-31T12:00:00Z");
-    private static readonly Option<string?> Expiry = Text("--expires-after", "Groups pass over the events once they are so old");
+    private static readonly Option<string?> Expiry = Text("--expires-after", "Groups skip the events once they are this old");
 
     private readonly string _path = $"{TopicsClient.PathOf(parsed.NameOf(Topic))}/events?envelope=true";
     private readonly Dictionary<string, string> _headers = [];
@@ -53,7 +53,7 @@ internal sealed class PublishCommand(ClusterCalls client, ParseResult parsed, Ca
 
     public static Command Create()
     {
-        var command = new Command("publish", "Publishes events to a topic, which begins with its first event")
+        var command = new Command("publish", "Publishes events, and creates the topic if it is missing")
         {
             Topic, Data, Type, Key, Id, Header, Envelope, Expected, ExpectedVersion, Delay, At, Expiry, Put, IfVersion, Output,
         };

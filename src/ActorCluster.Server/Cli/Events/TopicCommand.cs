@@ -52,9 +52,9 @@ internal static class TopicCommand
 
     private static Command Configure(string name, string description, bool replaces)
     {
-        var age = Text("--max-age", "Remove events that are older, like 7d");
-        var bytes = Text("--max-bytes", "Remove the oldest events while all are larger, like 10GiB");
-        var events = new Option<long?>("--max-events") { Description = "Remove the oldest events while there are more" }.AtLeast(0);
+        var age = Text("--max-age", "Remove events older than this, like 7d");
+        var bytes = Text("--max-bytes", "Remove the oldest events beyond this size, like 10GiB");
+        var events = new Option<long?>("--max-events") { Description = "Remove the oldest events beyond this number" }.AtLeast(0);
         var consumed = new Option<bool?>("--remove-consumed") { Description = "Remove events once groups and read models have them" };
         var window = Text("--duplicate-window", "How long a message ID is remembered; default: 2m");
         var index = new Option<bool?>("--index-by-key") { Description = "Make each key's events a stream; excludes retention" };

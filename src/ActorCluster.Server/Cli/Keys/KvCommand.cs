@@ -42,7 +42,7 @@ internal static class KvCommand
     {
         var local = new Option<bool>("--local") { Description = "Read the node's own state, without asking the leader" };
         var raw = new Option<bool>("--raw") { Description = "Print the value of one key without a line end" };
-        var command = new Command("get", "Reads a key; exit code 1 where there is none") { Key, Prefix, local, raw, Output };
+        var command = new Command("get", "Reads a key; exit code 1 if it is missing") { Key, Prefix, local, raw, Output };
         var read = new ReadOptions(command);
         return command.OnCluster(async (client, parsed, cancellation) =>
         {
@@ -88,7 +88,7 @@ internal static class KvCommand
     private static Command Watch()
     {
         var from = new Option<long?>("--from") { Description = "The first revision. Default: the next one" }.AtLeast(1);
-        var existing = new Option<bool>("--existing") { Description = "Begin with the keys that are there" };
+        var existing = new Option<bool>("--existing") { Description = "Begin with the existing keys" };
         var count = new Option<long?>("--count") { Description = "Stop after this many changes" }.AtLeast(1);
         var command = new Command("watch", "Prints the changes of a key as they happen") { Key, Prefix, from, existing, count, Output };
         return command.OnCluster(async (client, parsed, cancellation) =>
@@ -137,7 +137,7 @@ internal static class KvCommand
     private static Command Compact()
     {
         var revision = new Argument<long>("revision") { Description = "The oldest revision that stays readable" }.AtLeast(1);
-        return new Command("compact", "Forgets old versions of keys") { revision }.Printing(async (client, parsed, cancellation) =>
+        return new Command("compact", "Removes old versions of keys") { revision }.Printing(async (client, parsed, cancellation) =>
         {
             await new KeysClient(client).CompactAsync(parsed.GetValue(revision), cancellation);
             return Printout.Done("OK");

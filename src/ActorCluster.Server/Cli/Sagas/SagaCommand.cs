@@ -42,7 +42,7 @@ internal static class SagaCommand
     {
         var definition = new Argument<string>("definition") { Description = "A definition's name, or a JSON file that holds one" };
         var input = new Argument<string>("input") { Description = "The input, JSON", DefaultValueFactory = _ => "{}" };
-        var id = Text("--id", "The saga's id: the same again is the same saga");
+        var id = Text("--id", "The saga's id: a repeat starts no second saga");
         var delay = Text("--delay", "Begin after this time, such as 30s, 12h or 7d");
         var at = Text("--at", "Begin at this time, such as 2030-01-31T12:00:00Z");
         var version = new Option<int?>("--definition-version") { Description = "This version of the definition, not the highest" };
@@ -74,7 +74,7 @@ internal static class SagaCommand
     {
         var earlier = new Argument<string>("id") { Description = "The earlier saga" };
         var input = new Argument<string?>("input") { Description = "Another input, JSON", DefaultValueFactory = _ => null };
-        var id = Text("--id", "The new saga's id: the same again is the same saga");
+        var id = Text("--id", "The new saga's id: a repeat starts no second saga");
         var command = new Command("again", "Starts a new saga with the definition and the input of an earlier one")
         {
             earlier, input, id, Wait,
@@ -131,7 +131,7 @@ internal static class SagaCommand
         var limit = new Option<int>("--limit") { Description = "The page size", DefaultValueFactory = _ => 100 }.Between(1, LargestPage);
         Option<string?>[] others =
         [
-            Text("--after", "Those after this saga, or after the place that the last page named"),
+            Text("--after", "Continue after this saga, or at the last page's cursor"),
             Text("--definition-version", "Only those of this version of their definition"),
             Text("--waiting", "Only those that wait for: start, limit, timer, signal, event, child, person"),
             Text("--prefix", "Only those whose id begins with this text"),

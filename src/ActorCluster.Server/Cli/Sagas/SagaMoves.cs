@@ -20,7 +20,7 @@ internal static class SagaMoves
     {
         var step = new Argument<string>("step") { Description = "The current step, which you have done or compensated manually" };
         var result = Text("--result", "The step's output as JSON, for the steps after it");
-        var action = new Option<bool>("--action") { Description = "You have done the step: refuse if the saga is being undone by now" };
+        var action = new Option<bool>("--action") { Description = "Skip only the action: fail if the saga is compensating by now" };
         return new Command("skip", "Skips a step that was done manually") { Id, step, result, action }.Moving((sagas, parsed) =>
             sagas.SkipAsync(IdOf(parsed), parsed.GetValue(step)!, JsonOf(parsed.GetValue(result), "--result"), parsed.GetValue(action)));
     }
@@ -36,7 +36,7 @@ internal static class SagaMoves
     {
         var name = new Argument<string>("name") { Description = "The signal" };
         var data = new Argument<string?>("data") { Description = "The output of its step, JSON", DefaultValueFactory = _ => null };
-        return new Command("signal", "Gives a signal to the step that waits for it, or will") { Id, name, data }
+        return new Command("signal", "Sends a signal to a waiting or later step") { Id, name, data }
             .Moving((sagas, parsed) => sagas.SignalAsync(IdOf(parsed), parsed.GetValue(name)!, JsonOf(parsed.GetValue(data), "the data")));
     }
 

@@ -44,7 +44,7 @@ internal static class ScheduleCommand
         var topic = Text("--publish", "Publish an event to this topic");
         var (type, key) = (Text("--type", "The event's type"), Text("--key", "The event's key"));
         var overlap = Text("--overlap", "While the latest run has not ended: allow, skip or wait. Default: allow");
-        var missed = Text("--missed", "Of occurrences over a minute late, fire: once, all or skip. Default: once");
+        var missed = Text("--missed", "Which occurrences over a minute late fire: once, all or skip. Default: once");
         var command = new Command("put", "Creates or replaces a schedule")
         {
             Name, input, cron, zone, every, start, end, workflow, version, saga, topic, type, key, overlap, missed,

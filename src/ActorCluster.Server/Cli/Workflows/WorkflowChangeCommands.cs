@@ -28,11 +28,11 @@ internal static class WorkflowChangeCommands
 
     public static IEnumerable<Command> Create() =>
     [
-        One(new("suspend", "Holds an instance") { Reason }, "is suspended"),
+        One(new("suspend", "Suspends an instance") { Reason }, "is suspended"),
         One(new("resume", "Lets a suspended instance go on") { Reason }, "is resumed"),
         OneOrMany(new("cancel", "Ends an instance after its compensations") { Reason }, "is canceled", "canceled"),
         OneOrMany(new("terminate", "Ends an instance without compensation") { Reason, Recursive }, "is terminated", "terminated"),
-        OneOrMany(new("rewind", "Repeats what made an instance fail") { Reason }, "is rewound", "rewound"),
+        OneOrMany(new("rewind", "Repeats an instance's failed steps") { Reason }, "is rewound", "rewound"),
         OneOrMany(new("retry", "Starts a new attempt at an activity or at parked work") { TaskId }, "gets a new attempt", "retried"),
         One(new("fail", "Fails an open activity, without a retry") { TaskId, Activity, Reason }, "goes on with the failure"),
         One(new("skip", "Completes an open activity, or gives up parked work") { TaskId, Activity, Result }, "goes on without that work"),

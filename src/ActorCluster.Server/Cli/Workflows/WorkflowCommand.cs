@@ -116,7 +116,7 @@ internal static class WorkflowCommand
     private static Command Export()
     {
         var id = EventOptions.OptionalArgument("id", "One instance, instead of filters");
-        var limit = new Option<int>("--limit") { Description = "At most so many, the newest first. Default: all" }.Between(1, int.MaxValue);
+        var limit = new Option<int>("--limit") { Description = "At most this many, newest first. Default: all" }.Between(1, int.MaxValue);
         var command = new Command("export", "Prints histories for a replay in a unit test, one on each line") { id, limit }.WithFilter();
         return command.OnCluster(async (client, parsed, cancellation) =>
         {

@@ -28,7 +28,7 @@ internal static class WorkflowLimitCommand
         List(),
         Change(new("set", "Overrides values of a limit") { Concurrent, KeyConcurrent, Rate, KeyRate, KeyFrom, Priority }, "has the limit"),
         Change(new("reset", "Returns a limit to the values that workers declare"), "has no overrides"),
-        Change(new("pause", "Lets no further attempt or instance begin"), "is paused"),
+        Change(new("pause", "Stops new attempts or instances from starting"), "is paused"),
         Change(new("resume", "Ends a pause"), "is resumed"),
         Change(new("delete", "Removes a limit until a worker declares it again"), "has no limit"),
     };

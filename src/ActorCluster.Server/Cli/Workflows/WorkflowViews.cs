@@ -118,7 +118,7 @@ internal static class WorkflowViews
             };
         });
 
-    public static Command Parked() => new Command("parked", "Lists the work that keeps losing its workers").Printing(
+    public static Command Parked() => new Command("parked", "Lists the parked work, which needs an operator").Printing(
         async (client, _, cancellation) => Printout.Of(
             await client.GetAsync($"/v1/parked-work?limit={MaxParkedShown}", cancellation),
             json => PrintTable<ParkedItemReply>(

@@ -23,7 +23,7 @@ internal sealed class AuditApi(IReplica replica, AuditTrail trail, TimeProvider 
                 Query =
                 [
                     "user",
-                    new("action", typeof(string)) { Description = "Such as topic.delete, or topic for all that begin so" },
+                    new("action", typeof(string)) { Description = "Such as topic.delete, or topic for all topic.* actions" },
                     QueryParameter.OneOf("outcome", Words.All<AuditOutcome>()),
                     new("text", typeof(string)) { Description = "A part of the target, details, reasons, name or address" },
                     new("since", typeof(string)) { Description = $"Inclusive: {TimeForms}" },

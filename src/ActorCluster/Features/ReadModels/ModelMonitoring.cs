@@ -21,7 +21,7 @@ internal sealed class ModelMonitoring(QueryService queries, ProjectionProgress p
     [
         Gauges("read_model.lag", "{event}", "Events, key revisions or log entries (for sagas) not yet projected.",
             () => Lags(Lane.Live), "read_model", "topic"),
-        Gauges("read_model.rebuild.lag", "{event}", "Events that a rebuild at this node has yet to take.",
+        Gauges("read_model.rebuild.lag", "{event}", "Events that a rebuild at this node has yet to read.",
             () => Lags(Lane.Next), "read_model", "topic"),
         Gauges("read_model.skipped", "{event}", "Events that the tables of a read model lack.", Skips, "read_model"),
         Gauges("read_model.state", null, "1 for the state that a read model is in at this node, 0 for the others.",

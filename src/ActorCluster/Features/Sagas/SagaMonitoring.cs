@@ -29,7 +29,7 @@ internal sealed class SagaMonitoring(SagaService sagas, NodeView view, ReplicaGr
         Metric.Gauges("sagas", "{saga}", "Sagas by status.",
             () => view.Counts is { } counts ? Metric.ByWord<Core.Sagas.SagaStatus>("status", each => counts.SagasOf(each)) : [],
             "status"),
-        Metric.Gauges("saga.step.failures", "{attempt}", "At the leader: attempts in a row at a step that have failed.",
+        Metric.Gauges("saga.step.failures", "{attempt}", "At the leader: consecutive failed attempts at a step.",
             () => Failing().Select(step => new Sample(step.Failures, new("definition", step.Definition), new("step", step.Step))),
             "definition", "step"),
     ];

@@ -14,7 +14,7 @@ internal sealed class LogMetrics(
     [
         Gauges("build.info", null, "Always 1; the label names this node's release.",
             () => [new Sample(1, new Tag("release", Releases.Own))], "release"),
-        Gauge("warnings", "{warning}", "Warnings that the status of this node has.", () => countWarnings()),
+        Gauge("warnings", "{warning}", "Warnings in this node's status.", () => countWarnings()),
         Gauges("disk.free", "By", "Free space on the disk of the data directory.",
             () => checkup.Last.FreeBytes is { } free ? [new Sample(free)] : []),
         Gauges("disk.used", "By", "Used space on the disk of the data directory.",

@@ -66,10 +66,10 @@ public sealed class CommonProvidersTests(MockProvider provider) : IClassFixture<
     }
 
     [Theory]
-    [InlineData("{'aud':'cluster','email':'ann@x.test'}")]
-    [InlineData("{'aud':'cluster','sub':['a','b'],'client_id':'checkout'}")]
-    public async Task A_token_without_one_caller_is_refused(string claims) =>
-        Assert.Contains("has no name in the claim 'sub'", await RefusalAsync(TokensWith(""), claims));
+    [InlineData("{'aud':'cluster','email':'ann@x.test'}", "has no name in the claim 'sub'")]
+    [InlineData("{'aud':'cluster','sub':['a','b'],'client_id':'checkout'}", "is not a valid JWT")]
+    public async Task A_token_without_one_caller_is_refused(string claims, string cause) =>
+        Assert.Contains(cause, await RefusalAsync(TokensWith(""), claims));
 
     [Theory]
     [InlineData("okta", "made-up")]

@@ -120,7 +120,7 @@ internal static class EventRoutes
         web.Strict("POST", Topic + "/transactions/abort", api => api.AbortAsync, OfTransaction, Audited.As("topic.abort-transaction"),
             new("abortTransaction", "Aborts an open Kafka transaction in all its topics", typeof(AbortedReply), typeof(AbortBody)));
         web.Strict("GET", Topic + "/offset", api => api.OffsetAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
-            new("findOffset", "Finds the offset of a start", typeof(OffsetReply)) { Query = [From], IsRead = true });
+            new("findOffset", "Finds the offset for a time or word", typeof(OffsetReply)) { Query = [From], IsRead = true });
         web.Route("POST", Topic + "/events", api => api.PublishAsync, Needs(KeyAccess.Write, "+topics/{topic}"), Audited.No,
             new("publish", "Publishes events: all or none", typeof(PublishedReply), typeof(PublishBody))
             {
@@ -168,7 +168,7 @@ internal static class EventRoutes
         web.Strict("DELETE", Group, api => api.DeleteAsync, OfGroupManager, Audited.As("group.delete"),
             new("deleteGroup", "Deletes a consumer group", typeof(DeletedReply)));
         web.Strict("POST", Group + "/receive", api => api.ReceiveAsync, OfGroup with { MayWait = true }, Audited.No,
-            new("receive", "Hands a member the next events of its keys", typeof(ReceivedReply), typeof(ReceiveBody)));
+            new("receive", "Delivers a member's next events", typeof(ReceivedReply), typeof(ReceiveBody)));
         foreach (var (verb, outcome, summary) in Settlements)
         {
             web.Strict("POST", $"{Group}/{verb}", api => context => api.SettleAsync(context, outcome), OfGroup, Audited.No,
@@ -178,7 +178,7 @@ internal static class EventRoutes
         web.Strict("POST", Group + "/declare", api => api.DeclareAsync, OfGroup, Audited.No,
             new("declareInterest", "Declares which events a member wants", typeof(DeclaredReply), typeof(DeclareBody)));
         web.Strict("POST", Group + "/leave", api => api.LeaveAsync, OfGroup, Audited.No,
-            new("leaveGroup", "Gives up a member's keys", typeof(PositionReply), typeof(LeaveBody)));
+            new("leaveGroup", "Removes a member from its group", typeof(PositionReply), typeof(LeaveBody)));
         web.Strict("POST", Group + "/seek", api => api.SeekAsync, OfGroup, Audited.As("group.seek"),
             new("seekGroup", "Moves a group", typeof(PositionReply), typeof(SeekBody)));
         web.Strict("POST", Group + "/pause", api => context => api.PauseAsync(context, isPaused: true), OfGroup, Audited.As("group.pause"),
@@ -192,7 +192,7 @@ internal static class EventRoutes
                 IsBodyOptional = true,
             });
         web.Route("POST", Group + "/fetch", api => api.FetchAsync, OfGroup with { MayWait = true }, Audited.No,
-            new("fetchExclusive", "Hands the next events to one member alone", typeof(FetchedReply), typeof(FetchBody)));
+            new("fetchExclusive", "Delivers events to an exclusive member", typeof(FetchedReply), typeof(FetchBody)));
         web.Route("POST", Group + "/ack", api => api.AcknowledgeAsync, OfGroup, Audited.No,
             new("acknowledgeExclusive", "Acknowledges all fetched events up to an offset", typeof(PositionReply), typeof(AckBody)));
     }

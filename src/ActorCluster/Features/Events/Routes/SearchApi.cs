@@ -14,7 +14,7 @@ internal sealed class SearchApi(IReplica replica, TopicService topics, TimeProvi
     public static void Declare(HttpRoutes<SearchApi> web) => web.Strict(
         "GET", "/v1/topics/{topic}/search", api => api.SearchAsync, Needs(KeyAccess.Read, "+topics/{topic}") with { MayWait = true },
         Audited.No,
-        new("searchEvents", "Takes one step of a search or a live tail", typeof(SearchReply))
+        new("searchEvents", "Returns one page of a search or a live tail", typeof(SearchReply))
         {
             Query = SearchRequest.Parameters,
             IsRead = true,

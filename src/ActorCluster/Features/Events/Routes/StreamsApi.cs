@@ -36,7 +36,7 @@ internal sealed class StreamsApi(IReplica replica, TopicService topics, EventSet
         web.Strict("DELETE", Path, api => api.EraseAsync, Needs(KeyAccess.Write, "+erasures/{topic}"), Audited.As("stream.erase"),
             new("eraseStream", "Erases one key's events, also from the disks", typeof(ErasedReply)) { Query = [Key] });
         web.Strict("PUT", Path + "/snapshot", api => api.SaveAsync, Needs(KeyAccess.ReadWrite, "+topics/{topic}"), Audited.No,
-            new("saveStreamSnapshot", "Stores the state after a key's event", typeof(SavedReply), typeof(SnapshotBody)) { Query = [Key] });
+            new("saveStreamSnapshot", "Stores a snapshot of a key's stream", typeof(SavedReply), typeof(SnapshotBody)) { Query = [Key] });
         web.Strict("GET", "/v1/topics/{topic}/erasures", api => api.ListErasuresAsync, Needs(KeyAccess.Read, "+topics/{topic}"), Audited.No,
             new("listErasures", "Lists the hashes of erased keys", typeof(ErasuresReply))
             {

@@ -50,9 +50,9 @@ internal static class WorkflowRoutes
                 Query = [QueryParameter.Required("name")],
                 IsBodyOptional = true,
             });
-        DeclareChange("suspend", "Holds an instance", (id, reason) => new SuspendWorkflow(id, reason));
+        DeclareChange("suspend", "Suspends an instance", (id, reason) => new SuspendWorkflow(id, reason));
         DeclareChange("resume", "Lets a suspended instance go on", (id, reason) => new ResumeWorkflow(id, reason));
-        DeclareChange("rewind", "Repeats what made an instance fail", (id, reason) => new RewindWorkflow(id, reason));
+        DeclareChange("rewind", "Repeats an instance's failed steps", (id, reason) => new RewindWorkflow(id, reason));
         DeclareChange("cancel", "Ends an instance after its compensations", (id, reason) => new CancelWorkflow(id, reason));
         web.Strict("POST", $"{One}/terminate", api => api.Changing(WorkflowChanges.TerminationOf), Writes, Audited.As("workflow.terminate"),
             new("terminateWorkflow", "Ends an instance without compensation", typeof(WorkflowChangeReply))
@@ -91,7 +91,7 @@ internal static class WorkflowRoutes
             new("listWorkflowLimits", "Lists the limits of activities and workflows", typeof(LimitsReply)) { IsRead = true });
         DeclareChange("POST", "", LimitChange.Set, "Overrides values of a limit; the kind is activity or workflow", typeof(LimitSettings));
         DeclareChange("POST", "/reset", LimitChange.Reset, "Returns a limit to the values that workers declare");
-        DeclareChange("POST", "/pause", LimitChange.Pause, "Lets no further attempt or instance begin");
+        DeclareChange("POST", "/pause", LimitChange.Pause, "Stops new attempts or instances from starting");
         DeclareChange("POST", "/resume", LimitChange.Resume, "Ends the pause of an activity or a workflow");
         DeclareChange("DELETE", "", LimitChange.Delete, "Removes a limit until a worker declares it again");
 
@@ -177,7 +177,7 @@ internal static class WorkflowRoutes
         web.Strict("GET", $"{One}/parked", api => api.ParkedAsync, Reads, Audited.No,
             new("getParkedWork", "Lists the parked work of an instance", typeof(ParkedList)) { Query = [Limit], IsRead = true });
         web.Strict("GET", "/v1/parked-work", api => api.ParkedAsync, ReadsAll, Audited.No,
-            new("listParkedWork", "Lists the work that keeps losing its workers", typeof(ParkedList)) { Query = [Limit], IsRead = true });
+            new("listParkedWork", "Lists the parked work, which needs an operator", typeof(ParkedList)) { Query = [Limit], IsRead = true });
         web.Strict("GET", "/v1/workers", api => api.WorkersAsync, ReadsAll, Audited.No,
             new("listWorkers", "Lists the connected workers of all nodes", typeof(WorkersReply)) { IsRead = true });
     }
