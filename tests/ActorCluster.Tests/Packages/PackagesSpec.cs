@@ -124,6 +124,16 @@ public sealed class PackagesSpec(PackedClone packed)
     }
 
     [FactNeeding("git")]
+    public async Task Every_symbol_package_has_symbols_as_nuget_org_requires()
+    {
+        await packed.PackOnceAsync();
+
+        var withSymbols = PackageSymbols.In(packed.Packages).Select(symbols => symbols.File.Split('/')[0]).ToList();
+        Assert.NotEmpty(withSymbols);
+        Assert.All(Directory.GetFiles(packed.Packages, "*.snupkg"), package => Assert.Contains(Path.GetFileName(package), withSymbols));
+    }
+
+    [FactNeeding("git")]
     public async Task A_debugger_finds_the_sources_where_they_are_hosted_or_in_the_symbols()
     {
         await packed.PackOnceAsync();
