@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Xml.Linq;
 using ActorCluster.Core.Tests.Architecture;
 using ActorCluster.Tests.Docs;
@@ -28,6 +29,19 @@ public sealed class TemplateTests
         Assert.All(others, package => Assert.Equal(tested.GetValueOrDefault(package.Key) ?? tested[$"{package.Key}.Core"], package.Value));
     }
 
+    /// <summary>Windows and macOS ignore case, so a folder "data" would be the same as a folder "Data" with source files.</summary>
+    [Fact]
+    public void The_nodes_folder_is_ignored_and_is_not_a_source_folder()
+    {
+        var settings = JsonNode.Parse(Read($"{ServiceTemplate.Folder}/Service/appsettings.json"))!;
+        var folder = (string?)settings["ActorCluster"]?["DataDirectory"];
+        var ignored = Read($"{ServiceTemplate.Folder}/.gitignore").Split('\n');
+
+        Assert.Contains($"{folder}/", ignored);
+        Assert.DoesNotContain("data/", ignored, StringComparer.OrdinalIgnoreCase);
+        Assert.Contains($";{folder}/**<", Read($"{ServiceTemplate.Folder}/Service/Service.csproj"), StringComparison.Ordinal);
+    }
+
     [Theory]
     [Long]
     [InlineData("bill.OrderId", "$\"payment-{placed.Key}\"", "The test has passed")]
@@ -51,6 +65,8 @@ public sealed class TemplateTests
 
         Assert.True(program.Output.Contains(expected), program.Output);
     }
+
+    private static string Read(string file) => File.ReadAllText(Path.Combine(Repository.Root, file)).ReplaceLineEndings("\n");
 
     private static Dictionary<string, string> VersionsIn(string file, string item) => XDocument.Load(Path.Combine(Repository.Root, file))
         .Descendants(item).ToDictionary(package => package.Attribute("Include")!.Value, package => package.Attribute("Version")!.Value);

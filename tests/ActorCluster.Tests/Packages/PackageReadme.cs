@@ -80,6 +80,7 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
         await PackedClone.RunAsync(folder, "dotnet", ["new", "install", package, .. hive]);
         await PackedClone.RunAsync(folder, "dotnet", ["new", "actorcluster", .. hive]);
         await RunServiceAsync(folder);
+        Assert.True(Directory.Exists(Path.Combine(folder, "Service", "node-data", "n1")));
     }
 
     /// <summary>A store's package has no API. Only its own code can refuse this location, which it does before any request.</summary>
