@@ -24,6 +24,7 @@ internal sealed partial class NodeService(
         {
             _clients = await ListenAsync();
             LogServing(node.Name.Name, node.Settings.Self.Client.ToString(), node.Settings.Self.Http.ToString());
+            LogDashboard($"{node.Settings.Tls.ClientScheme}://{node.Settings.Self.Http}");
         }
 
         StopHostWithNodeAsync().Observe("stopping the host with its node");
@@ -113,6 +114,9 @@ internal sealed partial class NodeService(
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Node} serves clients at {Client} and HTTP at {Http}")]
     private partial void LogServing(string node, string client, string http);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "The dashboard is at {Url}")]
+    private partial void LogDashboard(string url);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Node} waits for {Count} canceled saga steps to end")]
     private partial void LogWaiting(string node, int count);
