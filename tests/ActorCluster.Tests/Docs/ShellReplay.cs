@@ -8,7 +8,8 @@ namespace ActorCluster.Tests.Docs;
 
 /// <summary>
 /// Builds a page's application, and replays on free ports the shell commands that follow its creation: from the template, to which the
-/// page's files are added, or else from a Program.cs. A block of responses ends the commands.
+/// page's files are added, or else from a Program.cs. A page can also run the template from the checkout. A block of responses ends the
+/// commands.
 /// </summary>
 internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
 {
@@ -18,7 +19,7 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
     public static async Task RunAsync(ManualPage page, ProgramLibraries? libraries = null)
     {
         var files = page.Blocks.Where(block => block.IsFile).ToLookup(block => block.Language);
-        var fromTemplate = page.Blocks.SkipWhile(block => !block.Code.Contains(ServiceTemplate.Command)).Skip(1).ToList();
+        var fromTemplate = BlocksUsingTemplate(page);
         var sources = fromTemplate.Count > 0 ? ServiceTemplate.SourcesOf("Service", page.Root) : [];
         foreach (var file in files["csharp"])
         {
@@ -55,6 +56,14 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
         }
     }
 
+    private static List<CodeBlock> BlocksUsingTemplate(ManualPage page)
+    {
+        List<CodeBlock> fromCheckout = [.. page.Blocks.SkipWhile(block => !block.Code.Contains(ServiceTemplate.Example))];
+        return fromCheckout.Count > 0
+            ? fromCheckout
+            : [.. page.Blocks.SkipWhile(block => !block.Code.Contains(ServiceTemplate.Command)).Skip(1)];
+    }
+
     /// <summary>A text block after the commands has one response for each. Each becomes a comment below its command.</summary>
     private static string ScriptOf(CodeBlock block, CodeBlock? next)
     {
@@ -76,11 +85,16 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
     {
         switch (words)
         {
-            case ["dotnet", "build", ..]:
+            case ["dotnet", "build" or "test", ..]:
                 break;
             case ["dotnet", "run", .., "--urls", var url]:
                 program.Start(["--urls", url, .. ShownProgram.OneNodeOnFreePorts]);
                 await Eventually.HoldsAsync("the application starts", () => program.Output.Contains("Application started"));
+                if (words.Contains(ServiceTemplate.Example))
+                {
+                    await OpenPrintedDashboardAsync();
+                }
+
                 break;
             case ["start_node", var node, var url]:
                 _processes[node] = program.Start([$"--ActorCluster:Node={node}", "--urls", url]);
@@ -107,6 +121,13 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
             default:
                 throw new XunitException("This kind of command cannot be replayed.");
         }
+    }
+
+    private async Task OpenPrintedDashboardAsync()
+    {
+        Assert.Matches(DashboardLink(), program.Output);
+        var link = DashboardLink().Match(program.Output).Groups["url"].Value;
+        Assert.Contains("<html", await http.GetStringAsync(link), StringComparison.Ordinal);
     }
 
     private async Task<string> GetOrErrorAsync(string url)
@@ -137,4 +158,7 @@ internal sealed partial class ShellReplay(ShownProgram program, HttpClient http)
 
     [GeneratedRegex(@"127\.0\.0\.1:\d+")]
     private static partial Regex Address();
+
+    [GeneratedRegex(@"The dashboard is at (?<url>\S+)")]
+    private static partial Regex DashboardLink();
 }

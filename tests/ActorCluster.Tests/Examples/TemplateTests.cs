@@ -29,6 +29,18 @@ public sealed class TemplateTests
         Assert.All(others, package => Assert.Equal(tested.GetValueOrDefault(package.Key) ?? tested[$"{package.Key}.Core"], package.Value));
     }
 
+    [Fact]
+    public void The_solution_filter_packs_the_template_and_only_the_packages_that_it_needs()
+    {
+        var referenced = VersionsIn($"{ServiceTemplate.Folder}/Service/Service.csproj", "PackageReference")
+            .Where(package => package.Value == "$(ActorClusterVersion)").Select(package => package.Key);
+        var needed = referenced.SelectMany(WithDependencies).Append("ActorCluster.Templates").Distinct();
+
+        var filtered = JsonNode.Parse(Read("src/Service.slnf"))!["solution"]!["projects"]!.AsArray().Select(project => (string)project!);
+
+        Assert.Equal(needed.Select(name => $@"src\{name}\{name}.csproj").Order(), filtered.Order());
+    }
+
     /// <summary>Windows and macOS ignore case, so a folder "data" would be the same as a folder "Data" with source files.</summary>
     [Fact]
     public void The_nodes_folder_is_ignored_and_is_not_a_source_folder()
@@ -67,6 +79,10 @@ public sealed class TemplateTests
     }
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(Repository.Root, file)).ReplaceLineEndings("\n");
+
+    private static IEnumerable<string> WithDependencies(string project) => XDocument.Parse(Read($"src/{project}/{project}.csproj"))
+        .Descendants("ProjectReference").Select(reference => Path.GetFileNameWithoutExtension(reference.Attribute("Include")!.Value))
+        .SelectMany(WithDependencies).Append(project);
 
     private static Dictionary<string, string> VersionsIn(string file, string item) => XDocument.Load(Path.Combine(Repository.Root, file))
         .Descendants(item).ToDictionary(package => package.Attribute("Include")!.Value, package => package.Attribute("Version")!.Value);

@@ -58,7 +58,8 @@ public sealed class LastReleaseTests(PackedClone packed)
         Assert.NotEmpty(examples);
 
         // The ledger runs with the storefront. The AppHost builds its nodes from the repository's source, so it cannot use packages.
-        await Assert.AllAsync(examples.Select(folder => folder.Split('.')[^1]).Except(["Ledger", "AppHost"]), name => name switch
+        // Orders is the template's service, which has a test of its own.
+        await Assert.AllAsync(examples.Select(folder => folder.Split('.')[^1]).Except(["Ledger", "AppHost", "Orders"]), name => name switch
         {
             "Bank" => RunBankAsync(release),
             "Billing" => RunBillingAsync(release, $"--Endpoints={cluster.Client}"),
