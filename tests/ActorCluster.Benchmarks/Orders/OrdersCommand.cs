@@ -131,7 +131,7 @@ internal static class OrdersCommand
         foreach (var system in rates)
         {
             var others = rates.Where(other => other.Key is Peer or Baseline && other.Key != system.Key);
-            var ratios = string.Concat(others.Select(other => $", {Median(system) / Median(other):F2} times {other.Key}"));
+            var ratios = string.Concat(others.Select(other => $", {Median(system.Zip(other, (a, b) => a / b)):F2} times {other.Key}"));
             Console.WriteLine($"  {system.Key,-12} {Median(system),7:N0} ({system.Min():N0} to {system.Max():N0}){ratios}");
         }
     }

@@ -125,7 +125,8 @@ internal static class TablesCommand
         Console.WriteLine($"{title}: new streams/s, median (range)");
         foreach (var system in rates)
         {
-            var ratio = system.Key != Peer && rates.Contains(Peer) ? $", {Median(system) / Median(rates[Peer]):F2} times {Peer}" : "";
+            var ratios = system.Key == Peer ? [] : system.Zip(rates[Peer], (own, peer) => own / peer).ToList();
+            var ratio = ratios.Count > 0 ? $", {Median(ratios):F2} times {Peer}" : "";
             Console.WriteLine($"  {system.Key,-10} {Median(system),7:N0} ({system.Min():N0} to {system.Max():N0}){ratio}");
         }
     }
