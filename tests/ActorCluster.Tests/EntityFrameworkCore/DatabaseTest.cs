@@ -89,8 +89,18 @@ public abstract class DatabaseTest(SharedNode node) : IClassFixture<SharedNode>,
             await db.Database.EnsureCreatedAsync();
         }
 
-        await instance.Host.StartAsync();
-        return instance;
+        try
+        {
+            await instance.Host.StartAsync();
+            return instance;
+        }
+        catch (InvalidOperationException)
+        {
+            // A host that could not create its services cannot be stopped.
+            _hosts.Remove(instance.Host);
+            instance.Host.Dispose();
+            throw;
+        }
     }
 
     /// <summary>A connection string for a database beside the test's own. It does not exist yet.</summary>

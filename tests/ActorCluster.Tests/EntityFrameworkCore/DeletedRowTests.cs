@@ -48,7 +48,7 @@ public sealed class DeletedRowTests(SharedNode node) : DatabaseTest(node)
         await MoveAsync("b", "open");
 
         var refusal = await Assert.ThrowsAsync<ActorClusterException>(() => WaitForKeysAsync(app));
-        Assert.Contains("DeleteRowWhen fails for stream 'a'", refusal.Message);
+        Assert.Contains("DeleteRowWhen throws IndexOutOfRangeException", refusal.Message);
         Assert.Equal(["b"], await KeysAsync(app));
     }
 
@@ -72,9 +72,12 @@ public sealed class DeletedRowTests(SharedNode node) : DatabaseTest(node)
     }
 
     [Fact]
-    public async Task A_ShouldDelete_that_nothing_would_call_fails_the_start()
+    public async Task A_ShouldDelete_that_nothing_would_call_fails_the_start_of_a_new_table_and_warns_for_a_released_one()
     {
-        var starting = StartWithAsync(model => model.AggregateTable<Ported>());
+        await StartWithAsync(model => model.AggregateTable<Ported>());
+        await Log.WaitForAsync("Ported.ShouldDelete is never called");
+
+        var starting = StartWithAsync(model => model.AggregateTable<Ported>(AggregateMapping.ComplexTypes));
         Assert.Contains("DeleteRowWhen", (await Assert.ThrowsAsync<InvalidOperationException>(() => starting)).Message);
     }
 

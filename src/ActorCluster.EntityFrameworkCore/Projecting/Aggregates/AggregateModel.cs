@@ -102,9 +102,9 @@ internal static class AggregateModel
             throw new InvalidOperationException(string.Join(Environment.NewLine, mistakes));
         }
 
-        foreach (var cascade in entities.SelectMany(CascadesOf))
+        foreach (var risk in entities.SelectMany(RisksOf))
         {
-            log.LogWarning("{Warning}", cascade);
+            log.LogWarning("{Warning}", risk);
         }
 
         return entities.ConvertAll(entity =>
@@ -134,7 +134,10 @@ internal static class AggregateModel
         ComplexMembers.Prepare(entity.Metadata);
     }
 
-    /// <summary>Release 0.8 allowed these keys, and a program that never deletes the other row is right.</summary>
+    /// <summary>Release 0.8 allowed these, and a program that has them can be right. So the compatible mapping only warns.</summary>
+    private static IEnumerable<string> RisksOf(IEntityType entity) =>
+        RowDeletion.MistakeOf(entity) is { } mistake ? CascadesOf(entity).Append(mistake) : CascadesOf(entity);
+
     private static IEnumerable<string> CascadesOf(IEntityType entity) =>
         from key in entity.GetDerivedTypesInclusive().SelectMany(type => type.GetDeclaredForeignKeys())
         where key.DeleteBehavior is DeleteBehavior.Cascade or DeleteBehavior.SetNull && !key.IsBaseLinking()
@@ -158,14 +161,9 @@ internal static class AggregateModel
             yield return $"the table of {name} is PerSpace: name the spaces in AddAggregateTables";
         }
 
-        if (RowDeletion.MistakeOf(entity) is { } mistake)
+        foreach (var risk in HasComplexTypes(entity) ? RisksOf(entity) : [])
         {
-            yield return mistake;
-        }
-
-        foreach (var cascade in HasComplexTypes(entity) ? CascadesOf(entity) : [])
-        {
-            yield return cascade;
+            yield return risk;
         }
 
         foreach (var reference in entity.GetReferencingForeignKeys().Where(key => !key.IsOwnership))

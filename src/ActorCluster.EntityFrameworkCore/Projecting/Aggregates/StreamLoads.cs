@@ -69,8 +69,8 @@ internal sealed class StreamLoads<T>(AggregateTable<T> table, bool mayShareState
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
-            var reason = $"the condition of DeleteRowWhen fails for stream '{row.Key}' of topic '{table.Topic}': {cause.Message}";
-            return row with { State = null, Failure = new InvalidOperationException(reason, cause) };
+            var reason = $"the condition of DeleteRowWhen throws {cause.GetType().Name}: {cause.Message}";
+            return row with { State = null, Failure = new InvalidOperationException(reason) };
         }
 
         DeletedThrough = Math.Max(DeletedThrough, row.Offset > 0 ? row.Offset : loadedThrough);
