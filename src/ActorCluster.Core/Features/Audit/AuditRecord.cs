@@ -56,6 +56,9 @@ internal sealed record AuditedChange(string Action, string Target = "")
     /// <summary>Why the caller has asked for it, in the caller's words.</summary>
     public string OperatorReason { get; init; } = "";
 
+    /// <summary>Whether the record leaves out a value, such as an erased key, so that two different changes can look equal.</summary>
+    public bool HidesValue { get; init; }
+
     /// <summary>The action's part before the dot.</summary>
     public string Subject => Action.Split('.')[0];
 }
@@ -65,6 +68,7 @@ internal sealed record AuditRecord(AuditId Id, AuditCaller Caller, AuditedChange
     /// <summary>
     /// The details, the operator's reason and the caller's name are stored behind the target, each after a tab. No text of a record has a
     /// control character. Release 0.8 takes the whole for the target, so its members store and merge such records as later ones do.
+    /// A change that hides a value ends with the record's ID, which keeps those members from merging it with another record.
     /// </summary>
     private const char Separator = '\t';
 
@@ -85,8 +89,8 @@ internal sealed record AuditRecord(AuditId Id, AuditCaller Caller, AuditedChange
         var id = new AuditId(reader.Number(), reader.Number(), reader.Text());
         var caller = new AuditCaller(reader.Text(), reader.Text(), reader.Text());
         var action = reader.Text();
-        string[] parts = [.. reader.Text().Split(Separator, 4), "", "", ""];
-        var change = new AuditedChange(action, parts[0]) { Details = parts[1], OperatorReason = parts[2] };
+        string[] parts = [.. reader.Text().Split(Separator, 5), "", "", "", ""];
+        var change = new AuditedChange(action, parts[0]) { Details = parts[1], OperatorReason = parts[2], HidesValue = parts[4] != "" };
         var outcome = (AuditOutcome)reader.Octet();
         if (!Enum.IsDefined(outcome))
         {
@@ -106,7 +110,8 @@ internal sealed record AuditRecord(AuditId Id, AuditCaller Caller, AuditedChange
     {
         var writer = new RecordWriter();
         writer.Numbers(Id.AtUnixMs, Id.Number);
-        var parts = string.Join(Separator, Change.Target, Change.Details, Change.OperatorReason, Caller.Name).TrimEnd(Separator);
+        var unique = Change.HidesValue ? $"{Id.AtUnixMs} {Id.Number} {Id.Node}" : "";
+        var parts = string.Join(Separator, Change.Target, Change.Details, Change.OperatorReason, Caller.Name, unique).TrimEnd(Separator);
         Array.ForEach([Id.Node, Caller.User, Caller.Address, Caller.Protocol, Change.Action, parts], writer.Text);
         writer.Octet((byte)Outcome);
         writer.Text(Reason);

@@ -71,8 +71,12 @@ internal sealed class AuditTable(IStore store)
         }
     }
 
-    private static bool IsRepeat(AuditRecord record, AuditRecord last) =>
-        record.Caller == last.Caller && record.Change == last.Change && Math.Abs(record.Id.AtUnixMs - last.Id.AtUnixMs) < RepeatWithinMs;
+    /// <summary>Release 0.8 compares the IDs of changes that hide a value too, as a part of their stored targets.</summary>
+    private static bool IsRepeat(AuditRecord record, AuditRecord last)
+    {
+        var isSameChange = record.Change == last.Change && (!record.Change.HidesValue || record.Id == last.Id);
+        return isSameChange && record.Caller == last.Caller && Math.Abs(record.Id.AtUnixMs - last.Id.AtUnixMs) < RepeatWithinMs;
+    }
 
     private static StoreKey KeyOf(string series, long position) => new StoreKey().Text(series).Number(position);
 

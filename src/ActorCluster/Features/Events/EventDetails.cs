@@ -28,6 +28,20 @@ internal static class EventDetails
         return AuditDetails.Of(only is null ? changed.Append(AuditDetails.OthersAreReset) : changed);
     }
 
+    /// <summary>Like an option, the start is left out if it has its default, the first event.</summary>
+    public static string Of(ConfigureGroup group)
+    {
+        var start = group.From.Kind switch
+        {
+            StartKind.First => "",
+            StartKind.Offset => AuditDetails.Of(("from", group.From.Value)),
+            StartKind.Time => AuditDetails.Of(("fromUnixMs", group.From.Value)),
+            var kind => AuditDetails.Of(("from", kind)),
+        };
+        string[] parts = [start, OfOptions(group.Options, group.Only)];
+        return string.Join(", ", parts.Where(part => part != ""));
+    }
+
     public static string Of(SeekGroup seek) => AuditDetails.Of(seek.To.Kind switch
     {
         StartKind.Offset => ("offset", seek.To.Value),

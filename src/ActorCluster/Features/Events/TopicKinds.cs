@@ -68,14 +68,19 @@ internal sealed class TopicKinds : IOperationSet
         ConfigureTopic topic => new("topic.configure", topic.Topic) { Details = EventDetails.OfOptions(topic.Options, topic.Only) },
         DeleteTopic topic => new("topic.delete", topic.Topic),
         ImportEvents import => new("topic.import", import.Topic),
-        ConfigureGroup group =>
-            new("group.configure", $"{group.Topic}/{group.Group}") { Details = EventDetails.OfOptions(group.Options, group.Only) },
+        ConfigureGroup group => new("group.configure", $"{group.Topic}/{group.Group}")
+        {
+            Details = EventDetails.Of(group),
+            HidesValue = group.Options.Webhook is not null,
+        },
         DeleteGroup group => new("group.delete", $"{group.Topic}/{group.Group}"),
         SeekGroup group => new("group.seek", $"{group.Topic}/{group.Group}") { Details = EventDetails.Of(group) },
         RedriveGroup group =>
             new("group.redrive", RedriveTarget(group.Topic, group.Group, group.Discard)) { Details = EventDetails.Of(group) },
         AcceptLoss loss => new("loss.accept", $"{loss.Topic} from {loss.First} to {loss.Last}"),
-        EraseStream stream => new("stream.erase", stream.Topic), // The key often names a person, and must go with the stream.
+
+        // The key often names a person, and must go with the stream.
+        EraseStream stream => new("stream.erase", stream.Topic) { HidesValue = true },
         _ => null,
     };
 

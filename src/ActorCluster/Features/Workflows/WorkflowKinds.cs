@@ -1,3 +1,4 @@
+using ActorCluster.Audit;
 using ActorCluster.Core.Audit;
 using ActorCluster.Core.Formats;
 using ActorCluster.Core.Storage;
@@ -31,7 +32,11 @@ internal sealed class WorkflowKinds : IOperationSet
         RewindWorkflow change => new("workflow.rewind", change.Id) { OperatorReason = change.Reason ?? "" },
         PurgeWorkflow change => new("workflow.purge", change.Id),
         RetryParkedWork change => new(change.Skips ? "workflow.skip" : "workflow.retry", change.Id),
-        ResolveWork change => new($"workflow.{Words.Of(change.Action)}", change.Id),
+        ResolveWork change => new($"workflow.{Words.Of(change.Action)}", change.Id)
+        {
+            Details = AuditDetails.Of(
+                ("task", change.TaskId == WorkflowEvent.NoTask ? null : change.TaskId), ("activity", change.Activity)),
+        },
         _ => null,
     };
 

@@ -52,6 +52,15 @@ internal sealed class AuditedCall(AuditTrail trail, Func<AuditCaller> findCaller
         }
     }
 
+    /// <summary>Lets a handler say that its details leave out a value. See <see cref="AuditedChange.HidesValue"/>.</summary>
+    public static void NoteHiddenValue()
+    {
+        if (Current is { Declared: { } change } call)
+        {
+            call.Declared = change with { HidesValue = true };
+        }
+    }
+
     /// <summary>Adds the named target to the record that was stored ahead. For an action that may stop this node.</summary>
     public static Task StoreTargetAsync() =>
         Current is { _writeAhead: { } writeAhead } call ? writeAhead(call.Revise(AuditOutcome.Unknown, "")) : Task.CompletedTask;

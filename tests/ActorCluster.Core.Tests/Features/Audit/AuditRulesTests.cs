@@ -87,6 +87,20 @@ public sealed class AuditRulesTests
         Assert.Single(Search(new(9) { User = "Zoë" }));
     }
 
+    /// <summary>Release 0.8 merges two records if their stored targets are equal, so those must differ exactly if the IDs do.</summary>
+    [Fact]
+    public void A_change_that_hides_a_value_merges_only_with_its_own_record_as_in_the_previous_release()
+    {
+        var first = Next("") with { Change = new("stream.erase", "t") { HidesValue = true } };
+        var second = first with { Id = Next("").Id };
+        AuditRecord[] all = [first, second, second];
+        Array.ForEach(all, record => Apply(new Put("k"u8.ToArray(), default), new AuditChanges(MaxRecords, [(0, record)])));
+
+        Assert.Equal([second with { Count = 2 }, first], Search(new(9)));
+        Assert.True(first.Encode().IndexOf("t\t\t\t\t1 1 n1"u8) >= 0);
+        Assert.True(second.Encode().IndexOf("t\t\t\t\t2 1 n1"u8) >= 0);
+    }
+
     /// <summary>Members of release 0.8 apply the same entries, so the layout must stay: only the text of the target is longer.</summary>
     [Theory]
     [InlineData("t", "", "", "")]

@@ -137,6 +137,28 @@ public sealed class AuditTrailTests
     }
 
     [Fact]
+    public async Task Changes_that_differ_only_in_a_hidden_value_or_in_their_start_have_their_own_records()
+    {
+        await using var served = await StartAsync();
+        const string events = "{events:[{key:'a',data:1},{key:'b',data:1}],expectedVersions:{a:0,b:0}}";
+        await served.RequireAsync("POST /v1/topics/t/events?envelope=true", events);
+        await served.RequireAsync("PUT /v1/topics/idle");
+        var before = await served.ReplicaOf(null).AuditAsync();
+        await served.RequireAsync("DELETE /v1/topics/t/stream?key=a");
+        await served.RequireAsync("DELETE /v1/topics/t/stream?key=b");
+        await served.RequireAsync("PATCH /v1/topics/idle/groups/hook", "{webhook:{url:'https://hooks.invalid/a',secret:'one'}}");
+        await served.RequireAsync("PATCH /v1/topics/idle/groups/hook", "{webhook:{url:'https://hooks.invalid/b',secret:'two'}}");
+        await served.RequireAsync("PUT /v1/schedules/s", "{cron:'0 0 1 1 *',workflow:{name:'order',input:'a'}}");
+        await served.RequireAsync("PUT /v1/schedules/s", "{cron:'0 0 1 1 *',workflow:{name:'order',input:'b'}}");
+        await served.RequireAsync("PUT /v1/topics/t/groups/g?from=first", "{maxAttempts:2}");
+        await served.RequireAsync("PUT /v1/topics/t/groups/g?from=last", "{maxAttempts:2}");
+
+        var records = (await served.ReplicaOf(null).AuditAsync()).Except(before).Where(each => each.Change.Action != "login").ToList();
+        Assert.Equal(Enumerable.Repeat(1L, 8), records.Select(each => each.Count));
+        Assert.StartsWith("from=last, ", records[^1].Change.Details, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Only_the_user_who_has_ended_or_purged_a_workflow_is_recorded_for_that()
     {
         await using var served = await StartAsync();

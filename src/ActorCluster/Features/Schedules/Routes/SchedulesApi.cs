@@ -79,6 +79,7 @@ internal sealed class SchedulesApi(IReplica replica, ScheduleService schedules, 
             ("startUnixMs", UnlessZero(timing.StartUnixMs)), ("endUnixMs", UnlessZero(timing.EndUnixMs)),
             (Words.Of(action.Kind), action.Name), ("eventType", action.EventType), ("version", action.WorkflowVersion),
             ("overlap", overlap), ("missed", missed));
+        AuditedCall.NoteHiddenValue(); // The action's input is a payload.
         await HttpReplies.WriteAsync(context, ToReply(await schedules.PutAsync(put, context.RequestAborted), NextShown));
     }
 
