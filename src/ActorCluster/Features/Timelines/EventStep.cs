@@ -72,8 +72,12 @@ internal sealed class EventStep : TimelineStep
         return linked.Event is { } found ? await CauseOfDeadLetterAsync(found) : null;
     }
 
-    public override async Task<List<TimelineStep>> EffectsAsync() =>
-        [.. Limited(await GroupsAsync(only: null)), .. Limited(await TablesAsync())];
+    /// <summary>The limit keeps the most urgent groups. They are then sorted by name, so a group stays in place after a repair.</summary>
+    public override async Task<List<TimelineStep>> EffectsAsync()
+    {
+        var groups = Limited(await GroupsAsync(only: null)).OrderBy(each => each.Item.Title, StringComparer.Ordinal);
+        return [.. groups, .. Limited(await TablesAsync())];
+    }
 
     /// <summary>A group that is known to have handled the event, even if the event or the group is gone.</summary>
     public async Task<GroupStep> GroupAsync(string name) =>

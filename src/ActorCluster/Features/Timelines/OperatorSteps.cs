@@ -35,6 +35,7 @@ internal static class OperatorSteps
         {
             At = TimelineStep.TimeOf(record.Id.AtUnixMs),
             Note = Excerpts.Join(
+                change.Subject == "workflow" ? change.Details : null,
                 source.IsRestricted || user == AuditCaller.Anonymous ? null : $"by {user}",
                 record.Count > 1 ? $"{record.Count} times" : null),
             Reason = change.OperatorReason == "" ? null : change.OperatorReason,

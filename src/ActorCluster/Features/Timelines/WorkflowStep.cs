@@ -31,9 +31,11 @@ internal sealed class WorkflowStep : TimelineStep
         _hasParent = linked.HasParent;
         _isEnded = linked.Workflow.Status.IsEnded();
         Actions = new(Changes, [linked.Workflow.Id], linked.Workflow.CreatedUnixMs);
-        if (source.MayWrite(WorkflowPermissions.Of(linked.Workflow.Name)) && RepairsOf(linked.Workflow) is [_, ..] repairs)
+        if (source.MayWrite(WorkflowPermissions.Of(linked.Workflow.Name)))
         {
-            Item = Item with { Repairs = repairs };
+            var repairs = RepairsOf(linked.Workflow);
+            var noRewind = linked.Workflow.RewindObstacle is { } obstacle ? $"no rewind: the instance {obstacle}" : null;
+            Item = Item with { Repairs = repairs.Count > 0 ? repairs : null, Note = Excerpts.Join(Item.Note, noRewind) };
         }
     }
 
@@ -101,7 +103,9 @@ internal sealed class WorkflowStep : TimelineStep
 
     private static List<TimelineRepair> RepairsOf(WorkflowInfo workflow)
     {
-        List<TimelineRepair> repairs = workflow.Status == WorkflowStatus.Failed ? [new(RepairAction.Rewind)] : [];
+        // A parent may have handled its child's failure, for example by declining the order. Its own rewind includes the child.
+        var offersRewind = workflow is { Status: WorkflowStatus.Failed, ParentId: null, RewindObstacle: null };
+        List<TimelineRepair> repairs = offersRewind ? [new(RepairAction.Rewind)] : [];
         if (workflow.Waits is not [var wait, ..] || wait is { Problem: null, Kind: not WaitKind.Retry })
         {
             return repairs;

@@ -63,8 +63,8 @@ public sealed class TimelineTests
 
         Assert.Equal(
             [
-                "event t #1", ".group c dead", "..*event t.c.dead #1 boom", ".group b retrying boom", ".group d running",
-                ".group e waiting", ".group a done", ".group f filtered",
+                "event t #1", ".group a done", ".group b retrying boom", ".group c dead", "..*event t.c.dead #1 boom",
+                ".group d running", ".group e waiting", ".group f filtered",
             ],
             Lines(await OfEventAsync("t.c.dead", 1)));
         var notes = (await OfEventAsync("t", 2)).Items.ToDictionary(item => item.Title, item => item.Note);
@@ -126,6 +126,62 @@ public sealed class TimelineTests
         var timeline = await Timeline.OfAsync(Source, (await WorkflowStep.FindAsync(Source, "w"))!);
         var action = Assert.Single(timeline.Items, item => item.Kind == "operator");
         Assert.Equal(("1050", "rewind", "by Ann (oidc:7)", "fixed"), (timeline.Key, action.Title, action.Note, action.Reason));
+    }
+
+    [Fact]
+    public async Task Only_the_parent_of_a_failed_child_offers_a_rewind()
+    {
+        _rig.Start("w");
+        _rig.Turn("w", Child(0, "c"));
+        _rig.Turn("c", Activity(0));
+        _rig.Finish("c", 0, Failure());
+        _rig.Turn("c", Failed("Declined", "no"));
+        Assert.Null((await ItemOfAsync("c")).Repairs);
+
+        _rig.Turn("w", Failed("Declined", "no"));
+        Assert.Null((await ItemOfAsync("c")).Repairs);
+        Assert.Equal("rewind", (await ItemOfAsync("w")).Repairs!.Single().Action);
+    }
+
+    [Fact]
+    public async Task A_workflow_that_cannot_be_rewound_shows_the_obstacle_instead_of_the_button()
+    {
+        _rig.Start("w");
+        _rig.Turn("w", Activity(0));
+        _rig.Finish("w", 0, Failure());
+        _rig.Turn("w", Activity(1, "refund"));
+        _rig.Finish("w", 1, Result());
+        _rig.Turn("w", Failed("Broken", "it broke"));
+
+        var item = await ItemOfAsync("w");
+        Assert.Null(item.Repairs);
+        Assert.EndsWith("restart it instead", item.Note, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Retries_of_two_tasks_are_two_actions()
+    {
+        _rig.Start("w");
+        _rig.Turn("w", Activity(0), Activity(1));
+        Act(new ResolveWork("w", WorkAction.Retry) { TaskId = 0 }, "");
+        Act(new ResolveWork("w", WorkAction.Retry) { TaskId = 1 }, "");
+
+        var timeline = await Timeline.OfAsync(Source, (await WorkflowStep.FindAsync(Source, "w"))!);
+        var notes = timeline.Items.Where(item => item.Kind == "operator").Select(item => $"{item.Note}");
+        Assert.Equal(["task=0, by Ann (oidc:7)", "task=1, by Ann (oidc:7)"], notes);
+    }
+
+    [Fact]
+    public async Task A_dead_group_is_kept_among_more_groups_than_are_shown_although_its_name_is_last()
+    {
+        _rig.Must(To("t"));
+        _rig.Must(_rig.Take("t", "z", Settlement.DeadLetter)!);
+        for (var i = 0; i < TimelineStep.MaxEffects; i++)
+        {
+            _rig.Must(new ConfigureGroup("t", $"g{i}", new()));
+        }
+
+        Assert.Equal("z", (await OfEventAsync("t", 1)).Items.Last(item => item.Kind == "group").Title);
     }
 
     [Theory]
@@ -238,6 +294,8 @@ public sealed class TimelineTests
 
     private async Task<TimelineReply> OfEventAsync(string topic, long offset) =>
         await Timeline.OfAsync(Source, (await EventStep.FindAsync(Source, topic, offset))!);
+
+    private async Task<TimelineItem> ItemOfAsync(string id) => (await WorkflowStep.FindAsync(Source, id))!.Item;
 
     private async Task<string[]> OfWorkflowAsync(string id) =>
         Lines(await Timeline.OfAsync(Source, (await WorkflowStep.FindAsync(Source, id))!));
