@@ -11,6 +11,10 @@ const tones = { succeeded: 'good', denied: 'bad', failed: 'warn', unknown: 'busy
 const userOf = ({ user, userName }) =>
   [link(visible(userName || user), 'audit', { user }), userName ? h('div', {}, h('small', {}, visible(user))) : null];
 
+/** The operator's words are quoted, unlike the cause of a failure. */
+const reasonsOf = ({ operatorReason, reason }) =>
+  [operatorReason ? h('div', {}, h('q', {}, visible(operatorReason))) : null, reason ? h('div', {}, visible(reason)) : null];
+
 export const audit = {
   tab: 'Audit',
   isStill: true,
@@ -31,11 +35,11 @@ export const audit = {
   body: (page, values) => [
     table([
       ['Time', each => time(each.at)],
-      ['User', userOf, 'text'],
+      ['User', userOf, 'text roomy'],
       ['Action', each => link(each.action, 'audit', { action: each.action })],
-      ['Target', each => [visible(each.target), each.details ? h('div', {}, code(each.details)) : null], 'text main'],
+      ['Target', each => [visible(each.target), each.details ? h('div', {}, code(each.details)) : null], 'text roomy'],
       ['Outcome', each => [badge(each.outcome, tones[each.outcome]), each.count > 1 && ` × ${number(each.count)}`]],
-      ['Reason', each => [each.operatorReason, each.reason].filter(Boolean).map(text => h('div', {}, visible(text))), 'text'],
+      ['Reason', reasonsOf, 'text prose'],
       ['From', each => `${each.address} ${each.protocol}`],
       ['Node', each => each.node],
     ], page.records, null, page.next ? 'No record matches so far.' : 'No record matches.'),
