@@ -67,6 +67,16 @@ public sealed class FromMartenTests(PostgresServer postgres) : IDisposable
         Assert.Contains("line 1: its backslashes are doubled", (await ImportAsync(node)).Error);
     }
 
+    [TheoryNeeding("postgres")]
+    [InlineData("Shop.Events+Added, Shop", "Added")]
+    [InlineData("Shop.Undone`1[[Shop.Added, Shop, Version=1.0.0.0]], Shop", "Undone`1")]
+    public async Task The_query_names_an_event_after_its_own_class(string stored, string type)
+    {
+        var expression = Regex.Match(Query, @"'type', ([^\r\n]*),").Groups[1].Value;
+        await ExportAsync(postgres.NewDatabase(), $"select {expression} from (select '{stored}'::text as mt_dotnet_type) e;");
+        Assert.Equal(type, (await File.ReadAllTextAsync(Path.Combine(_folder, "orders.jsonl"))).Trim());
+    }
+
     private static async Task WriteAsync(DocumentStore marten, Guid[] ids, bool isFirst)
     {
         for (var step = 0; step < 3; step++)
