@@ -55,7 +55,7 @@ public sealed class ImportTests
     }
 
     [Fact]
-    public void Only_a_seek_back_delivers_history_and_only_that_which_the_group_has_passed()
+    public void Only_a_seek_back_delivers_history_and_only_that_which_the_topic_has_then()
     {
         _bus.Publish("a", "b");
         Import(Line("c"), Line("d"));
@@ -72,6 +72,47 @@ public sealed class ImportTests
 
         _bus.Do(new DeleteGroup("t", "g"));
         Assert.Equal([1, 2, 5], Handle(isExclusive: false, max: 10));
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void A_seek_to_the_first_event_gives_a_lagging_group_the_history(int handled)
+    {
+        _bus.Publish("a", "b");
+        _bus.Do(new ConfigureGroup("t", "g", GroupOptions.Default, StartAt.Offset(handled + 1)));
+        Import(Line("c"), Line("d"));
+        _bus.Publish("e");
+
+        _bus.Do(new SeekGroup("t", "g", StartAt.First));
+        Assert.Equal([1, 2, 3, 4, 5], Handle(isExclusive: false, max: 10));
+    }
+
+    [Fact]
+    public void A_compacted_topic_takes_an_import_only_while_all_its_events_are_imported()
+    {
+        _bus.Publish("deleted");
+        _bus.Do(new DeleteTopic("t"));
+        _bus.Do(new ConfigureTopic("t", new() { Compact = true }));
+        Import(Line("a"), Line("b") with { PendingFor = ["g"] });
+        var first = new ImportEvents("t", Id: 0, After: 0, Digest: 1, [Line("a")]);
+        _bus.Do(first);
+
+        _bus.Publish("a");
+        Assert.Contains("is compacted", _bus.Try(first with { After = 1, Digest = 2 }).Rejection?.Message);
+
+        _bus.Do(new ConfigureTopic("t", new()));
+        Import(Line("c"));
+        _bus.Do(new ConfigureTopic("t", new() { Compact = true }));
+        Assert.Contains("is compacted", _bus.Try(first with { Id = -1 }).Rejection?.Message);
+    }
+
+    [Fact]
+    public void The_error_about_large_headers_names_the_header_of_the_import()
+    {
+        var headers = new Dictionary<string, string> { ["h"] = new string('x', EventRules.MaxHeaderBytes) };
+        var large = new ImportedEvent(1, EventBus.EventOf("a") with { Headers = headers });
+        Assert.Contains("that the import adds", _bus.Try(new ImportEvents("t", 1, 0, 1, [large])).Rejection?.Message);
     }
 
     [Fact]

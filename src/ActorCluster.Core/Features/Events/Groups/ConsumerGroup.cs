@@ -169,9 +169,10 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
             GroupEpochs.NoteRewind(topic.Store, topic.Name, name);
         }
 
-        if (next <= Backlog.Position)
+        // A group that has finished no event cannot move back, but a seek to the first event asks for the history all the same.
+        if (next <= Backlog.Position || next <= topic.Log.First)
         {
-            topic.Imported.NoteRewind(name, Backlog.Position);
+            topic.Imported.NoteRewind(name);
         }
 
         (Backlog, Exclusive) = (new GroupBacklog(next - 1, next - 1), null);

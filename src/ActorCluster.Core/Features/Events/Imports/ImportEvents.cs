@@ -147,6 +147,14 @@ internal sealed record ImportEvents(string Topic, long Id, long After, long Dige
             return new(RejectionReason.NotReady, $"topic '{Topic}' takes no import while a Kafka transaction writes to it");
         }
 
+        // An earlier batch has checked the events before its own.
+        if (topic.Options.Compact && !topic.Imported.CoverAllFrom(After == 0 ? topic.Log.First : topic.Log.Last))
+        {
+            return new(RejectionReason.Conflict,
+                $"topic '{Topic}' is compacted, and the import could replace its published events with older values: "
+                + "export the topic, delete and create it, and import the older file first");
+        }
+
         var needsIndex = topic.Options.IndexByKey || Events.Any(each => each.HasVersion);
         return topic.SpreadRejection ?? (needsIndex ? topic.Keys.Check() : null);
     }

@@ -48,8 +48,14 @@ internal sealed class ImportPlan
     /// <summary>The streams that are newly left out, each with the version of its first such event.</summary>
     public List<KeyVersionCheck> LeftOut { get; } = [];
 
+    private static Rejection? CheckHeaders(NewEvent each) => EventChunk.SizeOfHeaders(each.Headers) <= EventRules.MaxHeaderBytes
+        ? null
+        : new(RejectionReason.Invalid,
+            $"its headers exceed {EventRules.MaxHeaderBytes} bytes, including the one that the import adds for the original time");
+
     private Rejection? CheckContent(ImportedEvent each) =>
-        EventRules.Check(new Publish(_topic.Name, [each.Event]))
+        CheckHeaders(each.Event)
+        ?? EventRules.Check(new Publish(_topic.Name, [each.Event]))
         ?? _topic.Compactor.Check([each.Event])
         ?? TopicChangeRules.Range("the version", each.Version, 0, long.MaxValue / 2)
         ?? each.PendingFor.Select(group => Names.Check("group", group)).FirstOrDefault(problem => problem is not null);

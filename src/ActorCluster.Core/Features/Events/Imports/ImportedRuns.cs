@@ -21,7 +21,7 @@ internal sealed class ImportedRuns(Topic topic)
     /// <summary>Topic, last offset → first offset, pending groups.</summary>
     private static readonly Table Runs = new(247);
 
-    /// <summary>Topic, group → the highest position from which the group was moved back.</summary>
+    /// <summary>Topic, group → the topic's last offset when the group was last moved back.</summary>
     private static readonly Table Rewinds = new(248);
 
     private long? _lastOffset;
@@ -51,6 +51,18 @@ internal sealed class ImportedRuns(Topic topic)
         return offset >= found.Run.First ? found.Run : null;
     }
 
+    /// <summary>Whether all of the topic's events from an offset on were imported.</summary>
+    public bool CoverAllFrom(long offset)
+    {
+        var next = Math.Max(offset, topic.Log.First);
+        while (Find(next) is { } run)
+        {
+            next = run.Last + 1;
+        }
+
+        return next > topic.Log.Last;
+    }
+
     /// <summary>The run in which a group passes over an offset; null if the group gets that event.</summary>
     public ImportedRun? PassedBy(string group, long offset) =>
         Find(offset) is { } run && !run.PendingFor.Contains(group) && offset > Store.Count(Rewinds, Prefix().Text(group)) ? run : null;
@@ -72,12 +84,12 @@ internal sealed class ImportedRuns(Topic topic)
         _found = null;
     }
 
-    /// <summary>A group that is moved back gets all events up to its former position. Later imports stay history for it.</summary>
-    public void NoteRewind(string group, long position)
+    /// <summary>A group that is moved back gets all events that the topic has now. Later imports stay history for it.</summary>
+    public void NoteRewind(string group)
     {
-        if (LastOffset > 0 && position > Store.Count(Rewinds, Prefix().Text(group)))
+        if (LastOffset > 0)
         {
-            Store.SetCount(Rewinds, Prefix().Text(group), position);
+            Store.SetCount(Rewinds, Prefix().Text(group), topic.Log.Last);
         }
     }
 
