@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text.Json;
+using ActorCluster.Client.Messages;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 
@@ -61,9 +63,11 @@ internal sealed class TopicExport(ClusterCalls calls, string topic, IProgress<lo
         // A missing topic or permission leaves no file behind.
         await ReadAsync(from: 0, cancellation).ConfigureAwait(false);
         var partialPath = $"{path}.partial";
+        var notePath = $"{partialPath}-erasure";
         var file = new FileStream(partialPath, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         await using (file.ConfigureAwait(false))
         {
+            await EmptyAfterErasureAsync(file, notePath, cancellation).ConfigureAwait(false);
             file.SetLength(await ResumeAsync(file, cancellation).ConfigureAwait(false));
             file.Seek(0, SeekOrigin.End);
             await WriteAsync(file, cancellation).ConfigureAwait(false);
@@ -71,6 +75,7 @@ internal sealed class TopicExport(ClusterCalls calls, string topic, IProgress<lo
         }
 
         File.Move(partialPath, path);
+        File.Delete(notePath);
         return _written;
     }
 
@@ -90,6 +95,23 @@ internal sealed class TopicExport(ClusterCalls calls, string topic, IProgress<lo
         }
 
         return lines;
+    }
+
+    /// <summary>
+    /// The file may hold a stream that was erased since. A note beside it names the topic's last erasure before its first line; a topic
+    /// without erasures needs none.
+    /// </summary>
+    private async Task EmptyAfterErasureAsync(FileStream file, string notePath, CancellationToken cancellation)
+    {
+        var erasures = await calls.GetAsync($"{TopicsClient.PathOf(topic)}/erasures?max=1", cancellation).ConfigureAwait(false);
+        var last = erasures.Read<ErasuresReply>().LastErasure.ToString(CultureInfo.InvariantCulture);
+        var noted = File.Exists(notePath) ? await File.ReadAllTextAsync(notePath, cancellation).ConfigureAwait(false) : "0";
+        if (noted != last)
+        {
+            file.SetLength(0);
+            file.Flush(flushToDisk: true);
+            await File.WriteAllTextAsync(notePath, last, cancellation).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Continues after the file's last whole line if the topic has that event. Otherwise the export begins again.</summary>
