@@ -7,6 +7,8 @@ namespace ActorCluster.Client;
 /// <inheritdoc cref="IReadModelsClient" />
 public sealed class ReadModelsClient : IReadModelsClient
 {
+    internal const string ListPath = "/v1/read-models";
+
     private readonly ClusterCalls _calls;
 
     internal ReadModelsClient(ClusterCalls calls) => _calls = calls;
@@ -26,7 +28,7 @@ public sealed class ReadModelsClient : IReadModelsClient
 
     /// <inheritdoc />
     public Task<ReadModelReports> ListAsync(CancellationToken cancellationToken = default) =>
-        SendAsync("/v1/read-models", Repetition.Read, cancellationToken);
+        SendAsync(ListPath, Repetition.Read, cancellationToken);
 
     /// <inheritdoc />
     public Task<ReadModelReports> GetAsync(string name, CancellationToken cancellationToken = default) =>

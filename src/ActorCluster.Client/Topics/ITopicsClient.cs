@@ -158,10 +158,11 @@ public interface ITopicsClient
     /// <param name="source">A line of JSON for each event, in UTF-8 or with a byte order mark. It stays open.</param>
     /// <param name="progress">Is told how many events of the input are done so far.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>How many events this call has stored.</returns>
+    /// <returns>How many events this call has stored, and warnings about readers that need your attention.</returns>
     /// <exception cref="StreamsLeftOutException">Some streams already have other events. All the others are imported.</exception>
     /// <exception cref="ActorClusterException">It has stopped. If a line is the cause, the message has its number.</exception>
-    Task<long> ImportAsync(string topic, Stream source, IProgress<long>? progress = null, CancellationToken cancellationToken = default) =>
+    Task<TopicImportResult> ImportAsync(
+        string topic, Stream source, IProgress<long>? progress = null, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException($"{GetType().Name} does not implement {nameof(ImportAsync)}");
 
     /// <summary>Deletes a topic with its events and groups. If it is published to again, its offsets go on.</summary>

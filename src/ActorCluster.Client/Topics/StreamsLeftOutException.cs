@@ -11,4 +11,7 @@ public sealed class StreamsLeftOutException : ActorClusterException
 
     /// <summary>The first 1,000 keys, each with the version from which it is left out; 0 if the input has no versions.</summary>
     public IReadOnlyDictionary<string, long> Streams { get; }
+
+    /// <inheritdoc cref="TopicImportResult.Warnings"/>
+    public IReadOnlyList<string> Warnings { get; internal init; } = [];
 }

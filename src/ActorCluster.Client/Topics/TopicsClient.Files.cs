@@ -16,7 +16,7 @@ public sealed partial class TopicsClient
         new TopicExport(_calls.Bound(), topic, progress).SaveAsync(path, cancellationToken);
 
     /// <inheritdoc />
-    public async Task<long> ImportAsync(
+    public async Task<TopicImportResult> ImportAsync(
         string topic, Stream source, IProgress<long>? progress = null, CancellationToken cancellationToken = default)
     {
         using var import = new TopicImport(_calls.Bound(), topic, progress);

@@ -29,6 +29,7 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
         { $"{First}\r\n{Second[..40]}", "line 2: it is not JSON, or is cut off" },
         { """{"data": 1, "timestamp": "2020-02-03T04:05:06Z"}""", "line 1: \"timestamp\" is not known" },
         { """{"data": 1, "at": "2020-02-03T04:05:06"}""", "line 1: \"at\" is '2020-02-03T04:05:06': give a time with its zone" },
+        { """{"data": 1, "headers": {"actorcluster-original-at": "x"}}""", "line 1: the header \"actorcluster-original-at\" is 'x'" },
         { """{"data": 1, "key": "a", "version": 0}""", "count from 1" },
         { """{"data": 1, "key": "\ud800"}""", "line 1: " },
         { $"\n{Second}", "line 2: the event has version 2, but the next version of its key is 1" },
@@ -154,6 +155,40 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
     }
 
     [Fact]
+    public async Task An_export_begins_again_only_if_a_stream_was_erased_since_its_interruption()
+    {
+        foreach (var key in new[] { "earlier", "ann", "bob" })
+        {
+            await _client.Streams.AppendAsync(_topic, key, 0, [NewEvent.Of("n", key, 1)]);
+        }
+
+        await _client.Streams.EraseAsync(_topic, "earlier");
+        var unfinished = $"{File1}.partial";
+        await Assert.ThrowsAsync<IOException>(() => _client.Topics.ExportAsync(_topic, File1, new Interrupting()));
+        await File.WriteAllTextAsync(unfinished, (await File.ReadAllTextAsync(unfinished)).Replace("\"ann\"", "\"kept\""));
+        Assert.Equal(2, await _client.Topics.ExportAsync(_topic, File1));
+        Assert.Contains("\"kept\"", await File.ReadAllTextAsync(File1));
+        File.Delete(File1);
+
+        await Assert.ThrowsAsync<IOException>(() => _client.Topics.ExportAsync(_topic, File1, new Interrupting()));
+        await _client.Streams.EraseAsync(_topic, "ann");
+        Assert.Equal(1, await _client.Topics.ExportAsync(_topic, File1));
+        Assert.DoesNotContain("\"ann\"", await File.ReadAllTextAsync(File1));
+        Assert.Equal(File1, Assert.Single(Directory.GetFiles(_folder)));
+    }
+
+    [Fact]
+    public async Task An_import_names_the_missing_groups_that_have_pending_events()
+    {
+        await _client.Topics.ConfigureGroupAsync(_topic, "early", new(), TopicStart.Offset(1));
+        await File.WriteAllTextAsync(File1, """{"data": 1, "pendingFor": ["early", "late"]}""");
+
+        var run = await RunAsync(0, "import", _topic, File1);
+        Assert.Contains("warning: group 'late' has pending events", run.Error);
+        Assert.DoesNotContain("early", run.Error);
+    }
+
+    [Fact]
     public async Task A_state_as_of_a_time_and_a_read_model_follow_the_original_times()
     {
         await using var node = await ServedNode.AloneAsync("""
@@ -189,6 +224,11 @@ public sealed class TopicFileTests(CommandLineNode shared) : IDisposable
         var run = await shared.Node.RunAsync(["topic", .. arguments]);
         Assert.True(run.ExitCode == exitCode, run.ToString());
         return run;
+    }
+
+    private sealed class Interrupting : IProgress<long>
+    {
+        public void Report(long value) => throw new IOException("the export is interrupted");
     }
 
     public sealed record Ticked;

@@ -93,14 +93,16 @@ internal static partial class EventLines
     private static Dictionary<string, string> WithOriginalTime(IReadOnlyDictionary<string, string>? given, JsonElement json)
     {
         var headers = given?.ToDictionary() ?? [];
-        if (!headers.Remove(OriginalTime.Header, out var text) && (text = EventEnvelope.TextAt(json, "at")) is null)
+        var isInHeader = headers.Remove(OriginalTime.Header, out var header);
+        if ((header ?? EventEnvelope.TextAt(json, "at")) is not { } text)
         {
             return headers;
         }
 
         if (!TimeWithZone().IsMatch(text) || !DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time))
         {
-            throw new FormatException($"\"at\" is '{Shown(text)}': give a time with its zone, like 2030-01-31T12:00:00Z");
+            var source = isInHeader ? $"the header \"{OriginalTime.Header}\"" : "\"at\"";
+            throw new FormatException($"{source} is '{Shown(text)}': give a time with its zone, like 2030-01-31T12:00:00Z");
         }
 
         headers[OriginalTime.Header] = OriginalTime.TextOf(time);

@@ -18,14 +18,14 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly List<P.ImportedEvent> _batch = [];
+    private readonly HashSet<string> _pendingFor = [];
     private long _id;
     private long _read;
     private int _batchBytes;
 
     private long Digest => BinaryPrimitives.ReadInt64LittleEndian(_hash.GetCurrentHash());
 
-    /// <returns>How many events this run has stored.</returns>
-    public async Task<long> RunAsync(Stream source, CancellationToken cancellation)
+    public async Task<TopicImportResult> RunAsync(Stream source, CancellationToken cancellation)
     {
         // A topic that no route can read or delete must not come into being.
         ApiRequest.Escape("topic", topic);
@@ -38,6 +38,7 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
             }
 
             AddToHash(each);
+            _pendingFor.UnionWith(each.PendingFor);
             if (before is null)
             {
                 _id = Digest;
@@ -94,7 +95,8 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
         }
         catch (ActorClusterException refusal) when (refusal.Code == ErrorCodes.TooLarge)
         {
-            throw new ActorClusterException(refusal.Code, $"line {_batch[0].Line}: {refusal.Message}");
+            throw new ActorClusterException(
+                refusal.Code, $"line {_batch[0].Line}: {refusal.Message} (this includes the header that the import adds for the time)");
         }
 
         _batch.Clear();
@@ -102,12 +104,14 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
         progress?.Report(_read);
     }
 
-    private async Task<long> FinishAsync(P.ImportResponse before, CancellationToken cancellation)
+    private async Task<TopicImportResult> FinishAsync(P.ImportResponse before, CancellationToken cancellation)
     {
         var after = await CallAsync(new(), cancellation).ConfigureAwait(false);
+        var warnings = await new ImportWarnings(calls, topic)
+            .FindAsync(_pendingFor, hadLostEvents: before.FirstOffset > 1, cancellation).ConfigureAwait(false);
         if (after.LeftOutStreams == 0)
         {
-            return _read - before.Events;
+            return new() { Events = _read - before.Events, Warnings = warnings };
         }
 
         var keys = string.Join(", ", after.LeftOut.Take(MaxKeysInMessage).Select(stream => $"'{stream.Key}'"));
@@ -115,7 +119,10 @@ internal sealed class TopicImport(ClusterCalls calls, string topic, IProgress<lo
         throw new StreamsLeftOutException(
             $"{after.Events - after.LeftOutEvents} of {after.Events} events are imported. The others belong to streams that already have "
             + $"other events in topic '{topic}', or were erased there: {keys}{more}",
-            after.LeftOut.DistinctBy(stream => stream.Key).ToDictionary(stream => stream.Key, stream => stream.Version));
+            after.LeftOut.DistinctBy(stream => stream.Key).ToDictionary(stream => stream.Key, stream => stream.Version))
+        {
+            Warnings = warnings,
+        };
     }
 
     private ActorClusterException DiffersFrom(P.ImportResponse before) => new(

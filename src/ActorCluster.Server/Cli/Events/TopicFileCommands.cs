@@ -40,13 +40,24 @@ internal static class TopicFileCommands
         await using var input = parsed.GetValue(Source) is { } path and not "-" ? File.OpenRead(path) : Stdio.OpenInput();
         try
         {
-            var imported = await TopicsOf(client).ImportAsync(topic, input, new EventProgress("imported", input), cancellation);
+            var result = await TopicsOf(client).ImportAsync(topic, input, new EventProgress("imported", input), cancellation);
+            Warn(result.Warnings);
+            var imported = result.Events;
             return new Printout(new { imported }, imported == 0 ? "these events are imported already" : $"imported {Counted(imported)}");
         }
         catch (StreamsLeftOutException partly)
         {
+            Warn(partly.Warnings);
             var lines = partly.Streams.Select(each => $"left out{(each.Value > 1 ? $" from version {each.Value}" : "")}: {each.Key}");
             return new Printout(new { leftOut = partly.Streams }, lines) { Errors = [PlainText.OneLine(partly.Message)] };
+        }
+    }
+
+    private static void Warn(IEnumerable<string> warnings)
+    {
+        foreach (var warning in warnings)
+        {
+            Stdio.Error.WriteLine($"warning: {PlainText.OneLine(warning)}");
         }
     }
 

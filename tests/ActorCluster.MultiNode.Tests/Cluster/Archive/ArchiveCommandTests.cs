@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using ActorCluster.Client;
+using ActorCluster.Client.Wire;
 using ActorCluster.Spaces;
 using ActorCluster.Tests.Client;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -38,23 +39,30 @@ public sealed class ArchiveCommandTests : ArchiveTestBase
     [Fact]
     public async Task A_deleted_topic_returns_to_production_and_only_its_unfinished_events_are_handled()
     {
-        var live = await StartWithShopAsync();
+        var live = await StartWithShopAsync(other: """
+            actorcluster.read-models.sums {
+              topic = orders, table = sums, key = id, columns { id { path = "@key", type = TEXT }, n { count = on } }
+            }
+            """);
         await LastAsync(live);
         var shop = live.Client.InSpace("shop");
         foreach (var key in new[] { "handled", "begun again", "waiting" })
         {
-            await shop.Streams.AppendAsync("orders", key, 0, [NewEvent.Of("old", key, 1)]);
+            await shop.Streams.AppendAsync("orders", key, 0, [NewEvent.Of("old", key, new { n = 1 })]);
         }
 
+        await Eventually.HoldsAsync("the read model has the events", () => CountsAsync(3));
         await shop.Topics.ConfigureGroupAsync("orders", "billing", new(), TopicStart.Offset(3));
         await shop.Topics.DeleteAsync("orders");
-        await shop.Streams.AppendAsync("orders", "begun again", 0, [NewEvent.Of("new", "begun again", 1)]);
+        await shop.Streams.AppendAsync("orders", "begun again", 0, [NewEvent.Of("new", "begun again", new { n = 1 })]);
         await WhenArchivedAsync(live);
         var history = JsonElement.Parse(await RunAsync(0, "list", "-o", "json")).GetProperty("histories")[1];
         var before = $"{history.GetProperty("operations").EnumerateArray().Single().GetProperty("indexBefore")}";
 
         await RunAsync(0, "restore-space", "copy", "--from-space", "shop", "--index", before, "-e", live.Endpoints);
         await LastAsync(live, "copy");
+        await ReportProjectionAsync();
+        await live.Nodes[0].RunAsync("group", "create", "orders", "billing", "--space", "shop");
         await live.Nodes[0].RunAsync("topic", "export", "orders", PathOf("orders.jsonl"), "--space", "copy");
         var import = await live.Nodes[0].RunAsync("topic", "import", "orders", PathOf("orders.jsonl"), "--space", "shop");
 
@@ -64,7 +72,28 @@ public sealed class ArchiveCommandTests : ArchiveTestBase
         var received = shop.Topics.ReceiveAsync("orders", "billing").Take(2).Select(each => Text(each));
         Assert.Equal(["new begun again", "old waiting"], await received.ToListAsync());
 
+        Assert.DoesNotContain("group 'billing'", import.Error);
+        Assert.Contains("RebuildAsync(\"revenue\", from: 4)", import.Error);
+        Assert.Contains("readmodel rebuild sums --force --space shop", import.Error);
+        await Eventually.HoldsAsync("the read model counts the events twice", () => CountsAsync(6));
+        await live.Nodes[0].RunAsync("readmodel", "rebuild", "sums", "--force", "--space", "shop");
+        await Eventually.HoldsAsync("the read model counts each event once", () => CountsAsync(3));
+
         static string Text(Event each) => $"{each.Type} {each.Key}";
+
+        async Task<bool> CountsAsync(int events)
+        {
+            var query = await live.Nodes[0].RunAsync("query", "select 'events: ' || sum(n) as total from sums", "--space", "shop");
+            return query.Output.Contains($"events: {events}");
+        }
+
+        Task ReportProjectionAsync()
+        {
+            var report = new { name = "revenue", context = "Db", state = "following", position = 3, lastOffset = 3, isProjection = true };
+            var path = $"/v1/topics/orders/tables/{Guid.NewGuid():N}";
+            var request = new ApiRequest(HttpMethod.Put, path, JsonSerializer.SerializeToUtf8Bytes(report));
+            return live.Client.Calls.InSpace("shop").SendAsync(request, Repetition.Idempotent, CancellationToken.None);
+        }
     }
 
     [Fact]

@@ -55,10 +55,12 @@ internal sealed record ImportQuery(string Topic, long Id) : RuleQuery
         var rows = new ImportRows(context.Store, Topic, Id);
         var named = rows.LeftOut().Take(MaxNamed)
             .Select(stream => stream with { Key = string.Concat(stream.Key.EnumerateRunes().Take(MaxNamedCharacters)) });
-        return (new ImportStatus(rows.Progress, [.. named]), null);
+        var firstOffset = context.Get<EventStore>().TopicOf(Topic).Log.First;
+        return (new ImportStatus(rows.Progress, [.. named], firstOffset), null);
     }
 }
 
 /// <param name="Progress">How far it has come.</param>
 /// <param name="LeftOut">The first streams that it has left out, by key.</param>
-internal sealed record ImportStatus(ImportProgress Progress, IReadOnlyList<KeyVersionCheck> LeftOut) : QueryResult;
+/// <param name="FirstOffset">Where the topic begins, or will begin if it is deleted.</param>
+internal sealed record ImportStatus(ImportProgress Progress, IReadOnlyList<KeyVersionCheck> LeftOut, long FirstOffset) : QueryResult;

@@ -79,7 +79,9 @@ internal class TopicsService(
 
         var query = new ImportQuery(request.Topic, request.Id);
         var status = await topics.Calls.AskAsync<ImportStatus>(query, Consistency.Linearizable, call.RequestAborted);
-        return ImportMessages.ToWire(status.Progress, status.LeftOut);
+        var response = ImportMessages.ToWire(status.Progress, status.LeftOut);
+        response.FirstOffset = status.FirstOffset;
+        return response;
     }
 
     public virtual async Task Subscribe(P.SubscribeRequest request, IServerStreamWriter<P.EventPage> pages, ServerCallContext context)
