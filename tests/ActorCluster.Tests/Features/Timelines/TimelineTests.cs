@@ -158,6 +158,19 @@ public sealed class TimelineTests
         Assert.EndsWith("restart it instead", item.Note, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("x/y", true)]
+    [InlineData("x%2Fy", false)]
+    public async Task A_workflow_has_no_button_that_would_act_on_another(string id, bool hasButton)
+    {
+        _rig.Start(id);
+        _rig.Turn(id, Activity(0));
+        _rig.Finish(id, 0, Failure());
+        _rig.Turn(id, Failed("Broken", "it broke"));
+
+        Assert.Equal(hasButton, (await ItemOfAsync(id)).Repairs is not null);
+    }
+
     [Fact]
     public async Task Retries_of_two_tasks_are_two_actions()
     {
