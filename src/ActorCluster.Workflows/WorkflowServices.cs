@@ -14,6 +14,7 @@ using Microsoft.DurableTask.Worker.Grpc;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace ActorCluster.Workflows;
@@ -51,8 +52,8 @@ public static class WorkflowServices
         services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).Configure<ClusterChannel, IServiceProvider>(
             (options, channel, host) => options.CallInvoker = InvokerOf(host, worker.Name, channel, host.GetRequiredService<HeldWork>()));
         services.PostConfigure<GrpcDurableTaskWorkerOptions>(worker.Name, options => ActionInterceptor.PutFirst(options.Interceptors));
-        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name)
-            .PostConfigure<ClusterChannel>((options, channel) => HeaderInterceptor.PutSecond(options.Interceptors, channel));
+        services.AddOptions<GrpcDurableTaskWorkerOptions>(worker.Name).PostConfigure<ClusterChannel, ILoggerFactory>(
+            (options, channel, logs) => HeaderInterceptor.PutSecond(options.Interceptors, channel, logs));
 
         // Without this, the SDK fails an instance whose call has an input of 4 MB. A node fails only that call.
         services.Configure<GrpcDurableTaskWorkerOptions>(

@@ -25,8 +25,9 @@ public static class ActorClusterEventServices
     /// </summary>
     /// <param name="services">The host's services.</param>
     /// <param name="add">
-    /// Gets the host's root services, and sets headers; a null value adds none. It runs in the flow of the call that writes, so it sees
-    /// that call's <c>HttpContext</c> and <see cref="AsyncLocal{T}"/> values. If it throws, the call fails and writes nothing.
+    /// Sets headers; a null value adds none. Each call gets a new scope of services, which is not the request's. It runs in the flow of
+    /// the call that writes, so it sees that call's <c>HttpContext</c> and <see cref="AsyncLocal{T}"/> values. If it throws, the call
+    /// fails and writes nothing. A workflow's commit is retried instead.
     /// </param>
     /// <param name="passOn">The headers that a handler's event passes on to the events and workflows that it causes.</param>
     public static IServiceCollection AddEventHeaders(

@@ -11,9 +11,17 @@ internal sealed record HeaderRegistration(Action<IServiceProvider, IDictionary<s
     {
         foreach (var each in host.GetServices<HeaderRegistration>())
         {
-            headers.Register(set => each.Add(host, set), each.PassOn);
+            var scopes = host.GetRequiredService<IServiceScopeFactory>();
+            headers.Register(set => each.Run(scopes, set), each.PassOn);
         }
 
         return headers;
+    }
+
+    /// <summary>The root provider would keep a scoped service, such as the current user, for all later calls.</summary>
+    private void Run(IServiceScopeFactory scopes, IDictionary<string, string?> headers)
+    {
+        using var scope = scopes.CreateScope();
+        Add(scope.ServiceProvider, headers);
     }
 }

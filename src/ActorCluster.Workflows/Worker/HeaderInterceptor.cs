@@ -3,6 +3,7 @@ using ActorCluster.Client.Topics;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
 using Grpc.Core.Interceptors;
+using Microsoft.Extensions.Logging;
 using P = Microsoft.DurableTask.Protobuf;
 
 namespace ActorCluster.Workflows.Worker;
@@ -11,18 +12,18 @@ namespace ActorCluster.Workflows.Worker;
 /// Passes an instance's headers on to its activities, children and commits, as <see cref="HeaderTags"/>. A commit gets those of the
 /// application's callback too. That happens outside the orchestrator's code, and replays compare no tags, so the values may vary.
 /// </summary>
-internal sealed class HeaderInterceptor(EventHeaders headers) : Interceptor
+internal sealed class HeaderInterceptor(EventHeaders headers, ILogger log) : Interceptor
 {
     /// <summary>Compares keys by reference: the SDK puts a turn's own string into its request for the history, and its response.</summary>
     private static readonly ConditionalWeakTable<string, Dictionary<string, string>?> ByInstanceId = [];
 
     /// <summary>It must follow the <see cref="ActionInterceptor"/>, which makes a last commit, and precede the application's own.</summary>
-    public static void PutSecond(IList<Interceptor> interceptors, ClusterChannel channel)
+    public static void PutSecond(IList<Interceptor> interceptors, ClusterChannel channel, ILoggerFactory logs)
     {
         var headers = channel.Calls is { } calls ? EventHeaders.Of(calls) : null;
         if (headers is { IsEmpty: false } && !interceptors.OfType<HeaderInterceptor>().Any())
         {
-            interceptors.Insert(1, new HeaderInterceptor(headers));
+            interceptors.Insert(1, new HeaderInterceptor(headers, logs.CreateLogger<HeaderInterceptor>()));
         }
     }
 
@@ -47,7 +48,7 @@ internal sealed class HeaderInterceptor(EventHeaders headers) : Interceptor
             var cause = CauseOf(response.InstanceId);
             foreach (var action in response.Actions)
             {
-                AddTo(action, cause);
+                AddTo(action, response.InstanceId, cause);
             }
         }
 
@@ -77,16 +78,35 @@ internal sealed class HeaderInterceptor(EventHeaders headers) : Interceptor
         }
     }
 
-    private void AddTo(P.OrchestratorAction action, Dictionary<string, string>? cause)
+    private void AddTo(P.OrchestratorAction action, string instanceId, Dictionary<string, string>? cause)
     {
         if (action.ScheduleTask is { } task)
         {
             var isCommit = task.Name.Split(':')[0] == WorkflowExtensions.CommitActivity;
-            HeaderTags.Add(task.Tags, isCommit ? headers.Collect(cause)?.All : cause);
+            HeaderTags.Add(task.Tags, isCommit ? Collect(instanceId, cause)?.All : cause);
         }
         else if (action.CreateSubOrchestration is { } child)
         {
             HeaderTags.Add(child.Tags, cause);
+        }
+    }
+
+    /// <summary>The SDK abandons the turn after an exception here, and its own message does not say why.</summary>
+    private AddedHeaders? Collect(string instanceId, Dictionary<string, string>? cause)
+    {
+        try
+        {
+            return headers.Collect(cause);
+        }
+        catch (Exception failure)
+        {
+            log.LogError(
+                failure,
+                "Workflow instance '{InstanceId}' cannot commit and will retry, because the callback of AddEventHeaders threw: {Cause} "
+                + "The callback also runs in workers, where there is no HttpContext.",
+                instanceId,
+                failure.Message);
+            throw;
         }
     }
 

@@ -8,6 +8,7 @@ using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace ActorCluster.Tests.Client;
@@ -96,6 +97,36 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
         await Cluster.CommitAsync(new AtomicCommit().Put(_key, "no event needs a header"));
 
         Assert.Empty(await NotesAsync());
+    }
+
+    [Fact]
+    public async Task Each_call_of_the_callback_gets_its_own_scoped_services()
+    {
+        await using var host = await ActorClusterTestHost.StartAsync(services => services.AddScoped(_ => new CurrentUser(s_user.Value))
+            .AddEventHeaders((scope, headers) => headers["user"] = scope.GetRequiredService<CurrentUser>().Name));
+        string[] users = ["ann", "bob"];
+        foreach (var user in users)
+        {
+            s_user.Value = user;
+            await host.Cluster.Topics.PublishAsync(_key, new Noted(user));
+        }
+
+        var stored = await host.Cluster.Topics.ReadAsync("notes").ToListAsync();
+        Assert.Equal(users, stored.Select(each => each.Headers["user"]));
+    }
+
+    [Fact]
+    public async Task A_worker_logs_why_the_callback_holds_up_a_workflows_commit()
+    {
+        var log = new RecordedLog();
+        await using var host = await ActorClusterTestHost.StartAsync(services => services.AddLogging(logging => logging.AddProvider(log))
+            .AddEventHeaders((_, headers) => headers["user"] = s_user.Value ?? throw new KeyNotFoundException("no request"))
+            .AddWorkflows(tasks => tasks.AddOrchestratorFunc<string>(
+                "note", (context, key) => context.CommitAsync(new AtomicCommit().Publish(key, new Noted("workflow"))))));
+        s_user.Value = "ann";
+        await host.Cluster.CommitAsync(new AtomicCommit().StartWorkflow("note", _key, id: _key));
+
+        await log.WaitForAsync($"'{_key}' cannot commit and will retry, because the callback of AddEventHeaders threw: no request");
     }
 
     [Fact]
@@ -252,6 +283,8 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
             context.ContinueAsNew("continued");
         }
     }
+
+    private sealed record CurrentUser(string? Name);
 
     [Topic("notes")]
     private sealed record Noted(string Text);
