@@ -45,6 +45,9 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
         ["struct in a class"] = test => test.RoundTripAsync(new Address("Oslo", null, new(1, 2)), box => box.Value.Place.Longitude > 1),
         ["class in a struct"] = test => test.RoundTripAsync(new Pair<Label?>(new("a", "b"), null), box => box.Value.One!.Name == "a"),
         ["struct in a struct"] = test => test.RoundTripAsync(new Pair<Place>(new(1, 2), new(3, 4)), box => box.Value.Other.Latitude > 2),
+        ["structs in a struct in a class"] = test => test.RoundTripAsync(new Item<Pair<Place>>(new(new(1, 2), new(3, 4)), 1)),
+        ["typed IDs in a struct in a class"] = test =>
+            test.RoundTripAsync(new Item<Pair<Code>>(new(new("a"), new("b")), 1), box => box.Value.Weight.Other.Text == "b"),
         ["structs in a list's item"] = test =>
             test.RoundTripAsync<List<Item<Pair<Money?>>>>([new(new(new(1.5m, "EUR"), null), 1)], box => box.Value.Count == 1),
         ["list in a list"] = test => test.RoundTripAsync<IList<Item<List<Label>>>>(
@@ -60,6 +63,7 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
         ["immutable list"] = test => test.RoundTripAsync(ImmutableList.Create(new Label("a", "b"))),
         ["dictionary"] = test => test.RoundTripAsync(new Dictionary<string, Money> { ["a"] = new(1.5m, "EUR") }),
         ["address"] = test => test.RoundTripAsync(new Uri("urn:a")),
+        ["tuple"] = test => test.RoundTripAsync((1, "a")),
     };
 
     private static readonly ConcurrentDictionary<int, object?> s_boxed = new();
@@ -73,6 +77,69 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
     [Long]
     [MemberData(nameof(Shapes))]
     public Task A_member_of_any_shape_comes_back_as_it_was(string shape) => s_shapes[shape](this);
+
+    [Fact]
+    public Task A_typed_IDs_constructor_does_not_run_on_the_stored_value() => RoundTripAsync(new Price(1), box => box.Value.Cents == 100);
+
+    [Fact]
+    public Task An_unset_struct_around_a_string_is_stored() =>
+        RoundTripAsync(default(Code), box => box.Value == default && box.Value.Text == null);
+
+    [Fact]
+    public Task A_getter_may_return_a_view_of_its_field() =>
+        RoundTripAsync(new Basket([new("a", "b")]), box => box.Value.Labels.Any(label => label.Name == "a"));
+
+    [Fact]
+    public Task A_null_inside_a_typed_ID_parks_its_stream() => AssertRefusedAsync(new Sku(null!), "holds a Sku whose Code is null");
+
+    [Fact]
+    public Task A_getter_that_changes_its_fields_value_parks_the_stream() =>
+        AssertRefusedAsync(new Doubled(2), "Doubled.Total returns another value than its field _total");
+
+    [Fact]
+    public Task A_getter_that_filters_its_list_parks_the_stream() =>
+        AssertRefusedAsync(new Basket([new("", "b")]), "Basket.Labels returns another value than its field _labels");
+
+    [Fact]
+    public async Task A_query_that_needs_a_typed_IDs_own_code_throws()
+    {
+        var mail = new Email("ann@example.org");
+        var limit = new Grade(2);
+        Func<IQueryable<Box<Pupil>>, object?>[] queries =
+        [
+            boxes => boxes.Count(box => box.Value.Mail == mail),
+            boxes => boxes.Count(box => box.Value.Mail.Equals(mail)),
+            boxes => boxes.GroupBy(box => box.Value.Mail).Count(),
+            boxes => boxes.Count(box => box.Value.Grade > limit),
+            boxes => boxes.OrderBy(box => box.Value.Grade).ToList(),
+            boxes => boxes.Sum(box => (double)box.Value.Grade),
+        ];
+        await using var db = await StoreAsync(new Pupil(new("Ann@example.org"), new(1)));
+        var rows = db.Set<Box<Pupil>>();
+
+        Assert.All(queries, query => Assert.Contains("as in .Value", Assert.Throws<InvalidOperationException>(() => query(rows)).Message));
+        Assert.Equal(1, await rows.CountAsync(box => box.Value.Mail != null && box.Value.Grade != limit && box.Value.Grade.Value < 2));
+    }
+
+    [Fact]
+    public async Task A_query_that_a_provider_would_get_wrong_throws()
+    {
+        var shift = new Shift(GuidOf(1), new(10, 0), [1, 2]);
+        Dictionary<string, Func<IQueryable<Box<List<Shift>>>, object?>> queries = new()
+        {
+            ["Shift.Start is stored as JSON text"] = boxes => boxes.Count(box => box.Value.Any(each => each.Start == shift.Start)),
+            ["Shift.Badge is stored as JSON text"] = boxes => boxes.Count(box => box.Value.Any(each => each.Badge.Length == 2)),
+            ["a blank Shift"] = boxes => boxes.Select(box => box.Value.FirstOrDefault()).ToList(),
+            ["upper case"] = boxes => boxes.Count(box => box.Value.Any(each => each.Worker.ToString() == "a")),
+        };
+        await using var db = await StoreAsync<List<Shift>>([shift]);
+        var rows = db.Set<Box<List<Shift>>>();
+
+        Assert.All(
+            queries.Where(query => !IsPostgres || query.Key != "upper case"),
+            query => Assert.Contains(query.Key, Assert.Throws<InvalidOperationException>(() => query.Value(rows)).Message));
+        Assert.Equivalent(shift, (await rows.SingleAsync(box => box.Value.Any(each => each.Worker == shift.Worker))).Value[0]);
+    }
 
     [Theory]
     [InlineData(AggregateMapping.Compatible, "complex")]
@@ -178,15 +245,22 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
         return stored.State!;
     }
 
-    private async Task RoundTripAsync<T>(T value, Expression<Func<Box<T>, bool>>? filter = null)
+    private async Task<ModelDb> StoreAsync<T>(T value)
     {
         var number = Interlocked.Increment(ref s_boxes);
         s_boxed[number] = value;
         var app = await StartWithAsync(model => model.AggregateTable<Box<T>>(AggregateMapping.ComplexTypes).ToTable("Boxes"));
         using var scope = SpaceScope.Enter(Space);
         await FillAsync<Box<T>>(app, number);
+        return app.NewContext<ModelDb>();
+    }
 
-        await using var db = app.NewContext<ModelDb>();
+    private async Task AssertRefusedAsync<T>(T value, string cause) =>
+        Assert.Contains(cause, (await Assert.ThrowsAsync<ActorClusterException>(() => StoreAsync(value))).Message);
+
+    private async Task RoundTripAsync<T>(T value, Expression<Func<Box<T>, bool>>? filter = null)
+    {
+        await using var db = await StoreAsync(value);
         var found = await db.Set<Box<T>>().AsNoTracking().SingleAsync(filter ?? (box => true));
         Assert.Equal(JsonSerializer.Serialize(value), JsonSerializer.Serialize(found.Value));
     }
@@ -212,6 +286,54 @@ public sealed class ComplexMappingTests(SharedNode node) : DatabaseTest(node)
 
         public int Cents { get; } = 100 * euros;
     }
+
+    internal readonly record struct Code(string Text);
+
+    internal readonly struct Price(long euros)
+    {
+        public long Cents { get; } = 100 * euros;
+    }
+
+    internal sealed class Doubled(short total)
+    {
+        private readonly short _total = total;
+
+        public short Total => (short)(2 * _total);
+    }
+
+    internal sealed class Basket(List<Label> labels)
+    {
+        private readonly List<Label> _labels = labels;
+
+        public IReadOnlyList<Label> Labels => _labels.FindAll(label => label.Name != "");
+    }
+
+    internal sealed record Email(string Value)
+    {
+        public bool Equals(Email? other) => string.Equals(Value, other?.Value, StringComparison.OrdinalIgnoreCase);
+
+        public override int GetHashCode() => Value.GetHashCode(StringComparison.OrdinalIgnoreCase);
+    }
+
+    /// <summary>A lower number is a better grade.</summary>
+    internal readonly record struct Grade(int Value) : IComparable<Grade>
+    {
+        public static explicit operator double(Grade grade) => 1.0 / grade.Value;
+
+        public static bool operator >(Grade one, Grade other) => one.CompareTo(other) > 0;
+
+        public static bool operator <(Grade one, Grade other) => one.CompareTo(other) < 0;
+
+        public static bool operator >=(Grade one, Grade other) => one.CompareTo(other) >= 0;
+
+        public static bool operator <=(Grade one, Grade other) => one.CompareTo(other) <= 0;
+
+        public int CompareTo(Grade other) => other.Value.CompareTo(Value);
+    }
+
+    internal sealed record Pupil(Email Mail, Grade Grade);
+
+    internal sealed record Shift(Guid Worker, TimeOnly Start, byte[] Badge);
 
     internal sealed class Stop
     {

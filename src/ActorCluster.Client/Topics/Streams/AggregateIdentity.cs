@@ -16,6 +16,11 @@ internal sealed class AggregateIdentity
     private readonly IdType? _idType;
     private readonly MethodInfo? _copyRecord;
 
+    /// <summary>Release 0.8 left a typed ID to the application, for which null may mean that a later event assigns it.</summary>
+    private readonly bool _isLeftAlone;
+
+    private readonly bool _isOptional;
+
     public AggregateIdentity(Type aggregate)
     {
         var settable = aggregate.WithBaseClasses().SelectMany(type => type.GetProperties(TypeFields.Declared))
@@ -25,6 +30,8 @@ internal sealed class AggregateIdentity
         _idField = TypeFields.All(aggregate).FirstOrDefault(field => TypeFields.NameOf(field) is "Id" or "_id");
         _idType = (_id?.PropertyType ?? _idField?.FieldType) is { } type ? IdType.Of(type) : null;
         _copyRecord = IsInitOnly(_id) || IsInitOnly(_version) ? CloneOf(aggregate) : null;
+        _isLeftAlone = _id is not null && !_idType!.HasConverter && TypeFields.DefaultOf(_id.PropertyType) is null;
+        _isOptional = _isLeftAlone && new NullabilityInfoContext().Create(_id!).ReadState == NullabilityState.Nullable;
     }
 
     /// <summary>Whether <see cref="Unshared"/> protects an immutable object from <see cref="Set"/>.</summary>
@@ -40,9 +47,9 @@ internal sealed class AggregateIdentity
         {
             _id?.SetValue(state, IdOf(key));
         }
-        else if (_id is not null && _idType!.IsEmpty(_id.GetValue(state)) && _idType.TryParse(key) is { } id)
+        else if (_id is not null && !_isLeftAlone && _idType!.IsEmpty(_id.GetValue(state)) && _idType.TryParse(key) is { } id)
         {
-            // Release 0.8 left a typed ID to the application, whose keys may be something else.
+            // An ID that the application has set stays, because its keys may be something else.
             _id.SetValue(state, id);
         }
 
@@ -67,8 +74,9 @@ internal sealed class AggregateIdentity
 
         var fix = !_idType.CanParse ? "make its type a record around one string, Guid or number, or give it a TypeConverter"
             : _id is null ? "make it a property with a setter, which may be private"
+            : _isLeftAlone ? "set it from an event, make its type a struct, or give it a TypeConverter"
             : "use StreamKey.Of(id) as the key";
-        return _idType.IsEmpty(id) ? $"stays empty, because it cannot be set to the key '{key}': {fix}" : null;
+        return !_isOptional && _idType.IsEmpty(id) ? $"stays empty, because it cannot be set to the key '{key}': {fix}" : null;
     }
 
     /// <summary>The public method behind a record's <c>with</c> expression; null for another class.</summary>

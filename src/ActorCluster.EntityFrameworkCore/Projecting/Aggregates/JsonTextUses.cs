@@ -108,9 +108,10 @@ internal sealed class JsonTextUses(ILookup<Type, IReadOnlyTypeBase> types, Dicti
             return;
         }
 
-        var fix = AggregateModel.HasComplexTypes(AggregateModel.TableOf(column.DeclaringType)!)
-            ? "make it a class, a struct, or a List of classes"
-            : "give the table AggregateMapping.ComplexTypes";
+        var fix = !AggregateModel.HasComplexTypes(AggregateModel.TableOf(column.DeclaringType)!)
+            ? "give the table AggregateMapping.ComplexTypes"
+            : StoredFields.IsScalar(column.ClrType) ? "make it a member of the aggregate itself"
+            : "make it a class, a struct, or a List of classes";
         throw new InvalidOperationException(
             $"{column.DeclaringType.ClrType.Name}.{column.Name} is stored as JSON text, which the database cannot compare or order: "
             + $"{fix}, map the member yourself, or filter after AsEnumerable()");

@@ -32,7 +32,13 @@ internal sealed class QueryGuard : IQueryExpressionInterceptor
         }
 
         JsonTextUses.Refuse(db.Model, queryExpression);
-        return BackingLists.Reveal(db.Model, queryExpression);
+        var query = BackingLists.Reveal(db.Model, queryExpression);
+        var nodes = ExpressionNodes.Of(query);
+        var types = db.Model.GetEntityTypes().Where(AggregateModel.HasComplexTypes).SelectMany(AggregateModel.PartsOf)
+            .ToLookup(type => type.ClrType);
+        OwnOperators.Refuse(types, nodes);
+        ProviderFaults.Refuse(types, nodes, db.Database.ProviderName == Providers.Postgres);
+        return query;
     }
 
     private static bool IsBulkWrite(MethodCallExpression call) => call.Method.DeclaringType == typeof(EntityFrameworkQueryableExtensions)

@@ -10,6 +10,10 @@ internal sealed class StateGuard(IEntityType root)
 {
     private readonly Dictionary<Type, Shape> _shapes = root.GetDerivedTypesInclusive().ToDictionary(type => type.ClrType, ShapeOf);
 
+    private readonly Dictionary<IReadOnlyTypeBase, MemberGuard> _members = AggregateModel.HasComplexTypes(root)
+        ? AggregateModel.PartsOf(root).ToDictionary(type => type, type => new MemberGuard(type))
+        : [];
+
     /// <exception cref="InvalidOperationException">The row would be wrong.</exception>
     public void Require(object state)
     {
@@ -17,6 +21,7 @@ internal sealed class StateGuard(IEntityType root)
         var type = state.GetType();
         var shape = _shapes.GetValueOrDefault(type)
             ?? throw new InvalidOperationException($"it is a {type.Name}, which the model lacks: add model.Entity<{type.Name}>()");
+        _members.GetValueOrDefault(shape.Entity)?.Require(state);
         foreach (var nested in shape.Nested)
         {
             Require(nested, state);
@@ -32,7 +37,7 @@ internal sealed class StateGuard(IEntityType root)
         }
     }
 
-    private static void Require(IComplexProperty nested, object owner)
+    private void Require(IComplexProperty nested, object owner)
     {
         var value = nested.GetGetter().GetClrValue(owner);
         if (value is null && !nested.IsNullable)
@@ -50,6 +55,7 @@ internal sealed class StateGuard(IEntityType root)
                     + $"make {nested.ComplexType.ClrType.Name} abstract, and give it a [JsonDerivedType] for each subclass");
             }
 
+            _members.GetValueOrDefault(nested.ComplexType)?.Require(item);
             foreach (var inner in nested.ComplexType.GetComplexProperties())
             {
                 Require(inner, item);
@@ -63,9 +69,9 @@ internal sealed class StateGuard(IEntityType root)
         var construction = (entity.ConstructorBinding as ConstructedObject)?.Constructor ?? entity.ConstructorBinding;
         return construction is ConstructorBinding { ParameterBindings.Count: > 0 } binding
             && binding.ParameterBindings.All(parameter => parameter.ConsumedProperties is [{ FieldInfo: not null }])
-            ? new(nested, binding.Constructor, [.. binding.ParameterBindings.Select(each => each.ConsumedProperties[0].FieldInfo!)])
-            : new(nested, Constructor: null, Arguments: []);
+            ? new(entity, nested, binding.Constructor, [.. binding.ParameterBindings.Select(each => each.ConsumedProperties[0].FieldInfo!)])
+            : new(entity, nested, Constructor: null, Arguments: []);
     }
 
-    private sealed record Shape(IComplexProperty[] Nested, ConstructorInfo? Constructor, FieldInfo[] Arguments);
+    private sealed record Shape(IEntityType Entity, IComplexProperty[] Nested, ConstructorInfo? Constructor, FieldInfo[] Arguments);
 }

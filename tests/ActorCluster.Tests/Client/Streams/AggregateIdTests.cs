@@ -20,7 +20,7 @@ public sealed class AggregateIdTests(StreamsHost fixture) : StreamsSuite(fixture
         ];
 
         Assert.Equal(["0a0b0c0d-0001-0002-0304-0506070809ab", "0a0b0c0d-0001-0002-0304-0506070809ab", "-7", "Ann", "3b"], keys);
-        Assert.All(new object[] { 1.0m, "", default(Login), (1, 2), new Rented(1m) }, id =>
+        Assert.All(new object[] { 1.0m, "", default(Login), Guid.Empty, default(LockerId), (1, 2), new Rented(1m) }, id =>
             Assert.Throws<ArgumentException>(() => StreamKey.Of(id)));
     }
 
@@ -51,6 +51,25 @@ public sealed class AggregateIdTests(StreamsHost fixture) : StreamsSuite(fixture
     }
 
     [Fact]
+    public async Task A_typed_ID_that_can_be_null_waits_for_the_application()
+    {
+        await Cluster.Streams.AppendAsync("lockers", $"{_guid}", null, [new Rented(1)]);
+
+        Assert.Null((await Cluster.Streams.Of<Draft>().LoadAsync(_guid)).State!.Id);
+        Assert.Null((await Cluster.Streams.Of<With<Login?>>().LoadAsync(_guid)).State!.Id);
+        Assert.DoesNotContain(Fixture.Warnings, line => line.Contains("Draft.Id"));
+    }
+
+    [Fact]
+    public async Task A_typed_IDs_constructor_does_not_change_the_key_a_second_time()
+    {
+        var id = new Prefixed($"{_guid}");
+        var stored = await Cluster.Streams.Of<With<Prefixed>>().UpdateAsync(id, _ => [new Rented(1)]);
+
+        Assert.Equal(id, stored.State!.Id);
+    }
+
+    [Fact]
     public async Task An_ID_that_does_not_lead_back_to_its_stream_is_reported_once()
     {
         await AssertReportedAsync<WithoutSetter>($"{_guid}", "a property with a setter");
@@ -76,6 +95,18 @@ public sealed class AggregateIdTests(StreamsHost fixture) : StreamsSuite(fixture
     private readonly record struct Login(string Name);
 
     private readonly record struct Pair(int One, int Other);
+
+    private readonly struct Prefixed(string number)
+    {
+        public string Value { get; } = $"locker-{number}";
+    }
+
+    private sealed record InvoiceNo(string Value);
+
+    private sealed record Draft(InvoiceNo? Id)
+    {
+        public static Draft Create(Rented rented) => new(Id: null);
+    }
 
     [TypeConverter(typeof(SeatConverter))]
     private sealed record Seat(int Row, char Letter);

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.ComponentModel;
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using ActorCluster.Client.Values.Serialization;
 
@@ -36,10 +35,18 @@ internal sealed class IdType
     public bool IsEmpty(object? id) => id is null or "" || RuntimeHelpers.Equals(id, TypeFields.DefaultOf(id.GetType()))
         || (_wrapped is { Value: var value } && Of(value.PropertyType).IsEmpty(value.GetValue(id)));
 
-    /// <summary>Throws what the type's converter or constructor throws at a key that does not fit.</summary>
-    public object? Parse(string key) => _wrapped is var (constructor, value)
-        ? constructor.Invoke(BindingFlags.DoNotWrapExceptions, null, [Of(value.PropertyType).Parse(key)], null)
-        : _converter?.ConvertFromInvariantString(key);
+    /// <summary>Throws what the type's converter throws at a key that does not fit. Null if a typed ID would show another value.</summary>
+    public object? Parse(string key)
+    {
+        if (_wrapped is null)
+        {
+            return _converter?.ConvertFromInvariantString(key);
+        }
+
+        var value = Of(_wrapped.Value.PropertyType).Parse(key);
+        var id = _wrapped.Wrap(value);
+        return Equals(_wrapped.Value.GetValue(id), value) ? id : null;
+    }
 
     /// <returns>Null if the key does not fit.</returns>
     public object? TryParse(string key)
@@ -50,7 +57,7 @@ internal sealed class IdType
         }
         catch (Exception cause) when (cause is not OutOfMemoryException)
         {
-            // The application's converter or constructor may throw any kind.
+            // The application's converter or getter may throw any kind.
             return null;
         }
     }

@@ -12,12 +12,18 @@ internal sealed class BackingLists(List<(PropertyInfo Shown, FieldInfo List)> li
         var lists =
             from type in model.GetEntityTypes().Where(AggregateModel.HasComplexTypes).SelectMany(AggregateModel.PartsOf)
             from member in type.GetDeclaredMembers()
-            where member is { PropertyInfo: null, FieldInfo: not null }
-            where member is IReadOnlyComplexProperty { IsCollection: true } or IReadOnlyProperty { IsPrimitiveCollection: true }
-            let shown = StoredFields.PropertyOf(member.FieldInfo!)
-            where shown?.PropertyType.IsAssignableFrom(member.ClrType) == true
+            let shown = PropertyOf(member)
+            where shown is not null
             select (shown!, member.FieldInfo!);
         return lists.ToList() is [_, ..] found ? new BackingLists(found).Visit(query) : query;
+    }
+
+    /// <summary>The property that stands for a list's field in queries; null for any other member.</summary>
+    public static PropertyInfo? PropertyOf(IReadOnlyPropertyBase member)
+    {
+        var isList = member is IReadOnlyComplexProperty { IsCollection: true } or IReadOnlyProperty { IsPrimitiveCollection: true };
+        var shown = isList && member is { PropertyInfo: null, FieldInfo: { } field } ? StoredFields.PropertyOf(field) : null;
+        return shown?.PropertyType.IsAssignableFrom(member.ClrType) == true ? shown : null;
     }
 
     protected override Expression VisitMember(MemberExpression node) =>

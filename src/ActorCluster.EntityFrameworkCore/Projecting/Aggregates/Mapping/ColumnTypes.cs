@@ -19,6 +19,9 @@ internal sealed class ColumnTypes(string provider)
     public static bool IsConverted(IReadOnlyProperty column) =>
         column.GetValueConverter() is not null || column.GetProviderClrType() is not null;
 
+    /// <summary>Inside JSON, providers compare or return these in another spelling than they write.</summary>
+    public static bool NeedsOwnColumn(Type type) => type == typeof(byte[]) || StoredFields.Plain(type) == typeof(TimeOnly);
+
     /// <param name="type">An entity or a complex type.</param>
     /// <param name="allowsNull">False if EF Core needs a required member to tell whether the object is null.</param>
     public void Complete(IConventionTypeBase type, bool allowsNull)
@@ -69,7 +72,11 @@ internal sealed class ColumnTypes(string provider)
             column.Builder.IsRequired(false, fromDataAnnotation: true);
         }
 
-        if (!IsConverted(column) && ConverterOf(column.ClrType) is { } converter)
+        if (!IsConverted(column) && NeedsOwnColumn(column.ClrType) && column.DeclaringType.IsMappedToJson())
+        {
+            ColumnConverters.StoreAsJsonText((IMutableProperty)column);
+        }
+        else if (!IsConverted(column) && ConverterOf(column.ClrType) is { } converter)
         {
             column.Builder.HasConversion(converter);
         }

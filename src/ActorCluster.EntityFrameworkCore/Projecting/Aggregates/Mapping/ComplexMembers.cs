@@ -1,4 +1,5 @@
 using System.Reflection;
+using System.Runtime.CompilerServices;
 using System.Text.Json.Serialization;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.EntityFrameworkCore;
@@ -36,6 +37,7 @@ internal static class ComplexMembers
     }
 
     /// <summary>EF Core's conventions would take objects for entities, a set for a list, and a computed property for data.</summary>
+    /// <remarks>PostgreSQL's provider would also map a tuple, to a type that no column can have.</remarks>
     private static void IgnoreUnsettled(IMutableTypeBase owner)
     {
         var discovered = (IConventionTypeBase)owner;
@@ -47,7 +49,9 @@ internal static class ComplexMembers
         static bool IsSettled(IConventionPropertyBase? member) => member is not null
             && (member.GetConfigurationSource() != ConfigurationSource.Convention
                 || (member is IConventionProperty { FieldInfo: not null } column
-                    && (ColumnTypes.IsConverted(column) || !TypeFields.IsCollection(column.ClrType))));
+                    && (ColumnTypes.IsConverted(column) || !HasItems(column.ClrType))));
+
+        static bool HasItems(Type type) => TypeFields.IsCollection(type) || Plain(type).IsAssignableTo(typeof(ITuple));
     }
 
     private static void Add(IMutableTypeBase owner, FieldInfo field)
@@ -70,13 +74,15 @@ internal static class ComplexMembers
         owner.RemoveIgnored(member.Name);
         var column = owner.AddProperty(member.Name, field.FieldType, member);
         column.FieldInfo = field;
-        if (ColumnTypes.IsConverted(column) || IsColumn(field.FieldType) || TryListColumn(column))
+        var isAggregatesId = owner is IMutableEntityType && shownName == "Id";
+        var mayBeUnset = IdColumns.IsStructAroundString(field.FieldType) && !isAggregatesId && !IsStructInDocument(owner);
+        if (ColumnTypes.IsConverted(column) || (IsColumn(field.FieldType) && !mayBeUnset) || TryListColumn(column))
         {
             return;
         }
 
         var item = ItemOf(field.FieldType, owner);
-        if (!CanNest(item ?? Plain(field.FieldType), owner))
+        if (!mayBeUnset && !CanNest(item ?? Plain(field.FieldType), owner))
         {
             ColumnConverters.StoreAsJsonText(column);
             return;
@@ -98,7 +104,7 @@ internal static class ComplexMembers
     private static bool TryListColumn(IMutableProperty? column)
     {
         if (column is null || ColumnTypes.IsConverted(column) || IsColumn(column.ClrType)
-            || ElementOf(column.ClrType) is not { } element || !IsColumn(element))
+            || ElementOf(column.ClrType) is not { } element || !IsColumn(element) || ColumnTypes.NeedsOwnColumn(element))
         {
             return false;
         }
@@ -110,6 +116,9 @@ internal static class ComplexMembers
 
         return true;
     }
+
+    /// <summary>EF Core 10 cannot read an object that is nested in such a struct.</summary>
+    private static bool IsStructInDocument(IMutableTypeBase type) => type.ClrType.IsValueType && type.IsMappedToJson();
 
     private static bool IsColumn(Type type) => IsScalar(type) || IdColumns.Include(type);
 

@@ -4,6 +4,7 @@ using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Topics.Streams.Ids;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Diagnostics;
+using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Query;
 using Microsoft.EntityFrameworkCore.Query.SqlExpressions;
 using Microsoft.EntityFrameworkCore.Storage;
@@ -23,10 +24,21 @@ internal sealed class IdColumns(ISqlExpressionFactory sql, IRelationalTypeMappin
     public static bool Include(Type type) =>
         WrappedId.Of(type) is not null && (type.IsSealed || !EventClasses.TypesOf(type.Assembly).Any(each => each.IsSubclassOf(type)));
 
+    /// <summary>The typed ID that a column, or each item of a list column, stores as its value; otherwise null.</summary>
+    public static WrappedId? StoredIn(IReadOnlyProperty column) =>
+        (column.GetElementType()?.GetValueConverter() ?? column.GetValueConverter())?.ConvertToProviderExpression.Parameters
+            is [{ Name: ParameterName } id]
+            ? WrappedId.Of(id.Type)
+            : null;
+
+    /// <summary>Such a struct holds null while it is unset, but EF Core makes the column of a converted struct NOT NULL.</summary>
+    public static bool IsStructAroundString(Type type) =>
+        type.IsValueType && StoredFields.Plain(type) == type && WrappedId.Of(type)?.Value.PropertyType == typeof(string);
+
     /// <returns>Null if the type is no typed ID.</returns>
     public static ValueConverter? ConverterOf(Type type)
     {
-        if (!Include(type) || WrappedId.Of(type) is not var (constructor, property))
+        if (!Include(type) || WrappedId.Of(type) is not { Value: var property })
         {
             return null;
         }
@@ -34,7 +46,7 @@ internal sealed class IdColumns(ISqlExpressionFactory sql, IRelationalTypeMappin
         var id = Expression.Parameter(StoredFields.Plain(type), ParameterName);
         var value = Expression.Parameter(property.PropertyType, "value");
         var unwrap = Expression.Lambda(Expression.MakeMemberAccess(id, property), id);
-        var wrap = Expression.Lambda(Expression.New(constructor, value), value);
+        var wrap = Expression.Lambda(Expression.Call(typeof(IdColumn), nameof(IdColumn.Read), [id.Type, value.Type], value), value);
         var converter = typeof(ValueConverter<,>).MakeGenericType(id.Type, value.Type);
         return (ValueConverter?)Activator.CreateInstance(converter, unwrap, wrap, null);
     }
