@@ -82,7 +82,7 @@ internal static class ComplexMembers
         }
 
         var item = ItemOf(field.FieldType, owner);
-        if (!mayBeUnset && !CanNest(item ?? Plain(field.FieldType), owner))
+        if (IsStructInDocument(owner) || !(mayBeUnset || CanNest(item ?? Plain(field.FieldType), owner)))
         {
             ColumnConverters.StoreAsJsonText(column);
             return;
