@@ -15,6 +15,7 @@ public sealed class PostgresTests : DatabaseTest
     private static readonly Dictionary<string, MethodInfo> Shared =
         typeof(DatabaseTest).Assembly.GetTypes().Where(type => type.BaseType == typeof(DatabaseTest) && type != typeof(PostgresTests))
             .SelectMany(type => type.GetMethods()).Where(method => method.IsDefined(typeof(FactAttribute)))
+            .Where(method => method.ReturnType == typeof(Task))
             .ToDictionary(method => method.Name);
 
     private readonly SharedNode _node;
