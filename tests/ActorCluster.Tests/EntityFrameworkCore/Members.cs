@@ -77,7 +77,7 @@ internal sealed class Members(DatabaseTest test, IActorCluster cluster, string s
 
         public Old Apply(Paid paid) => this with { Balance = Balance + paid.Amount };
 
-        public Old Apply(Rewarded rewarded) => throw new NotSupportedException($"{Id} cannot be Rewarded");
+        public Old Apply(Rewarded rewarded) => throw new InvalidOperationException($"{Id} cannot be Rewarded");
     }
 
     /// <summary>It counts payments twice, and supports rewards.</summary>

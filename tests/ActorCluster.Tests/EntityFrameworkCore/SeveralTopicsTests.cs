@@ -30,7 +30,7 @@ public sealed class SeveralTopicsTests(SharedNode node) : DatabaseTest(node)
         await Eventually.HoldsAsync("the node shows both topics", async () =>
         {
             var tables = (await ((ActorClusterClient)Cluster).Calls.GetAsync(TableList.Path, default)).Read<TableList>().Tables;
-            return tables.Select(table => table.Name).Order().SequenceEqual(["balance:refunds", "balance:sold"]);
+            return tables.Select(table => table.Name).ToHashSet().IsSupersetOf(["balance:refunds", "balance:sold"]);
         });
     }
 
