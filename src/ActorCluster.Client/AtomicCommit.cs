@@ -24,7 +24,7 @@ namespace ActorCluster.Client;
 ///     .StartSaga("order", order, id: "order-17"));
 /// </code>
 /// </example>
-public sealed class AtomicCommit
+public sealed partial class AtomicCommit
 {
     private readonly List<Action<P.CommitRequest, ValueSerializer>> _items = [];
     private readonly List<EventBatch> _batches = [];
@@ -318,67 +318,6 @@ public sealed class AtomicCommit
             request.CancelDelayed.Add(new P.DelayedEvents { Topic = Checked(topic), Key = Checked(key), Type = Checked(type) }));
     }
 
-    /// <summary>The headers that the commit gets when it is sent; null for none.</summary>
-    /// <param name="calls">The client that sends it.</param>
-    /// <param name="cause">The headers of the event that it acknowledges; null for none.</param>
-    internal AddedHeaders? CollectHeaders(ClusterCalls calls, IReadOnlyDictionary<string, string>? cause = null) =>
-        HeadersOfParts is null && (_batches.Count > 0 || _startsWorkflows) ? EventHeaders.Of(calls).Collect(cause) : null;
-
-    /// <summary>
-    /// Throws if the commit relies on another space, or would leave a stream that its aggregate cannot load. Call it before sending.
-    /// </summary>
-    /// <returns>The calls to send it with, which need the incarnation of the space that its values were loaded from.</returns>
-    internal async Task<ClusterCalls> VerifyAsync(ClusterCalls calls, AddedHeaders? headers, CancellationToken cancellation)
-    {
-        var bound = await _origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
-        await Task.WhenAll(_appendChecks.Values.Select(check => check(bound, headers, cancellation))).ConfigureAwait(false);
-        return bound;
-    }
-
-    /// <summary>Makes the commit's append to a stream expect a version.</summary>
-    internal void Expect(string topic, string key, long version)
-    {
-        var index = _batches.FindIndex(batch => AppendsTo(batch, topic) && batch.Events.Any(each => each.Key == key));
-        var versions = _batches[index].ExpectedVersions?.ToDictionary() ?? [];
-        versions[key] = version;
-        _batches[index] = _batches[index] with { ExpectedVersions = versions };
-    }
-
-    /// <summary>Whether the application has left out the ID of this saga or workflow.</summary>
-    internal bool IsRandomId(string id) => _randomIds.Contains(id);
-
-    /// <summary>The handler has returned, so a later addition would be lost.</summary>
-    internal void Close() => _isClosed = true;
-
-    /// <exception cref="InvalidOperationException">A consumer sends this commit, so it would be applied twice.</exception>
-    internal void RequireNotOfHandler()
-    {
-        if (IsOfHandler)
-        {
-            throw new InvalidOperationException("a handler's commit is applied when the handler returns: do not commit it yourself");
-        }
-    }
-
-    /// <summary>Equal for two commits that expect the same of keys, streams and topics; null if it expects nothing.</summary>
-    internal Bytes? DescribeConditions(ValueSerializer values)
-    {
-        var whole = ToRequest(values);
-        var conditions = new P.CommitRequest { Conditions = { whole.Conditions }, StreamConditions = { whole.StreamConditions } }
-            .ToByteArray();
-        var expected = _batches
-            .SelectMany(batch => (batch.ExpectedVersions?.Values ?? []).Append(batch.ExpectedLastOffset ?? -1))
-            .Where(number => number >= 0).ToList();
-        return conditions.Length == 0 && expected.Count == 0 ? (Bytes?)null : new Bytes(Json.Of(new { conditions, expected }));
-    }
-
-    internal P.CommitRequest ToRequest(ValueSerializer values, AddedHeaders? headers = null)
-    {
-        var request = new P.CommitRequest();
-        _items.ForEach(add => add(request, values));
-        headers?.AddTo(request);
-        return request;
-    }
-
     private static bool AppendsTo(EventBatch batch, string topic) => batch.Topic == topic && batch is { Delay: null, DeliverAt: null };
 
     private static ByteString CopyOf(Bytes bytes) => ByteString.CopyFrom(bytes.Span);
@@ -428,25 +367,5 @@ public sealed class AtomicCommit
 
         _items.Add(item);
         return this;
-    }
-}
-
-/// <summary>The result of a commit that was applied.</summary>
-/// <param name="Revision">The key store's revision after the commit; for a repeat, the current one.</param>
-/// <param name="IsRepeat">Whether message IDs showed that the same commit was applied before, so that this call changed nothing.</param>
-/// <param name="Batches">The offsets of each publish, in the order in which they were added.</param>
-/// <param name="SagaIds">The ID of each saga, in the order in which they were added.</param>
-public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<PublishedBatch> Batches, IReadOnlyList<string> SagaIds)
-{
-    /// <summary>The ID of each workflow instance, in the order in which they were added.</summary>
-    public IReadOnlyList<string> WorkflowIds { get; init; } = [];
-
-    internal static CommitResult Of(P.CommitRequest request, P.CommitResponse response)
-    {
-        var batches = response.Batches.Select(each => new PublishedBatch(each.FirstOffset, each.LastOffset, each.Duplicates));
-        return new(response.Revision, response.IsRepeat, [.. batches], [.. request.Start.Select(start => start.Id)])
-        {
-            WorkflowIds = [.. request.StartWorkflows.Select(start => start.Id)],
-        };
     }
 }

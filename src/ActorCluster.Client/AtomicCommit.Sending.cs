@@ -1,0 +1,73 @@
+using ActorCluster.Client.Topics;
+using ActorCluster.Client.Values;
+using ActorCluster.Client.Values.Serialization;
+using ActorCluster.Client.Wire;
+using Google.Protobuf;
+using P = ActorCluster.Client.Wire.Commits;
+
+namespace ActorCluster.Client;
+
+/// <content>What a client, a consumer or a worker does with a commit when it sends it.</content>
+public sealed partial class AtomicCommit
+{
+    /// <summary>The headers that the commit gets when it is sent; null for none.</summary>
+    /// <param name="calls">The client that sends it.</param>
+    /// <param name="cause">The headers of the event that it acknowledges; null for none.</param>
+    internal AddedHeaders? CollectHeaders(ClusterCalls calls, IReadOnlyDictionary<string, string>? cause = null) =>
+        HeadersOfParts is null && (_batches.Count > 0 || _startsWorkflows) ? EventHeaders.Of(calls).Collect(cause) : null;
+
+    /// <summary>
+    /// Throws if the commit relies on another space, or would leave a stream that its aggregate cannot load. Call it before sending.
+    /// </summary>
+    /// <returns>The calls to send it with, which need the incarnation of the space that its values were loaded from.</returns>
+    internal async Task<ClusterCalls> VerifyAsync(ClusterCalls calls, AddedHeaders? headers, CancellationToken cancellation)
+    {
+        var bound = await _origins.VerifyAsync(calls, cancellation).ConfigureAwait(false);
+        await Task.WhenAll(_appendChecks.Values.Select(check => check(bound, headers, cancellation))).ConfigureAwait(false);
+        return bound;
+    }
+
+    /// <summary>Makes the commit's append to a stream expect a version.</summary>
+    internal void Expect(string topic, string key, long version)
+    {
+        var index = _batches.FindIndex(batch => AppendsTo(batch, topic) && batch.Events.Any(each => each.Key == key));
+        var versions = _batches[index].ExpectedVersions?.ToDictionary() ?? [];
+        versions[key] = version;
+        _batches[index] = _batches[index] with { ExpectedVersions = versions };
+    }
+
+    /// <summary>Whether the application has left out the ID of this saga or workflow.</summary>
+    internal bool IsRandomId(string id) => _randomIds.Contains(id);
+
+    /// <summary>The handler has returned, so a later addition would be lost.</summary>
+    internal void Close() => _isClosed = true;
+
+    /// <exception cref="InvalidOperationException">A consumer sends this commit, so it would be applied twice.</exception>
+    internal void RequireNotOfHandler()
+    {
+        if (IsOfHandler)
+        {
+            throw new InvalidOperationException("a handler's commit is applied when the handler returns: do not commit it yourself");
+        }
+    }
+
+    /// <summary>Equal for two commits that expect the same of keys, streams and topics; null if it expects nothing.</summary>
+    internal Bytes? DescribeConditions(ValueSerializer values)
+    {
+        var whole = ToRequest(values);
+        var conditions = new P.CommitRequest { Conditions = { whole.Conditions }, StreamConditions = { whole.StreamConditions } }
+            .ToByteArray();
+        var expected = _batches
+            .SelectMany(batch => (batch.ExpectedVersions?.Values ?? []).Append(batch.ExpectedLastOffset ?? -1))
+            .Where(number => number >= 0).ToList();
+        return conditions.Length == 0 && expected.Count == 0 ? (Bytes?)null : new Bytes(Json.Of(new { conditions, expected }));
+    }
+
+    internal P.CommitRequest ToRequest(ValueSerializer values, AddedHeaders? headers = null)
+    {
+        var request = new P.CommitRequest();
+        _items.ForEach(add => add(request, values));
+        headers?.AddTo(request);
+        return request;
+    }
+}

@@ -1,0 +1,23 @@
+using P = ActorCluster.Client.Wire.Commits;
+
+namespace ActorCluster.Client;
+
+/// <summary>The result of a commit that was applied.</summary>
+/// <param name="Revision">The key store's revision after the commit; for a repeat, the current one.</param>
+/// <param name="IsRepeat">Whether message IDs showed that the same commit was applied before, so that this call changed nothing.</param>
+/// <param name="Batches">The offsets of each publish, in the order in which they were added.</param>
+/// <param name="SagaIds">The ID of each saga, in the order in which they were added.</param>
+public sealed record CommitResult(long Revision, bool IsRepeat, IReadOnlyList<PublishedBatch> Batches, IReadOnlyList<string> SagaIds)
+{
+    /// <summary>The ID of each workflow instance, in the order in which they were added.</summary>
+    public IReadOnlyList<string> WorkflowIds { get; init; } = [];
+
+    internal static CommitResult Of(P.CommitRequest request, P.CommitResponse response)
+    {
+        var batches = response.Batches.Select(each => new PublishedBatch(each.FirstOffset, each.LastOffset, each.Duplicates));
+        return new(response.Revision, response.IsRepeat, [.. batches], [.. request.Start.Select(start => start.Id)])
+        {
+            WorkflowIds = [.. request.StartWorkflows.Select(start => start.Id)],
+        };
+    }
+}
