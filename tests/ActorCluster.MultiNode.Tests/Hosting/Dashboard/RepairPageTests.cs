@@ -83,7 +83,7 @@ public sealed class RepairPageTests(Chromium browser, MockProvider provider)
         await _shop.PlaceAsync("1052", FaultyShop.PatientTotal);
         await FindAsync(page, "1052");
         await page.FollowAsync("orders #2");
-        await page.FollowAsync("Payment");
+        await page.Locator(".step:has(.kind:text-is('workflow')) a").ClickAsync();
         await page.FollowAsync("Cause and effect");
         await Expect(page.Locator("main h1")).ToHaveTextAsync("What happened to 1052");
         await RepairAsync(page, "Retry now", FaultyShop.Charge, "The bank is back");
