@@ -248,7 +248,10 @@ public static class DbContextServices
         services.GuardTenants<TContext>();
         services.AddOnce(provider => new Outbox<TContext>(
             DatabaseOf<TContext>(provider), ClusterOf(provider), spaces, signal, RelayedOf<TContext>(provider), TimeOf(provider),
-            LogOf(provider)) { Headers = HeadersOf(provider) });
+            LogOf(provider))
+        {
+            Headers = HeadersOf(provider),
+        });
         services.AddKeyedSingleton(typeof(TContext), (provider, _) => new RelayedDatabase(DatabaseOf<TContext>(provider), LogOf(provider)));
         services.ConfigureDbContext<TContext>((provider, options) =>
             options.AddInterceptors(signal, new RelayedDatabaseInterceptor(RelayedOf<TContext>(provider))));

@@ -261,7 +261,8 @@ internal sealed class ClassProjection(ProjectionSite site, Func<DbContext, IServ
 
         if (last is not null)
         {
-            await SingleAttempt.RequireIntactAsync("the rebuild", () => Taken(db, start.Owner).AnyAsync(cancellation));
+            var taken = Taken(db, start.Owner).Where(row => row.Position == start.Position);
+            await SingleAttempt.RequireIntactAsync("the rebuild", () => taken.AnyAsync(cancellation));
             await MoveAsync(db, start, start.After(last), cancellation);
         }
     }
