@@ -1,4 +1,4 @@
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Client.Wire;

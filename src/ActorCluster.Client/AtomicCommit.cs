@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Declarations;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;

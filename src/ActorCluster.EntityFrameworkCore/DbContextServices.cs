@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
 using ActorCluster.Client.Hosting.Spaces;
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.EntityFrameworkCore.Deduplication;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using ActorCluster.Client;
-using ActorCluster.Client.Topics;
 using ActorCluster.Client.Topics.Declarations;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Relay;
 using ActorCluster.EntityFrameworkCore.Tables;

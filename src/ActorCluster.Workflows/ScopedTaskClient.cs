@@ -1,4 +1,4 @@
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using DurableTask.Core.History;
 using Microsoft.DurableTask;

@@ -1,6 +1,7 @@
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Legacy.Wire;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 
 namespace ActorCluster.Client;

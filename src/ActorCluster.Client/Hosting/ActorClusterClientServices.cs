@@ -1,7 +1,7 @@
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting;
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.Client.Topics.Streams.Caching;
 using Microsoft.Extensions.Configuration;

@@ -1,4 +1,4 @@
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace ActorCluster.Client.Hosting;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using ActorCluster.Client.Topics.Publishing;
 
 namespace ActorCluster.Client.Testing;
 
@@ -8,7 +9,7 @@ internal sealed class SettlementRecorder(Action<EventSettlement>? settled) : Htt
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (request.RequestUri!.AbsolutePath is Wire.TopicMethods.Acknowledge or Topics.CommitCall.Method)
+        if (request.RequestUri!.AbsolutePath is Wire.TopicMethods.Acknowledge or CommitCall.Method)
         {
             settled?.Invoke(new EventSettlement(EventSettlementKind.Acknowledged));
             var frame = Wire.GrpcClient.Frame(new Wire.Topics.AcknowledgeResponse()); // An empty message fits both methods.

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 
 namespace ActorCluster.Client;

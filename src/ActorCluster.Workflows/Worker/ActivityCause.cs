@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using P = Microsoft.DurableTask.Protobuf;
 

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using Grpc.Core;
 using Grpc.Core.Interceptors;

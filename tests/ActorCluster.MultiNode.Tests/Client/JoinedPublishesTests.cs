@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 using ActorCluster.Client;
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using Xunit;
 using P = ActorCluster.Client.Wire.Topics;

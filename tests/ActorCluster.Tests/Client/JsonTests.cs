@@ -1,4 +1,5 @@
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.Tests.Events;
 using Xunit;
@@ -35,7 +36,7 @@ public sealed class JsonTests(EventNode node) : IClassFixture<EventNode>
         Assert.Equal(
             """{"conditions":[{"key":"a","exists":false}],"put":[{"key":"a","valueBase64":"/w=="}],"start":"""
                 + """[{"definition":"d","id":"s","input":{ "a": "\ud83d" }}]}""",
-            new Bytes(ActorCluster.Client.Topics.CommitBodies.Of(commit.ToRequest(ValueSerializer.Default))).ToString());
+            new Bytes(CommitBodies.Of(commit.ToRequest(ValueSerializer.Default))).ToString());
     }
 
     [Fact]

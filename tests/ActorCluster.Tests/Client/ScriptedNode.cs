@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Batching;
 using Microsoft.AspNetCore.Builder;
@@ -95,7 +96,7 @@ internal sealed class ScriptedNode : IAsyncDisposable
     private async Task AnswerAsync(HttpContext context)
     {
         if (context.Request.Path.StartsWithSegments($"/{TopicMethods.Service}")
-            || context.Request.Path.Value is CallProtocol.Method or ActorCluster.Client.Topics.CommitCall.Method)
+            || context.Request.Path.Value is CallProtocol.Method or CommitCall.Method)
         {
             // As an earlier release does. The client then takes the HTTP routes, with a request for each call.
             await Refuse(12, "unknown service")(context);

@@ -1,4 +1,5 @@
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 

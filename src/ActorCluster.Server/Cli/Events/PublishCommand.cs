@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Server.Cli.Arguments;
 using ActorCluster.Server.Terminal;

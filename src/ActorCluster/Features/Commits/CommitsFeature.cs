@@ -1,5 +1,5 @@
 using ActorCluster.ActorStores;
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire.Commits;
 using ActorCluster.Events;
 using ActorCluster.Http;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Http;
 using ActorCluster.Workflows.Protocol;
 using Google.Protobuf;

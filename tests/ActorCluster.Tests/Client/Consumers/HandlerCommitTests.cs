@@ -3,6 +3,7 @@ using System.Net.Http.Json;
 using ActorCluster.Client;
 using ActorCluster.Client.Consumers;
 using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Hosting;
 using Microsoft.Extensions.DependencyInjection;

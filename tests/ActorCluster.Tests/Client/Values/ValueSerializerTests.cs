@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using ActorCluster.Client;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values.Serialization;
 using Xunit;
 
@@ -112,9 +113,9 @@ public sealed class ValueSerializerTests
         var order = new Twin { Id = 1 };
         var made = NewEvent.Of("t", "k", order);
         var commit = new AtomicCommit().PutValue("k", order).StartSaga("d", order, "s");
-        var body = ActorCluster.Client.Topics.CommitBodies.Of(commit.ToRequest(s_values)).ToArray();
+        var body = CommitBodies.Of(commit.ToRequest(s_values)).ToArray();
         order.Id = 2;
-        Assert.Equal(body, ActorCluster.Client.Topics.CommitBodies.Of(commit.ToRequest(s_values)).ToArray());
+        Assert.Equal(body, CommitBodies.Of(commit.ToRequest(s_values)).ToArray());
         Assert.Equal(new NewEvent("t", "k", """{"id":1}"""), made);
         Assert.Equal("""{"Id":1}""", $"{made.With(ValueSerializer.For(new())).Data}");
         Assert.Equal("3", $"{(made with { Data = "3" }).With(ValueSerializer.For(new())).Data}");

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Legacy.Topics;
-using ActorCluster.Client.Topics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 using Google.Protobuf;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;

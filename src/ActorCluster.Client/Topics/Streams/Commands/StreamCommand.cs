@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.ExceptionServices;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;

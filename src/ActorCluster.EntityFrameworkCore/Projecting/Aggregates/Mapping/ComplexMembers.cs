@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 using ActorCluster.Client.Values.Serialization;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
-using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.StoredFields;
+using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping.StoredFields;
 
 namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 

@@ -1,3 +1,4 @@
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;

@@ -1,5 +1,6 @@
 using ActorCluster.Access;
 using ActorCluster.Admission;
+using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Core.Events;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Core.Kv;
@@ -62,7 +63,7 @@ internal sealed class CommitActions(
         }
     }
 
-    private static Publish[] WithHeaders(IReadOnlyList<Publish> batches, Client.Topics.AddedHeaders headers)
+    private static Publish[] WithHeaders(IReadOnlyList<Publish> batches, AddedHeaders headers)
     {
         return [.. batches.Select(batch => batch with { Events = [.. batch.Events.Select(AddTo)] })];
 

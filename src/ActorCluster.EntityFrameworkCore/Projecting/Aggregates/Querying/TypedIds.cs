@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 
 /// <summary>Records such as <c>CustomerId(Guid Value)</c>, whose values are equal if their JSON texts are.</summary>
 internal static class TypedIds

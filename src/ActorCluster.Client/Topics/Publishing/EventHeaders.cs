@@ -1,6 +1,6 @@
 using ActorCluster.Client.Wire;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Topics.Publishing;
 
 /// <summary>What the application has asked a client to add to its events. It is set up before the client is used.</summary>
 internal sealed class EventHeaders

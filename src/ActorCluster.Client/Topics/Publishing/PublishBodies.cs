@@ -4,7 +4,7 @@ using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Topics.Publishing;
 
 /// <summary>The JSON bodies of requests that publish.</summary>
 internal static class PublishBodies

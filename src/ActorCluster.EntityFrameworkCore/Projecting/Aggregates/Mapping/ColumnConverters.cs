@@ -3,7 +3,7 @@ using Microsoft.EntityFrameworkCore.ChangeTracking;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Storage.ValueConversion;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 
 /// <summary>
 /// Converts the members of an aggregate that not every database can store as they are. A compiled model repeats these expressions in the

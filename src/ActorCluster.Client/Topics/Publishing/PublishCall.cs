@@ -3,7 +3,7 @@ using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Wire;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Topics.Publishing;
 
 /// <summary>The call that publishes to one topic.</summary>
 internal static class PublishCall

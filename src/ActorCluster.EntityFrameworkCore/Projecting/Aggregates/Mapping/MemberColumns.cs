@@ -4,9 +4,9 @@ using ActorCluster.Client.Values.Serialization;
 using Microsoft.EntityFrameworkCore;
 using Microsoft.EntityFrameworkCore.Metadata;
 using Microsoft.EntityFrameworkCore.Metadata.Builders;
-using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.StoredFields;
+using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping.StoredFields;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 
 /// <summary>
 /// Gives each field of an aggregate a column, for <see cref="AggregateMapping.Compatible"/>. EF Core's conventions would leave out private

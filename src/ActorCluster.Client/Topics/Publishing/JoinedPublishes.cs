@@ -4,7 +4,7 @@ using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Batching;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Topics.Publishing;
 
 /// <summary>Sends one request that publishes to a topic, and gives its answer.</summary>
 internal delegate Task<P.PublishResponse> SendEvents(

@@ -5,9 +5,9 @@ using ActorCluster.Client.Topics.Streams.Ids;
 using ActorCluster.Client.Values.Serialization;
 using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using Microsoft.EntityFrameworkCore.Metadata;
-using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.ExpressionNodes;
+using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying.ExpressionNodes;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 
 /// <summary>
 /// Refuses a query that relies on hand-written code of a type with one member, such as an <c>Email</c> whose <c>Equals</c> ignores case.

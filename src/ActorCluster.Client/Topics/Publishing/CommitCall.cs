@@ -2,7 +2,7 @@ using ActorCluster.Client.Legacy.Topics;
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Topics.Publishing;
 
 /// <summary>The call of commits.proto.</summary>
 internal static class CommitCall

@@ -1,8 +1,9 @@
 using System.Linq.Expressions;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using Microsoft.EntityFrameworkCore.Metadata;
-using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.ExpressionNodes;
+using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying.ExpressionNodes;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 
 /// <summary>
 /// Finds the places where the database would compare or order a column of JSON text. It compares characters, so 9 would come after 100,

@@ -2,7 +2,7 @@ using System.ComponentModel.DataAnnotations.Schema;
 using System.Reflection;
 using ActorCluster.Client.Values.Serialization;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 
 /// <summary>The fields that a row must hold, and the kinds of their types.</summary>
 internal static class StoredFields

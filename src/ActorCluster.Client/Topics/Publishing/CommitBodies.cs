@@ -4,7 +4,7 @@ using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire.Commits;
 using Google.Protobuf;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Topics.Publishing;
 
 /// <summary>Writes a commit as the JSON of <c>POST /v1/commit</c>, which is also its form in a workflow's history.</summary>
 internal static class CommitBodies

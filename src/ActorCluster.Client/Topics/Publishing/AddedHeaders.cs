@@ -1,7 +1,7 @@
 using ActorCluster.Client.Wire;
 using ActorCluster.Client.Wire.Commits;
 
-namespace ActorCluster.Client.Topics;
+namespace ActorCluster.Client.Topics.Publishing;
 
 /// <summary>The headers that one call adds to its events. An event keeps a header that it has already.</summary>
 /// <param name="all">The names and values.</param>

@@ -6,7 +6,7 @@ using Microsoft.EntityFrameworkCore.Diagnostics;
 using Microsoft.EntityFrameworkCore.Infrastructure;
 using Microsoft.EntityFrameworkCore.Metadata;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 
 /// <summary>Refuses LINQ that would change an aggregate's rows, or give a wrong result. EF Core calls it once for each query.</summary>
 internal sealed class QueryGuard : IQueryExpressionInterceptor

@@ -1,8 +1,9 @@
 using System.Linq.Expressions;
+using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using Microsoft.EntityFrameworkCore.Metadata;
-using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.ExpressionNodes;
+using static ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying.ExpressionNodes;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 
 /// <summary>Refuses the calls that a provider of EF Core 10 is known to translate wrongly.</summary>
 internal static class ProviderFaults

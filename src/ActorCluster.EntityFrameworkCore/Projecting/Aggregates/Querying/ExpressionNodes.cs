@@ -1,7 +1,7 @@
 using System.Linq.Expressions;
 using Microsoft.EntityFrameworkCore;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Querying;
 
 /// <summary>Takes a LINQ query apart.</summary>
 internal sealed class ExpressionNodes : ExpressionVisitor

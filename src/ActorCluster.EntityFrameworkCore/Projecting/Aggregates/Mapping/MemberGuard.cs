@@ -2,10 +2,9 @@ using System.Collections;
 using System.Reflection;
 using ActorCluster.Client.Topics.Streams.Ids;
 using ActorCluster.Client.Values.Serialization;
-using ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 using Microsoft.EntityFrameworkCore.Metadata;
 
-namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
+namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates.Mapping;
 
 /// <summary>
 /// Refuses an object whose properties a query would read wrongly. A row stores the field <c>_total</c>, and a query takes the property
