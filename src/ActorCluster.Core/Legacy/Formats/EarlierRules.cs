@@ -46,6 +46,9 @@ internal readonly struct EarlierRules(int agreedFormat)
     /// <summary>Groups have no epochs, and the events of a workflow's commit get no message IDs.</summary>
     public bool DerivesNoIds => agreedFormat < LogFormat.RunningWork;
 
+    /// <summary>An erasure takes only the dead letters that the topic's index has noted.</summary>
+    public bool ErasesOnlyNotedCopies => agreedFormat < LogFormat.RunningWork;
+
     /// <summary>Workflows follow <see cref="Format8Workflows"/>, or still earlier rules.</summary>
     public bool HasFormat8Workflows => agreedFormat < LogFormat.RunningWork;
 

@@ -79,6 +79,10 @@ internal sealed partial class ConsumerGroup
         EndExclusiveIfPassed();
     }
 
+    /// <summary>The dead letters of some events, if they can be redriven or are being redriven.</summary>
+    public IEnumerable<DeadLetter> CopiesOf(IEnumerable<long> offsets) =>
+        offsets.Select(offset => DeadLetters.GetValueOrDefault(offset) ?? Backlog.Find(offset)?.Copy).OfType<DeadLetter>();
+
     /// <summary>Erased events must not block their key, and the reasons of their failures may quote them.</summary>
     public void Forget(IEnumerable<long> erased)
     {

@@ -181,12 +181,7 @@ internal sealed class KeyIndex(Topic topic)
         }
 
         NoteUnshortened(key);
-        topic.Erase(offsets);
-        foreach (var copies in Store.RowsWithPrefix(EventTables.Copies, KeyOf(key)).Select(CopyOf).GroupBy(copy => copy.Topic).ToList())
-        {
-            topic.Store.TopicOf(copies.Key).Keys.EraseCopies(key, [.. copies.Select(copy => copy.Offset)]);
-        }
-
+        EraseWithCopies(key, offsets, noted: Store.RowsWithPrefix(EventTables.Copies, KeyOf(key)).Select(CopyOf));
         Array.ForEach(Tables, table => Store.DeletePrefix(table, KeyOf(key)));
         return offsets.Length;
     }
@@ -227,10 +222,24 @@ internal sealed class KeyIndex(Topic topic)
         }
     }
 
+    /// <summary>Only the groups know a dead letter that is older than the index, or that was made of another dead letter.</summary>
+    private void EraseWithCopies(string key, IReadOnlyCollection<long> offsets, IEnumerable<(string Topic, long Offset)> noted)
+    {
+        var listed = topic.Store.Earlier.ErasesOnlyNotedCopies ? [] : topic.Groups.Values.SelectMany(group => group.CopiesOf(offsets));
+        var byTopic = noted.Concat(listed.Select(copy => (copy.Topic, copy.Offset))).GroupBy(copy => copy.Topic).ToList();
+
+        // The groups forget these events now, which ends a circle of dead-letter topics.
+        topic.Erase(offsets);
+        foreach (var copies in byTopic)
+        {
+            topic.Store.TopicOf(copies.Key).Keys.EraseCopies(key, [.. copies.Select(copy => copy.Offset)]);
+        }
+    }
+
     /// <summary>A dead-letter topic that is indexed has the copies in its rows too.</summary>
     private void EraseCopies(string key, HashSet<long> offsets)
     {
-        topic.Erase(offsets);
+        EraseWithCopies(key, offsets, noted: []);
         topic.Compactor.Erase(key, offsets);
         foreach (var row in topic.Options.IndexByKey ? Store.RowsWithPrefix(EventTables.Entries, KeyOf(key)) : [])
         {
