@@ -122,7 +122,6 @@ internal sealed partial class ConsumerGroup
             }
         }
 
-        EndExclusiveIfPassed();
         return new TopicChanged(Position) { Count = count, Gone = before - DeadLetters.Count - count };
     }
 

@@ -114,7 +114,6 @@ internal sealed partial class ConsumerGroup(Topic topic, string name, long posit
     {
         Backlog.Pass(offset.Value, _ => false);
         SkipFiltered();
-        EndExclusiveIfPassed();
         WakeMembers();
         return new Acknowledged(Position);
     }
