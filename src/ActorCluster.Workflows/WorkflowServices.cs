@@ -121,6 +121,18 @@ public static class WorkflowServices
         return worker;
     }
 
+    /// <summary>
+    /// Makes the worker throw a <see cref="System.Text.Json.JsonException"/> at a stored input, result or event whose class seems to have a
+    /// renamed member, as a reader of a topic does. Without this, that member gets its default.
+    /// </summary>
+    /// <param name="worker">The result of <see cref="AddWorkflows"/>, in a host without its own <see cref="DataConverter"/>.</param>
+    public static IDurableTaskWorkerBuilder UseRenameCheck(this IDurableTaskWorkerBuilder worker)
+    {
+        ArgumentNullException.ThrowIfNull(worker);
+        worker.Services.AddOptions<DurableTaskWorkerOptions>(worker.Name).PostConfigure<ILoggerFactory>(RenameGuard.Wrap);
+        return worker;
+    }
+
     /// <summary>Adds only a <see cref="DurableTaskClient"/>, for a program that starts and controls workflows but runs none.</summary>
     /// <param name="services">The host's services.</param>
     /// <returns>The client's builder, for the SDK's options such as the default version.</returns>

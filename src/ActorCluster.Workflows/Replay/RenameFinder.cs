@@ -1,7 +1,4 @@
-using System.Text.Json;
-using ActorCluster.Client;
 using ActorCluster.Client.Values.Serialization;
-using ActorCluster.Client.Wire;
 using Microsoft.DurableTask;
 
 namespace ActorCluster.Workflows.Replay;
@@ -20,12 +17,7 @@ internal sealed class RenameFinder(ValueSerializer values) : DataConverter
     public override object? Deserialize(string? data, Type targetType)
     {
         var value = _converter.Deserialize(data, targetType);
-        if (value is not (null or Bytes)
-            && RenamedMembers.Find(JsonElement.Parse(data!, NodeCalls.AnyDepth), values.ContractOf(targetType)) is { } loss)
-        {
-            _finding ??= $"a stored value does not fit its class: {targetType.Name}{loss.Path} {loss.Reason}";
-        }
-
+        _finding ??= _converter.FindRename(data, targetType);
         return value;
     }
 }

@@ -10,7 +10,7 @@ public static class Registration
     {
         services.AddAggregate<Order>();
         services.AddConsumer<StartPayment>("payments", options => options.Concurrency = 64);   // each order's events stay in order
-        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>());
+        services.AddWorkflows(tasks => tasks.AddOrchestrator<Payment>().AddActivity<Charge>()).UseRenameCheck();
         services.AddDbContextPool<OrderDb>(db => db.UseSqlite(connectionString)).AddHostedService<CreateDatabase>();
         services.AddAggregateTables<OrderDb>();
         services.AddScoped<OrderService>().AddSingleton<Bank>();
