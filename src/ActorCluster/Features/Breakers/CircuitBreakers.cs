@@ -100,13 +100,21 @@ public sealed class CircuitBreakers : ICircuitBreakers
         Func<BreakerOpenException, T> fallback,
         CancellationToken cancellationToken)
     {
+        // A call that was made may have had its effect before another breaker refused a part of it.
+        var wasMade = false;
         try
         {
-            return await guard.CallAsync(dependency, call, cancellationToken);
+            return await guard.CallAsync(dependency, MakeCall, cancellationToken);
         }
-        catch (BreakerOpenException open)
+        catch (BreakerOpenException open) when (!wasMade)
         {
             return fallback(open);
+        }
+
+        Task<T> MakeCall(CancellationToken stop)
+        {
+            wasMade = true;
+            return call(stop);
         }
     }
 

@@ -151,6 +151,15 @@ public class CircuitBreakersSpec : PatientTestKit
     }
 
     [Fact]
+    public async Task A_fallback_does_not_stand_in_for_a_call_in_which_another_breaker_refuses()
+    {
+        await Assert.ThrowsAsync<IOException>(() => FailAsync("fragile"));
+        var refusal = await Assert.ThrowsAsync<BreakerOpenException>(
+            () => breakers.CallAsync("pay", _ => SucceedAsync("fragile"), _ => "instead", default));
+        Assert.Equal("fragile", refusal.Dependency);
+    }
+
+    [Fact]
     public async Task A_slow_call_keeps_its_result_and_counts_against_the_dependency()
     {
         var result = await breakers.CallAsync("quick", _ =>
