@@ -57,7 +57,8 @@ public sealed class SeededSpecs(ITestOutputHelper output)
         }
 
         Assert.True(scenario != SeededScenario.Membership || results.Sum(result => result.Changes) > Seeds, "the runs must meet changes of the members");
-        Assert.True(scenario != SeededScenario.CatchUp || results.Sum(result => result.Pages) > Seeds, "the runs must meet held entries");
+        var pages = results.Sum(result => result.Pages);
+        Assert.True(scenario != SeededScenario.CatchUp || pages > seeds, $"the runs must meet held entries, but read only {pages} pages");
         if (scenario == SeededScenario.Damage)
         {
             Assert.True(results.Sum(result => result.Repaired) > Seeds / 5, "the runs must meet repairs");
