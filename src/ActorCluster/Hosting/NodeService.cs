@@ -22,6 +22,7 @@ internal sealed partial class NodeService(
     {
         if (options.ServesClients)
         {
+            LogFolder(node.Name.Name, Path.GetFullPath(node.Settings.DataDirectory));
             _clients = await ListenAsync();
             LogServing(node.Name.Name, node.Settings.Self.Client.ToString(), node.Settings.Self.Http.ToString());
             LogDashboard($"{node.Settings.Tls.ClientScheme}://{node.Settings.Self.Http}");
@@ -111,6 +112,9 @@ internal sealed partial class NodeService(
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "{Outcome}")]
     private partial void LogRejoin(string outcome);
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "{Node} keeps its data in {Folder}")]
+    private partial void LogFolder(string node, string folder);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "{Node} serves clients at {Client} and HTTP at {Http}")]
     private partial void LogServing(string node, string client, string http);

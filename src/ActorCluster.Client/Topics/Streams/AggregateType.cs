@@ -159,6 +159,11 @@ internal sealed class AggregateType<T>
         var fix = Declaration is null ? "add one, or [Aggregate(SkipOtherTypes = true)]"
             : Declaration.ClassOf(type) is not null ? "add one"
             : $"add a class of that name to {Declaration.Root.Name}, or give the renamed class [EventType(\"{type}\")]";
+        if (ClassOf(type) is { } known && RouteOf(known.Type).CreateFrom is not null)
+        {
+            fix = "that event can only begin a stream, but this stream exists already";
+        }
+
         return new($"{typeof(T).Name} has no Apply for events of type '{type}' {where}: {fix}");
     }
 

@@ -22,7 +22,7 @@ public class OrderService(IStreamsClient streams, IAggregateStore<Order> orders,
 
     public async Task<List<Order>> ListAsync(uint minTotal = 0, CancellationToken stop = default)
     {
-        await tables.WaitAsync<Order>(AcceptedRows.ParkedAndOutdated, stop);   // every earlier write, except of orders in repair
+        await tables.WaitAsync<Order>(AcceptedRows.ParkedAndOutdated, stop);   // earlier writes; rows being repaired may be old
         return await db.Orders.AsNoTracking().Where(order => order.Total >= minTotal).OrderBy(order => order.Id).ToListAsync(stop);
     }
 }

@@ -12,9 +12,9 @@ app.MapPost("/orders/{id}", async (string id, OrderPlaced order, OrderService or
         return Results.BadRequest("an order's ID has at most 100 characters, and no control characters");
     }
 
-    if (string.IsNullOrWhiteSpace(order.Item) || order.Total == 0)
+    if (string.IsNullOrWhiteSpace(order.Item) || order.Item.Length > 1000 || order.Total == 0)
     {
-        return Results.BadRequest("an order needs an item and a total");
+        return Results.BadRequest("an order needs an item of at most 1000 characters, and a total");
     }
 
     return await orders.PlaceAsync(id, order) ? Results.Text("accepted") : Results.Conflict($"order {id} exists already");

@@ -44,6 +44,7 @@ public sealed class AggregateStoreTests(StreamsHost fixture) : StreamsSuite(fixt
     {
         await AssertRefusedAsync("cannot begin with the event 'Drank'", Key, new Drank(1));
         await AssertRefusedAsync("no Apply for events of type 'TabOpened'", Key, new TabOpened(1), new TabOpened(2));
+        await AssertRefusedAsync("this stream exists already", Key, new TabOpened(1), new TabOpened(2));
         await AssertRefusedAsync("derive the event's class from ITabEvent", Key, new TabOpened(1), new SlateWiped(1));
         await AssertRefusedAsync("'ann' is not a Guid", "ann", new TabOpened(1));
 
