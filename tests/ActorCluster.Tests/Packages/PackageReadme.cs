@@ -189,6 +189,9 @@ internal sealed partial record PackageReadme(string Package, ManualPage Page)
             using var response = await http.PostAsync($"http://{at[0]}/visits", null);
             Assert.Equal("1", await response.Content.ReadAsStringAsync());
         }
+
+        // An AppHost keeps data in its folder, which the manual of another release uses too.
+        Directory.Delete(packed.CreateProjectFolder("AppHost"), recursive: true);
     }
 
     [GeneratedRegex(""" "[\w.]+:2379(,[\w.]+:\d+)*" """, RegexOptions.IgnorePatternWhitespace)]
