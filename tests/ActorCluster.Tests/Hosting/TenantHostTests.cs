@@ -263,7 +263,7 @@ public sealed class TenantHostTests(TenantHostTests.Application application) : I
                     await context.CreateTimer(TimeSpan.FromHours(1), default);
                     await context.CallActivityAsync(nameof(Note), "activity");
                 }).AddOrchestratorFunc("Empty", _ => Task.CompletedTask).AddEntity<Counter>())
-                .InSpaces("t-*"));
+                .InSpaces("t-*").UseRenameCheck());
             Host.Clock.BlockedAfter = TimeSpan.FromSeconds(30);
             await Task.WhenAll(Tenants.Select(tenant => Host.Cluster.Spaces.CreateAsync(tenant)));
         }

@@ -3,6 +3,7 @@ using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
 using Microsoft.DurableTask.Converters;
+using Microsoft.DurableTask.Entities;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -12,6 +13,8 @@ namespace ActorCluster.Tests.Workflows.Package;
 /// <summary>An instance has a bill with a total. A deployment then renames that member.</summary>
 public sealed class RenameCheckTests : Deployments
 {
+    private static readonly EntityInstanceId TillId = new("till", "1");
+
     private interface IBill
     {
         int Due { get; }
@@ -20,7 +23,7 @@ public sealed class RenameCheckTests : Deployments
     [Fact]
     public async Task A_running_instance_waits_for_code_that_reads_its_input()
     {
-        await StartBeforeRenameAsync();
+        await StartBeforeRenameAsync(Flow<Bill>);
         var renamed = await DeployAsync(Flow<RenamedBill>, worker => worker.UseRenameCheck());
         await Client.RaiseEventAsync("a", "go", true);
         await AwaitItemAsync("the turn is blocked", item => item.IsBlocked);
@@ -30,6 +33,38 @@ public sealed class RenameCheckTests : Deployments
 
         Assert.Equal(OrchestrationRuntimeStatus.Completed, (await EndAsync()).RuntimeStatus);
         Assert.Equal("reserve, charge 300", Steps);
+    }
+
+    [Fact]
+    public async Task A_canceled_instance_waits_for_code_that_reads_its_input_and_then_compensates()
+    {
+        await StartBeforeRenameAsync(Refunding<Bill>);
+        var renamed = await DeployAsync(Refunding<RenamedBill>, worker => worker.UseRenameCheck());
+        await CancelAsync();
+        await AwaitItemAsync("the turn is blocked", item => item.IsBlocked);
+        await renamed.StopAsync();
+
+        await DeployAsync(Refunding<AliasedBill>, worker => worker.UseRenameCheck());
+
+        await EndAsync();
+        Assert.Equal("reserve, refund 300", Steps);
+    }
+
+    [Fact]
+    public async Task An_entity_fails_its_operation_and_keeps_its_state()
+    {
+        var first = await DeployAsync(Paying<Bill>, worker => worker.UseRenameCheck());
+        await Client.Entities.SignalEntityAsync(TillId, nameof(Till<>.Set), new Bill(300));
+        await Eventually.HoldsAsync("the till has its state", async () => await Client.Entities.GetEntityAsync(TillId) is not null);
+        await first.StopAsync();
+        var renamed = await DeployAsync(Paying<RenamedBill>, worker => worker.UseRenameCheck());
+
+        var failure = (await EndAsync(await StartAsync("a"))).FailureDetails?.ErrorMessage;
+
+        Assert.Contains("RenamedBill.Amount", failure, StringComparison.Ordinal);
+        await renamed.StopAsync();
+        await DeployAsync(Paying<AliasedBill>, worker => worker.UseRenameCheck());
+        Assert.Equal(300, (await EndAsync(await StartAsync("b"))).ReadOutputAs<int>());
     }
 
     [Fact]
@@ -66,7 +101,7 @@ public sealed class RenameCheckTests : Deployments
     [Fact]
     public async Task Without_the_check_a_renamed_member_has_its_default()
     {
-        await StartBeforeRenameAsync();
+        await StartBeforeRenameAsync(Flow<Bill>);
         await DeployAsync(Flow<RenamedBill>);
 
         await Client.RaiseEventAsync("a", "go", true);
@@ -96,16 +131,38 @@ public sealed class RenameCheckTests : Deployments
             await context.CallActivityAsync("step", $"charge {bill.Due}");
         });
 
+    private static void Refunding<TBill>(DurableTaskRegistry tasks)
+        where TBill : IBill => tasks.AddOrchestratorFunc<TBill>("flow", (context, bill) => context.WithCompensationAsync(async undo =>
+        {
+            undo.Add("refund", () => context.CallActivityAsync("step", $"refund {bill.Due}"));
+            await context.CallActivityAsync("step", "reserve");
+            await context.WaitForExternalEvent<bool>("go");
+        }));
+
+    private static void Paying<TBill>(DurableTaskRegistry tasks)
+        where TBill : IBill => tasks.AddEntity<Till<TBill>>(TillId.Name)
+        .AddOrchestratorFunc("flow", context => context.Entities.CallEntityAsync<int>(TillId, nameof(Till<>.Due)));
+
     private Task<string> StartWithBillAsync() =>
         Client.ScheduleNewOrchestrationInstanceAsync("flow", new Bill(300), new StartOrchestrationOptions("a"));
 
-    private async Task StartBeforeRenameAsync()
+    private async Task StartBeforeRenameAsync(Action<DurableTaskRegistry> flow)
     {
-        var first = await DeployAsync(Flow<Bill>, worker => worker.UseRenameCheck());
+        var first = await DeployAsync(flow, worker => worker.UseRenameCheck());
         await StartWithBillAsync();
         await Clock.SettleAsync();
         await Eventually.HoldsAsync("the first step has run", () => Steps == "reserve");
         await first.StopAsync();
+    }
+
+    private sealed class Till<TBill> : TaskEntity<TBill?>
+        where TBill : IBill
+    {
+        public void Set(TBill bill) => State = bill;
+
+        public int Due() => State!.Due;
+
+        protected override TBill? InitializeState(TaskEntityOperation entityOperation) => default;
     }
 
     private sealed record Bill(int Total) : IBill
