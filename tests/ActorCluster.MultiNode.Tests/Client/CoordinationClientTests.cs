@@ -41,7 +41,7 @@ public sealed class CoordinationClientTests(SharedCluster shared) : IDisposable
         await Eventually.HoldsAsync("the holder hears that its key is gone", () => Task.FromResult(second.Lost.IsCancellationRequested));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_lease_that_is_kept_alive_outlasts_a_longer_one_that_is_not()
     {
         await using var client = new ActorClusterClient(Endpoints);

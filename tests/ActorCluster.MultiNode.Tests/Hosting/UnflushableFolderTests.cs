@@ -35,7 +35,7 @@ public sealed class UnflushableFolderTests
         await File.WriteAllTextAsync(node.SettingsFile, SettingsOf(node));
         var snapshots = new DirectoryInfo(Path.Combine(node.DataFolder, "snapshots"));
         var written = 0;
-        foreach (var isShared in new[] { true, false, true, false })
+        foreach (var isShared in Tier.Pick<bool[]>([true, false], [true, false, true, false]))
         {
             node.Variables["LD_PRELOAD"] = isShared ? library : "";
             node.Start();

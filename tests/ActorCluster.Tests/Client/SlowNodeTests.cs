@@ -177,7 +177,7 @@ public sealed class SlowNodeTests
         await Assert.ThrowsAsync<OutcomeUnknownException>(() => client.Sagas.StartAsync("order", id: "a"));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_late_answer_still_renews_a_lease()
     {
         // Each renewal is answered when the next one arrives. The fifth is due after the first time to live.

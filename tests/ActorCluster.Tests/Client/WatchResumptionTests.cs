@@ -59,7 +59,7 @@ public sealed class WatchResumptionTests
         Assert.Equal(8, (await client.Keys.WatchAsync("k").FirstAsync()).Revision);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_watch_that_has_long_waited_for_a_leader_survives_a_restart_of_its_node()
     {
         // The pauses between so many attempts add up to more than the time for retries.

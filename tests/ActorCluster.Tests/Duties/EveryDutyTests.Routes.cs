@@ -53,7 +53,7 @@ public sealed partial class EveryDutyTests
             served, Named, sample => sample.Effect >= Effect.Data && IsInSpace(sample) && sample.Name != Spreading, "quota of 10000 bytes");
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData(200, nameof(Effect.Bulk))]
     [InlineData(100, nameof(Effect.Data))]
     public async Task A_low_disk_refuses_the_costliest_routes_first(long freeMiB, string firstRefused)

@@ -61,7 +61,7 @@ public sealed class RowCheckTests(SharedNode node) : DatabaseTest(node)
         Assert.Equal(expected.Order(), (await app.ReadAsync()).Select(row => (row.Id, row.Balance)).Order());
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData(false)]
     [InlineData(true)]
     public async Task A_plain_wait_ends_during_a_check_only_if_a_sample_of_the_rows_was_right(bool isChanged)

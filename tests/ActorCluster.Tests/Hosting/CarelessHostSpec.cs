@@ -201,7 +201,7 @@ public sealed class CarelessHostSpec : IDisposable
         await Assert.ThrowsAsync<ReadUnavailableException>(async () => await NodeOf(host).Topics.ReceiveAsync("t", "g").FirstAsync());
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task The_status_names_a_projection_that_blocks()
     {
         using var host = await StartAsync(options => options.AddProjection<Blocking>());

@@ -202,7 +202,7 @@ public sealed class DiskErrorsSpec : IDisposable
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_leader_that_applies_nothing_warns_and_hands_over()
     {
         await using var cluster = await LocalCluster.StartAsync("");

@@ -46,7 +46,7 @@ public sealed class HandOverSpec
     });
 
     /// <summary>Every command is done within the limit, and what an election takes: also those that the leader had when its disk stood still.</summary>
-    [Theory]
+    [Theory, Long]
     [MemberData(nameof(Seeds), 3)]
     public void A_leader_whose_disk_stalls_hands_over_and_the_others_go_on(int seed) => SeededThread.Run(seed, random =>
     {
@@ -66,7 +66,7 @@ public sealed class HandOverSpec
     });
 
     /// <summary>It may crash, and lead again once it is back and has kept up; no command is lost or refused.</summary>
-    [Theory]
+    [Theory, Long]
     [MemberData(nameof(Seeds), 3)]
     public void Whoever_is_to_lead_rather_than_the_others_leads_whenever_it_can(int seed) => SeededThread.Run(seed, random =>
     {

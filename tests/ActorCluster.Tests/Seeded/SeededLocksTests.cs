@@ -27,7 +27,8 @@ public sealed class SeededLocksTests
     private SeededLoop Loop => _cluster.Loop;
 
     public static IEnumerable<object[]> Runs =>
-        from scenario in new[] { SeededScenario.LeaderCrash, SeededScenario.Partitions, SeededScenario.Everything }
+        from scenario in Tier.Pick<SeededScenario[]>(
+            [SeededScenario.Everything], [SeededScenario.LeaderCrash, SeededScenario.Partitions, SeededScenario.Everything])
         from seed in Enumerable.Range(1, Tier.Pick(1, 2))
         select new object[] { scenario, seed };
 

@@ -89,7 +89,7 @@ public sealed class SmallMemorySpec : IAsyncLifetime
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_large_request_that_stands_still_refuses_others_until_it_is_aborted_and_small_ones_pass()
     {
         var head = $"POST /v1/topics/t/events HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {Large.Length}\r\n\r\n";
@@ -156,7 +156,7 @@ public sealed class SmallMemorySpec : IAsyncLifetime
         Assert.Equal([301, 302], await NextAsync(ids, 2));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_subscriber_that_stands_still_loses_its_room_to_another()
     {
         const int Events = 20;

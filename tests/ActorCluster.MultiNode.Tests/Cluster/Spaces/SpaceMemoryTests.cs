@@ -26,7 +26,7 @@ public sealed class SpaceMemoryTests
         Assert.All(replicas.Where(each => !each.IsDefault), each => Assert.Equal(10, each.View.Counts!.LastOffsetOf("t").Value));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task An_idle_space_gives_way_and_a_space_without_room_waits_by_name()
     {
         await using var node = await ServedNode.AloneAsync($"{Patient}actorcluster.memory.state-bytes = 1MiB");

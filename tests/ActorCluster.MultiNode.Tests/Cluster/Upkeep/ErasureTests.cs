@@ -10,7 +10,7 @@ namespace ActorCluster.MultiNode.Tests.Upkeep;
 
 public sealed class ErasureTests
 {
-    [Theory]
+    [Theory, Long]
     [InlineData(1)]
     [InlineData(3)]
     public async Task Erased_events_leave_every_file_of_every_node(int count)

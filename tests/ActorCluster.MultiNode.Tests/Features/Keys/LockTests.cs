@@ -11,7 +11,7 @@ public sealed class LockTests(SteadyCluster shared) : IDisposable
     private readonly EtcdCalls _one = new(shared.Cluster.Nodes[0].Client);
     private readonly EtcdCalls _other = new(shared.Cluster.Nodes[2].Client);
 
-    [Fact]
+    [Fact, Long]
     public async Task The_lock_goes_to_the_next_when_the_lease_of_its_holder_runs_out()
     {
         var lease = await _one.GrantAsync(5);

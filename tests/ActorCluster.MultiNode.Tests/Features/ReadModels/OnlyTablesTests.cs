@@ -10,7 +10,7 @@ public sealed class OnlyTablesTests
         actorcluster.read-models.kept { topic = "t", table = "kept", key = "id", columns.id { path = "$.id", type = "TEXT" } }
         """;
 
-    [Fact]
+    [Fact, Long]
     public async Task The_member_with_the_only_rows_is_removed_once_another_has_copied_them()
     {
         await using var old = await ServedNode.AloneAsync(Model);
@@ -32,7 +32,7 @@ public sealed class OnlyTablesTests
         Assert.Contains("\"a\"", (await added.RunAsync("query", "select id from kept", "-o", "json")).Output);
     }
 
-    [FactNeeding("postgres")]
+    [FactNeeding("postgres"), Long]
     public async Task A_member_with_PostgreSQL_does_not_remove_the_only_rows()
     {
         using var server = new PostgresServer();

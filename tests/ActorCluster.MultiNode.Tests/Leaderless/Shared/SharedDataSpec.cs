@@ -12,7 +12,7 @@ public sealed class SharedDataSpec
     private const string Visits = "/v1/shared/counters/visits";
     private const string Flag = "/v1/shared/flags/open";
 
-    [Fact]
+    [Fact, Long]
     public async Task NothingThatWasAcknowledgedIsLostWhenAllNodesAreKilledAtOnce()
     {
         await using var cluster = await LocalCluster.StartAsync();

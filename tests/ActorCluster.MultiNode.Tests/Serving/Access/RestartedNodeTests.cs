@@ -5,7 +5,7 @@ namespace ActorCluster.MultiNode.Tests.Access;
 
 public sealed class RestartedNodeTests
 {
-    [Fact]
+    [Fact, Long]
     public async Task A_node_without_a_majority_is_open_only_if_its_log_knows_no_users()
     {
         var members = ServedNode.Member("n1") + ServedNode.Member("n2");

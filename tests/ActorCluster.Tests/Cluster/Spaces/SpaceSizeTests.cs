@@ -44,7 +44,7 @@ public sealed class SpaceSizeTests : IAsyncLifetime
         await _cluster.DisposeAsync();
     }
 
-    [Fact]
+    [Fact, Long]
     public Task Workflows_fill_a_quota_until_they_are_purged() => FillRestartAndPurgeAsync("");
 
     [Fact, Long]

@@ -9,7 +9,7 @@ public sealed class CutOffSubscriptionSpec
 {
     private const string Second = """{"offset":2,"at":"2030-01-31T12:00:00Z","type":"","key":"","data":2}""";
 
-    [Fact]
+    [Fact, Long]
     public async Task A_subscription_leaves_a_node_that_has_lost_the_majority()
     {
         var folder = Directory.CreateTempSubdirectory("actorcluster-").FullName;

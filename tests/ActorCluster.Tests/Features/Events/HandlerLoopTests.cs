@@ -118,7 +118,7 @@ public sealed class HandlerLoopTests(EventNode node) : IClassFixture<EventNode>,
         Assert.Equal((1, 0, 0), (group.Position, group.DeadLetters, _failures.Count));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task Later_events_are_extended_after_the_handler_has_given_its_own_up()
     {
         await PublishAsync(ShortHoldMs);

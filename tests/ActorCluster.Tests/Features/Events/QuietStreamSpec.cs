@@ -5,7 +5,7 @@ namespace ActorCluster.Tests.Events;
 /// <summary>In a class of its own, because it waits a quarter of a minute for the node.</summary>
 public sealed class QuietStreamSpec(EventNode node) : IClassFixture<EventNode>
 {
-    [Fact]
+    [Fact, Long]
     public async Task A_stream_without_events_gets_a_comment_and_then_the_next_event()
     {
         using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(2));

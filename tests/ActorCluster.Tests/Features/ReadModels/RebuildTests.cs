@@ -197,7 +197,7 @@ public sealed class RebuildTests(PostgresServer server)
         Assert.Contains("read model m has not made", await node.WhyUnavailableAsync("select * from m"));
     }
 
-    [FactNeeding("postgres")]
+    [FactNeeding("postgres"), Long]
     public async Task A_query_that_waits_for_a_lock_may_be_repeated_and_the_writer_names_the_lock()
     {
         using var bench = server.Bench();

@@ -45,7 +45,7 @@ public sealed class TableAdoptionSpec
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task Without_a_donor_an_answer_says_what_it_lacks_and_the_next_node_copies_the_fullest_tables()
     {
         await using var cluster = await AfterRetentionAsync();
@@ -65,7 +65,7 @@ public sealed class TableAdoptionSpec
         Assert.Equal((long)Events, (await QueryAsync(cluster.Nodes[1])).Rows[0][0]);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_member_that_is_behind_is_not_copied_although_it_has_skipped_nothing_yet()
     {
         await using var cluster = await LocalCluster.StartAsync(Model);

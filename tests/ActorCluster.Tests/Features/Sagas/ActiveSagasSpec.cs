@@ -60,7 +60,7 @@ public sealed class ActiveSagasSpec
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task An_event_that_wakes_more_sagas_than_are_read_at_once_ends_them_all()
     {
         await using var cluster = await StartAsync(500, SagaDefinition.Named("d").WaitForEvent("a", "news", "go", _ => "all"));

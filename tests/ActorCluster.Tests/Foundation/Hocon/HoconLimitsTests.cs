@@ -38,7 +38,7 @@ public sealed class HoconLimitsTests
     public void Objects_that_double_are_refused() =>
         Refused("k0 = 1\n" + Lines(1, 60, i => $"k{i} {{ a = ${{k{i - 1}}}, b = ${{k{i - 1}}} }}"));
 
-    [Fact]
+    [Fact, Long]
     public void Substitutions_that_all_refer_to_each_other_end() =>
         Refused(Lines(1, 16, i => $"k{i} = " + string.Concat(Enumerable.Range(1, 16).Where(j => j != i).Select(j => $"${{?k{j}}}"))));
 

@@ -43,7 +43,7 @@ public class SchedulerTimeSpec : PatientTestKit
         Assert.Empty((await fetching.WaitAsync(Soon)).Results[0].Fetched.Events);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_member_gets_what_another_has_kept_too_long()
     {
         await topics.PublishAsync("t", [new NewEvent("", "", Encoding.UTF8.GetBytes("a"))]);

@@ -60,7 +60,7 @@ public sealed class SharedDataSpec
         Assert.Equal(1, (await counter.GetAsync()).Value);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task Two_nodes_agree_while_the_first_member_stays_away()
     {
         await using var cluster = await LocalCluster.StartAsync("");
@@ -104,7 +104,7 @@ public sealed class SharedDataSpec
         await spread;
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task Nodes_that_miss_others_count_on_and_agree_after_a_start_of_all()
     {
         await using var cluster = await LocalCluster.StartAsync("");
@@ -124,7 +124,7 @@ public sealed class SharedDataSpec
         }
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_write_to_all_reaches_a_member_that_comes_back_in_time()
     {
         await using var cluster = await LocalCluster.StartAsync("}\nakka.remote.dot-netty.tcp.connection-timeout = 2s\nactorcluster {");

@@ -60,7 +60,7 @@ public sealed class HeapBudgetTests
             i => [WorkflowCommands.ToWire(new DisconnectWorker(i, 0))]),
     ];
 
-    [Fact]
+    [Fact, Long]
     public async Task Each_kind_is_refused_by_name_while_keys_and_events_work_and_deleting_makes_room()
     {
         await using var cluster = await StartAsync($"memory.state-bytes = {BudgetBytes}");

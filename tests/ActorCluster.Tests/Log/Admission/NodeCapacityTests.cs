@@ -254,7 +254,7 @@ public sealed class NodeCapacityTests
         Assert.Contains("'pong' starts itself several times, and there is no room for more unfinished sagas", SagaJson.ErrorOf(last!));
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData(true, SagaStatus.Completed)]
     [InlineData(false, SagaStatus.Stuck)]
     public async Task After_its_pivot_a_saga_that_starts_itself_waits_a_while_for_room(bool getsRoom, SagaStatus end)

@@ -46,7 +46,7 @@ public sealed class SqliteJournalSpec : FolderTestKit
     }
 
     /// <summary>Whoever waited was told that it failed: it must not be there afterwards.</summary>
-    [Fact]
+    [Fact, Long]
     public void A_write_that_was_given_up_before_its_turn_is_not_stored()
     {
         _journal.Write(Apart(Id, 1, "e1"));

@@ -74,7 +74,7 @@ public sealed class AppliedMarkSpec
         Assert.Equal(2, await RevisionAsync(cluster.Start(Names[0]), Consistency.Local));
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_majority_whose_journals_lost_their_ends_waits_for_the_member_that_has_them()
     {
         await using var cluster = await LocalCluster.OpenAsync(_folder, Names, InSqlite);
@@ -144,7 +144,7 @@ public sealed class AppliedMarkSpec
         Directory.Delete(_folder, recursive: true);
     }
 
-    [Fact]
+    [Fact, Long]
     public async Task A_node_keeps_what_the_majority_has_lost_until_a_person_gives_it_up()
     {
         await using var cluster = await LocalCluster.OpenAsync(_folder, Names, InSqlite);

@@ -90,7 +90,7 @@ public sealed class SqlJournalRepairTests
         Assert.Contains("those writes are lost", Assert.Single(cluster.Nodes[0].Replica.Log.Warnings()));
     }
 
-    [Theory]
+    [Theory, Long]
     [InlineData(false)]
     [InlineData(true)]
     public async Task An_acceptor_that_has_lost_a_promise_does_not_respond(bool isUpgraded)

@@ -99,7 +99,7 @@ public sealed class BatchTransferTests
         Assert.InRange(CatchUp(), 500_000, 600_000);
     }
 
-    [Theory]
+    [Theory, Long]
     [MemberData(nameof(Seeds))]
     public void Transfers_beside_retention_compaction_erasure_and_kills_give_the_senders_events(int seed) => Simulate(seed, false);
 

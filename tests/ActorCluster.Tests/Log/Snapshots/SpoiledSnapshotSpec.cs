@@ -7,10 +7,10 @@ namespace ActorCluster.Tests.Snapshots;
 
 public sealed class SpoiledSnapshotSpec
 {
+    public static TheoryData<string> Damages => [.. Tier.Pick<string[]>(["overwritten"], ["shortened", "overwritten", "deleted"])];
+
     [Theory]
-    [InlineData("shortened")]
-    [InlineData("overwritten")]
-    [InlineData("deleted")]
+    [MemberData(nameof(Damages))]
     public async Task A_leader_writes_another_snapshot_for_a_member_that_needs_a_spoiled_one(string damage)
     {
         // The scrub would otherwise replace the snapshot before the other member needs it.

@@ -22,7 +22,7 @@ public sealed class SeededCatchUpTests
         Assert.InRange(cluster.Checks.Pages, 3, int.MaxValue);
     });
 
-    [Theory]
+    [Theory, Long]
     [InlineData(false, 0)]
     [InlineData(true, 1)]
     public void The_hold_survives_restarts_and_its_loss_costs_a_snapshot(bool losesFiles, int snapshots) => SeededThread.Run(2, random =>

@@ -21,7 +21,7 @@ public sealed class AggregateCacheTests(StreamsHost fixture) : StreamsSuite(fixt
             where T : class, ITill
         {
             var onShort = await CountWorkAsync<T>(length: 10);
-            Assert.Equal(onShort, await CountWorkAsync<T>(length: 10_000));
+            Assert.Equal(onShort, await CountWorkAsync<T>(length: Tier.Pick(2_000, 10_000)));
             Assert.Equal("ReadStreams Publish", onShort.Requests);
             Assert.InRange(onShort.Applied, 2, 3);
         }
