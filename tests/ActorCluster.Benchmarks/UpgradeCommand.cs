@@ -11,7 +11,7 @@ internal static class UpgradeCommand
 {
     public static Command Create()
     {
-        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.8.0 (93fba445)" }.AcceptExistingOnly();
+        var from = new Argument<FileInfo>("program") { Description = "The actorcluster of release 0.9.0 (53e32e0a)" }.AcceptExistingOnly();
         var command = new Command("upgrade", "Upgrades a cluster node by node under load and checks every promise") { from };
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(from)!.FullName));
         return command;

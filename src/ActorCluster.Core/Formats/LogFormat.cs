@@ -33,11 +33,14 @@ internal static class LogFormat
     /// <summary>Release 0.9: a cancel waits for running activities, and limits follow the running workers.</summary>
     public const int RunningWork = 9;
 
+    /// <summary>Release 0.10.</summary>
+    public const int Services = 10;
+
     /// <summary>Every running member must know this format. It is the latest one of the release before this.</summary>
-    public const int Minimum = Archives;
+    public const int Minimum = RunningWork;
 
     /// <summary>The latest format that this release can apply. It is also the minor number of the version.</summary>
-    public const int Known = RunningWork;
+    public const int Known = Services;
 
     /// <summary>The formats on which an entry can record an agreement.</summary>
     public static IEnumerable<int> Recorded => Enumerable.Range(CheckedOutcomes, Known - CheckedOutcomes + 1);
@@ -45,6 +48,7 @@ internal static class LogFormat
     /// <summary>The first format that has a kind.</summary>
     public static int ThatAdded(int kind) => kind switch
     {
+        >= LogKind.AgreeOnServices => Services,
         >= LogKind.AgreeOnRunningWork => RunningWork,
         >= LogKind.AgreeOnArchives => Archives,
         >= LogKind.AgreeOnSafeDeployments => SafeDeployments,
@@ -70,6 +74,7 @@ internal static class LogFormat
         SafeDeployments => LogKind.AgreeOnSafeDeployments,
         Archives => LogKind.AgreeOnArchives,
         RunningWork => LogKind.AgreeOnRunningWork,
+        Services => LogKind.AgreeOnServices,
         _ => throw new ArgumentOutOfRangeException(nameof(format), format, "no entry records this format"),
     };
 }

@@ -86,4 +86,7 @@ internal static class LogKind
     public const int ReceiveNext = 1980;
     public const int DeclareIgnoredTypes = 1981; // an interest that also names the types that its member only acknowledges
     public const int ImportEvents = 1990;
+
+    // Format 10
+    public const int AgreeOnServices = 2000;
 }

@@ -11,9 +11,9 @@ namespace ActorCluster.Tests.Packages;
 /// <summary>The files of the last release, taken from git. Its programs are built against today's packages.</summary>
 internal sealed class LastRelease(PackedClone packed, string root)
 {
-    public const string Version = "0.8.0";
+    public const string Version = "0.9.0";
 
-    private const string Commit = "93fba44558ea214f8819762e93a1c7d489374bd3";
+    private const string Commit = "53e32e0aefae01f28eb87a17d5a06b1dc92cd312";
 
     public string Root => root;
 

@@ -20,7 +20,7 @@ internal sealed class AppTablesFeature : ServedFeature
             return;
         }
 
-        var sharing = replica.Services.Add(new BoardSharing(new(replica.UpkeepTime), replica.PeerCalls, () => replica.Formats.IsUpToDate));
+        var sharing = replica.Services.Add(new BoardSharing(new(replica.UpkeepTime), replica.PeerCalls));
         replica.PeerCalls.Answer(BoardSharing.Question, sharing.Apply);
         replica.Background.Add(BackgroundTask.Every(
             SweepInterval, "the expiry of tables' reports", TaskRole.ServingReplica, stop => sharing.SweepAsync(replica, stop)));

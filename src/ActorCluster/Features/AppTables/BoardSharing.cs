@@ -6,8 +6,7 @@ namespace ActorCluster.AppTables;
 /// <summary>Keeps the boards of all nodes alike. A node that misses a report gets the next one.</summary>
 /// <param name="board">This node's board.</param>
 /// <param name="peers">The members of the default space, which are all nodes.</param>
-/// <param name="arePeersCurrent">False while a member runs release 0.8, which has no board.</param>
-internal sealed class BoardSharing(TableBoard board, IPeerCalls peers, Func<bool> arePeersCurrent)
+internal sealed class BoardSharing(TableBoard board, IPeerCalls peers)
 {
     public static readonly Question<Change, object> Question = new("actorcluster-tables", TimeSpan.FromSeconds(1));
 
@@ -45,7 +44,7 @@ internal sealed class BoardSharing(TableBoard board, IPeerCalls peers, Func<bool
     private Task ShareAsync(Change change)
     {
         Apply(change);
-        return arePeersCurrent() ? peers.AskOthersAsync(Question, change) : Task.CompletedTask;
+        return peers.AskOthersAsync(Question, change);
     }
 
     internal sealed record Change(ReportedTable Table, bool IsForgotten);

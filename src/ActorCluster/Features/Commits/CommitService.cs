@@ -1,3 +1,4 @@
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Formats;
 using ActorCluster.Events;
 using ActorCluster.Http;
@@ -13,7 +14,7 @@ namespace ActorCluster.Commits;
 
 /// <summary>Applies conditions, key writes, events and starts as one entry of the log.</summary>
 internal sealed class CommitService(
-    SagaService sagas, WorkflowService workflowService, WaitingMembers waiting, ConsumerOperations consumers, RequestSettings limits)
+    SagaService sagas, WorkflowService workflowService, WaitingMembers waiting, EventSettings events, RequestSettings limits)
 {
     /// <exception cref="BadRequestException">The commit exceeds a limit.</exception>
     /// <exception cref="CommandFailedException">It has failed.</exception>
@@ -21,9 +22,11 @@ internal sealed class CommitService(
     {
         RequireWithinLimits(commit);
         var operations = OperationsOf(commit);
-        if (commit.Delivery is { } held
-            && await consumers.NextAsync(held.Topic, held.Group, held.Member, commit.NextTicket, cancellation) is { } next)
+        if (commit.Delivery is { } held && commit.NextTicket != 0)
         {
+            var holdMs = (long)events.RedeliverAfter.TotalMilliseconds;
+            var next = ReceiveNext.Of(held.Topic, held.Group, held.Member, commit.NextTicket, holdMs);
+
             // A heap without room for more unsettled events must still take the acknowledgement.
             var answer = await ExecuteAsync(commit, [.. operations, TopicChangeTranslation.OperationOf(next)], cancellation);
             if (answer.Failure?.Code is not (Failure.Types.Code.NoSpace or Failure.Types.Code.TooLarge))

@@ -26,7 +26,7 @@ internal sealed class CommitsFeature : ServedFeature
     private static CommitApi CommitsOf(Replica replica) => new(ServiceOf(replica), replica.Settings.Requests);
 
     private static CommitService ServiceOf(Replica replica) => new(
-        replica.SagaService, replica.WorkflowService, replica.TopicService.Calls.Waiting, replica.ConsumerOperations,
+        replica.SagaService, replica.WorkflowService, replica.TopicService.Calls.Waiting, replica.Settings.Events,
         replica.Settings.Requests);
 
     private static CommandsApi CommandsOf(Replica replica) =>

@@ -70,11 +70,10 @@ internal sealed class EventsFeature : ServedFeature
     private static SearchApi SearchOf(Replica replica) => new(replica, replica.TopicService, replica.PollingTime);
 
     private static GroupsApi GroupsOf(Replica replica) =>
-        new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time, replica.ConsumerOperations);
+        new(replica, replica.TopicService, replica.Group, replica.Gate, replica.Settings.Events, replica.Time);
 
     private static TopicsService ServiceOf(Replica replica) => new(
-        replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers, replica.Settings.Events,
-        replica.ConsumerOperations);
+        replica.TopicService, replica.View, replica.View.Auth, replica.Gate, replica.Node.Subscribers, replica.Settings.Events);
 
     private static ExportApi ExportOf(Replica replica) => new(replica, replica.Settings.Events);
 
@@ -86,8 +85,6 @@ internal static class EventServices
     extension(Replica replica)
     {
         public TopicService TopicService => replica.Services.Get<TopicService>();
-
-        public ConsumerOperations ConsumerOperations => new(replica.Formats.CanUseAsync, replica.Settings.Events);
 
         public GroupSurvey GroupSurvey => new(replica.TopicService.Calls, replica.View, replica.Services.Get<KafkaUpkeep>());
 

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Threading.Channels;
 using ActorCluster.Core.Workflows;
 using ActorCluster.Core.Workflows.Dispatch;
+using ActorCluster.Core.Workflows.Flow;
 
 namespace ActorCluster.Workflows;
 
@@ -10,9 +11,10 @@ namespace ActorCluster.Workflows;
 /// So it does not depend on which node leads.
 /// </summary>
 /// <param name="service">The node's workflows.</param>
-/// <param name="registration">The worker and its limits.</param>
+/// <param name="worker">The worker, without an ID.</param>
+/// <param name="limits">The limits that it declares.</param>
 /// <param name="streamsHistory">Whether the worker can fetch a long history by itself.</param>
-internal sealed class WorkerSession(WorkflowService service, WorkerRegistration registration, bool streamsHistory)
+internal sealed class WorkerSession(WorkflowService service, Worker worker, IReadOnlyList<ChangeLimit> limits, bool streamsHistory)
 {
     private static readonly TimeSpan DisconnectWithin = TimeSpan.FromMilliseconds(750);
 
@@ -33,9 +35,6 @@ internal sealed class WorkerSession(WorkflowService service, WorkerRegistration 
 
     /// <summary>Whether the worker reports the activities that it runs.</summary>
     public bool SendsReports { get; init; }
-
-    /// <summary>Whether the session registers its worker again when it is woken.</summary>
-    public bool IsOutdated => registration.IsOutdated;
 
     public void Wake() => _wakes.Writer.TryWrite(true);
 
@@ -58,7 +57,7 @@ internal sealed class WorkerSession(WorkflowService service, WorkerRegistration 
             {
                 await WaitWhilePausedAsync(send, cancellation);
                 _isPingDue = 1; // The first ping tells the worker that it is registered.
-                await registration.SubmitAsync(id, cancellation);
+                await RegisterAsync(worker with { Id = id }, cancellation);
                 await SendLeasesAsync(id, send, cancellation);
             }
             finally
@@ -67,6 +66,9 @@ internal sealed class WorkerSession(WorkflowService service, WorkerRegistration 
             }
         }
     }
+
+    private Task RegisterAsync(Worker named, CancellationToken cancellation) =>
+        service.ExecuteAsync(limits.Count > 0 ? new ConnectWithLimits(limits, named) : new ConnectWorker(named), cancellation);
 
     /// <summary>The log leases nothing to a worker that is not registered. Pings keep the worker from trying other nodes.</summary>
     private async Task WaitWhilePausedAsync(Sender send, CancellationToken cancellation)
@@ -120,11 +122,6 @@ internal sealed class WorkerSession(WorkflowService service, WorkerRegistration 
         while (await service.AskAsync<LeasedWork>(query with { AfterLease = _lastSentLease }, Consistency.Local, cancellation)
             is { IsGone: false } leased && !service.IsPaused())
         {
-            if (registration.IsOutdated)
-            {
-                await registration.SubmitAsync(id, cancellation);
-            }
-
             if (Interlocked.Exchange(ref _isPingDue, 0) == 1)
             {
                 await send([], cancellation);

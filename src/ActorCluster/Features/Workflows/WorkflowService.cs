@@ -40,12 +40,6 @@ internal sealed class WorkflowService(
     /// <summary>Whether the space is paused, so that workers get no work.</summary>
     public Func<bool> IsPaused { get; init; } = () => false;
 
-    /// <summary>Whether the members have agreed on the log format that has <see cref="ConnectWithLimits"/>.</summary>
-    public Func<bool> KeepsDeclarations { get; init; } = () => true;
-
-    /// <summary>Whether every member takes a commit as protobuf. A worker may send its turn to any of them.</summary>
-    public Func<bool> TakesTypedCommits { get; init; } = () => true;
-
     /// <summary>At most a few seconds old; null before the node has a state.</summary>
     public WorkflowCounts? Counts { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
 

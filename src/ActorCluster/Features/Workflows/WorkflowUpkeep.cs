@@ -80,11 +80,6 @@ internal sealed class WorkflowUpkeep(WorkflowService service, TimeProvider realT
             _claims.LeadershipChanged(leadership.IsSelf);
         }
 
-        foreach (var (_, session) in service.Sessions.Where(each => each.Value.IsOutdated))
-        {
-            session.Wake();
-        }
-
         var nowUnixMs = service.Time.GetUtcNow().ToUnixTimeMilliseconds();
         var operations = _workers.Decide(duties.Workers, service.Sessions.ContainsKey, realTime.GetElapsedTime(0));
         operations.AddRange(_claims.Decide(duties, SendsNoReports, realTime.GetElapsedTime(0), nowUnixMs));

@@ -22,8 +22,6 @@ internal sealed class WorkflowsFeature : ServedFeature
             new WorkflowService(replica.Log, settings.Workflows, settings.Requests.MaxBytes, replica.PollingTime, replica.Breakers)
             {
                 IsPaused = () => replica.Pause.IsPaused,
-                KeepsDeclarations = () => replica.Formats.IsUpToDate,
-                TakesTypedCommits = () => replica.Formats.IsUpToDate,
             });
         var health = replica.Services.Add(new WorkflowHealth(
             workflows, () => replica.View.Machine.Applied.Index.Value, () => replica.Users.ShowsCauses, replica.UpkeepTime));

@@ -96,16 +96,14 @@ public sealed class TableBoardTests
         Assert.Single(board.Of(new("tenant", 1099)));
     }
 
-    [Theory]
-    [InlineData(true, 2)]
-    [InlineData(false, 0)]
-    public async Task A_report_goes_to_the_other_nodes_unless_one_runs_release_0_8(bool areCurrent, int expected)
+    [Fact]
+    public async Task A_report_goes_to_the_other_nodes()
     {
         List<object> sent = [];
         var peers = new FakePeers((_, change) => { sent.Add(change); return (object?)null; }, "n2", "n3");
-        var sharing = new BoardSharing(new(_time), peers, () => areCurrent);
+        var sharing = new BoardSharing(new(_time), peers);
         await sharing.AddAsync(Table(1, Following));
-        Assert.Equal((1, expected), (sharing.Board.All.Count, sent.Count));
+        Assert.Equal((1, 2), (sharing.Board.All.Count, sent.Count));
     }
 
     private static ReportedTable Table(int id, TableReport report) => new(Shop, "orders", $"{id:x32}", report);

@@ -12,8 +12,7 @@ namespace ActorCluster.Events.Routes;
 
 /// <summary>Consumer groups over HTTP. <see cref="EventRoutes"/> has the routes.</summary>
 internal sealed class GroupsApi(
-    IReplica replica, TopicService topics, ReplicaGroup replicas, AccessGate gate, EventSettings settings, TimeProvider time,
-    ConsumerOperations consumers)
+    IReplica replica, TopicService topics, ReplicaGroup replicas, AccessGate gate, EventSettings settings, TimeProvider time)
 {
     public async Task ListAsync(HttpContext context)
     {
@@ -99,7 +98,7 @@ internal sealed class GroupsApi(
         {
             MayCreate = body.Create,
         };
-        await ChangeAsync(context, await consumers.IgnoringAsync(declare, body.IgnoredTypes, context.RequestAborted));
+        await ChangeAsync(context, body.IgnoredTypes is [_, ..] ignored ? declare with { IgnoredTypes = ignored } : declare);
         await HttpReplies.WriteAsync(context, new DeclaredReply(IsDeclared: true));
     }
 

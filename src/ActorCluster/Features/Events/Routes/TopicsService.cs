@@ -1,6 +1,7 @@
 using ActorCluster.Access;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Events;
+using ActorCluster.Core.Events.Groups;
 using ActorCluster.Core.Events.Imports;
 using ActorCluster.Core.Events.Streams;
 using ActorCluster.Grpc;
@@ -18,8 +19,7 @@ namespace ActorCluster.Events.Routes;
 /// </summary>
 [BindServiceMethod(typeof(TopicsService), nameof(Bind))]
 internal class TopicsService(
-    TopicService topics, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits,
-    ConsumerOperations consumers)
+    TopicService topics, NodeView view, AuthView auth, AccessGate gate, MemoryBudget subscribers, EventSettings limits)
 {
     /// <summary>The methods that <see cref="GrpcEndpoint"/> serves are missing here.</summary>
     public static void Bind(ServiceBinderBase binder, TopicsService? service)
@@ -108,8 +108,10 @@ internal class TopicsService(
     public async ValueTask<IMessage?> ReceiveAsync(UnaryRequest message, UnaryCall call)
     {
         var request = message.Read(P.ReceiveRequest.Parser);
-        if (await consumers.NextAsync(request.Topic, request.Group, request.Member, request.Ticket, call.RequestAborted) is { } next)
+        if (request.Ticket != 0)
         {
+            var holdMs = (long)limits.RedeliverAfter.TotalMilliseconds;
+            var next = ReceiveNext.Of(request.Topic, request.Group, request.Member, request.Ticket, holdMs);
             var result = await topics.Calls.ExecuteAsync([next], call.RequestAborted);
             return ClientMessages.Of(TopicChangeTranslation.ToCore(result.Received));
         }

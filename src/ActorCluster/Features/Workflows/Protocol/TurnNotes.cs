@@ -48,11 +48,7 @@ internal sealed class TurnNotes(WorkflowService service)
 
         var wire = HistoryEvents.ToWire(turn);
         wire.OrchestratorRequest.Properties[WorkerProtocol.TurnNote] = Value.ForString(note.ToByteString().ToBase64());
-        if (service.TakesTypedCommits())
-        {
-            wire.OrchestratorRequest.Properties[WorkerProtocol.TypedCommits] = Value.ForBool(true);
-        }
-
+        wire.OrchestratorRequest.Properties[WorkerProtocol.TypedCommits] = Value.ForBool(true);
         return wire;
     }
 }

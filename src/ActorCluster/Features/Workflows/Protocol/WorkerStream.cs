@@ -34,7 +34,7 @@ internal sealed class WorkerStream(WorkflowService service, NodeView view, Serve
         var writer = await BatchedWriter.OpenAsync(call);
         var streamsHistory = request.Capabilities.Contains(P.WorkerCapability.HistoryStreaming);
         var notes = call.RequestHeaders.Get(WorkerProtocol.TurnNote) is null ? null : new TurnNotes(service);
-        var session = new WorkerSession(service, new(service, WorkerOf(request), limits), streamsHistory)
+        var session = new WorkerSession(service, WorkerOf(request), limits, streamsHistory)
         {
             Kept = notes?.Kept,
             SendsReports = headers.ContainsKey(WorkerProtocol.ReportsHeader),

@@ -134,9 +134,9 @@ public sealed class FlowControlTests : Deployments
         await Client.SetLimitAsync(LimitTarget.Activity, "bank", new() { MaxConcurrent = 1 });
         await DeployAsync(tasks => tasks.AddOrchestratorFunc("flow", context => context.CallActivityAsync("bank")));
         var service = Node.Replica.WorkflowService;
-        var plain = new WorkerRegistration(service, new(0, service.Node) { MaxActivities = 1, Limits = service.Settings.Limits }, []);
+        var plain = new Core.Workflows.Worker(0, service.Node) { MaxActivities = 1, Limits = service.Settings.Limits };
         using var stop = new CancellationTokenSource();
-        var stream = new WorkerSession(service, plain, streamsHistory: false).RunAsync(ReceiveAsync, () => default, stop.Token);
+        var stream = new WorkerSession(service, plain, limits: [], streamsHistory: false).RunAsync(ReceiveAsync, () => default, stop.Token);
         await StartAsync();
         await Eventually.HoldsAsync("the bank is called", () => !Done.IsEmpty);
 
