@@ -12,6 +12,14 @@ public class MissingValuesTests(SagaHost host)
     private const string Go = "{'name':'wait','signal':'go'}";
     private const string Shipping = "'definition':{'name':'c','steps':[{'name':'x','action':{'url':'@/ship','body':'{input.to}'}}]}";
 
+    [Fact]
+    public async Task JSON_text_in_PascalCase_is_an_input_for_templates_and_conditions()
+    {
+        var saga = await host.RunAsync(
+            "{'name':'a','when':{'value':'{input.total}','equals':5},'action':{'url':'@/{input.item}'}}", """{"Total":5,"Item":"tea"}""");
+        Assert.Equal((SagaStatus.Completed, 1), (saga.Status, host.Service.Calls.Count));
+    }
+
     [Theory]
     [InlineData("{'name':'pay','action':{'url':'@/pay','headers':{'idempotency-key':'pay-{input.invoice}'}}}")]
     [InlineData("{" + Paid + "}")]

@@ -4,7 +4,7 @@ using ActorCluster.Testing;
 using ActorCluster.Tests.Client.Contract;
 using Xunit;
 
-namespace ActorCluster.Tests.Testing;
+namespace ActorCluster.Tests.Client.Testing;
 
 public sealed class ProjectionHarnessTests
 {

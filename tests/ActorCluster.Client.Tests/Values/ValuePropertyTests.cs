@@ -9,7 +9,7 @@ using ActorCluster.Hosting;
 using ActorCluster.ReadModels;
 using ActorCluster.ReadModels.Projecting;
 using ActorCluster.Sagas;
-using ActorCluster.Tests.Sagas;
+using ActorCluster.Tests.Events;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Xunit;
@@ -17,8 +17,7 @@ using Xunit;
 namespace ActorCluster.Tests.Client.Values;
 
 /// <summary>Sends values of many types through every place that takes one.</summary>
-[Collection(nameof(SagaHost))]
-public sealed class ValuePropertyTests(SagaHost host)
+public sealed class ValuePropertyTests(EventNode host) : IClassFixture<EventNode>
 {
     [Fact]
     public void Each_shape_comes_back_equal_from_the_serializer() => Assert.All(Shapes.All(), shape =>
@@ -67,14 +66,6 @@ public sealed class ValuePropertyTests(SagaHost host)
         folder.Delete(recursive: true);
     }
 
-    [Fact]
-    public async Task JSON_text_in_PascalCase_is_an_input_for_templates_and_conditions()
-    {
-        var saga = await host.RunAsync(
-            "{'name':'a','when':{'value':'{input.total}','equals':5},'action':{'url':'@/{input.item}'}}", """{"Total":5,"Item":"tea"}""");
-        Assert.Equal((SagaStatus.Completed, 1), (saga.Status, host.Service.Calls.Count));
-    }
-
     private static async Task SendEverywhereAsync<T>(ClusterNode node, IActorCluster cluster, string name, T item, T other)
     {
         var (value, signal) = (new Held<T>(item), new Held<T>(other));
@@ -100,7 +91,7 @@ public sealed class ValuePropertyTests(SagaHost host)
             .WaitForSignal("go").Receiving<Held<T>>((_, data) => data).Step("signal", See).Child("child", $"{name}-child").Build());
         await cluster.Sagas.StartAsync(name, value, name);
         await cluster.Sagas.SignalAsync(name, "go", signal);
-        var saga = await cluster.Sagas.WaitForEndAsync(name).WaitAsync(SagaHost.Patience);
+        var saga = await cluster.Sagas.WaitForEndAsync(name).WaitAsync(LocalCluster.Patience);
         Assert.Null(saga.Error);
         Same("saga's input", value, seen[0]);
         Same("signal", signal, seen[1]);
@@ -110,7 +101,7 @@ public sealed class ValuePropertyTests(SagaHost host)
 
         await cluster.CommitAsync(new AtomicCommit()
             .PutValue(name, signal).Publish(name, NewEvent.Of("t", "k", signal)).StartSaga($"{name}-child", signal, $"{name}-2"));
-        await cluster.Sagas.WaitForEndAsync($"{name}-2").WaitAsync(SagaHost.Patience);
+        await cluster.Sagas.WaitForEndAsync($"{name}-2").WaitAsync(LocalCluster.Patience);
         Same("committed key", signal, (await cluster.Keys.GetAsync(name))!.ValueAs<Held<T>>());
         Same("committed event", signal, (await cluster.Topics.SubscribeAsync(name, from: 2).FirstAsync()).DataAs<Held<T>>());
         Same("committed input", signal, seen[3]);

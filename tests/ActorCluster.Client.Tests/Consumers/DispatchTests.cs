@@ -60,7 +60,7 @@ public sealed class DispatchTests : ConsumerTestBase
     [Fact]
     public void A_class_that_only_a_newer_version_has_is_not_read_as_a_known_one()
     {
-        Assert.Null(Find<Recorder<Credited>>(From("ActorCluster.Tests")));
+        Assert.Null(Find<Recorder<Credited>>(From("ActorCluster.Client.Tests")));
         Assert.NotNull(Find<Recorder<Credited>>(From("Bank.Contracts")));
 
         static NewEvent From(string assembly) => new("AddedInVersion2", "k", Amount)

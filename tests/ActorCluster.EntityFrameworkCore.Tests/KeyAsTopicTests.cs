@@ -1,9 +1,8 @@
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
-using ActorCluster.Tests.EntityFrameworkCore;
 using Xunit;
 
-namespace ActorCluster.Tests.Client.Declarations;
+namespace ActorCluster.Tests.EntityFrameworkCore;
 
 /// <summary>A header turns <c>Publish(key, data)</c> into <c>Publish(topic, NewEvent)</c>, and the compiler accepts both.</summary>
 public sealed class KeyAsTopicTests(SharedNode node) : DatabaseTest(node)

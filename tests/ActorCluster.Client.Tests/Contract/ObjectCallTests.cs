@@ -5,13 +5,12 @@ using ActorCluster.Client;
 using ActorCluster.Client.Wire;
 using ActorCluster.Core.Audit;
 using ActorCluster.Hosting.InProcess;
-using ActorCluster.Tests.Client.Contract;
 using Google.Protobuf;
 using Xunit;
 using K = ActorCluster.Client.Wire.Keys;
 using P = ActorCluster.Client.Wire.Topics;
 
-namespace ActorCluster.Tests.Hosting.InProcess;
+namespace ActorCluster.Tests.Client.Contract;
 
 /// <summary>The node has authentication on, and its host has no credentials.</summary>
 public sealed class ObjectCallTests(ContractCluster fixture) : ContractSuite(fixture)

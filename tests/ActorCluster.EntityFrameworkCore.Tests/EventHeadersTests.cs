@@ -2,7 +2,6 @@ using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore;
 using ActorCluster.Hosting;
 using ActorCluster.Testing;
-using ActorCluster.Tests.EntityFrameworkCore;
 using ActorCluster.Workflows;
 using Microsoft.DurableTask;
 using Microsoft.DurableTask.Client;
@@ -11,7 +10,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Xunit;
 
-namespace ActorCluster.Tests.Client;
+namespace ActorCluster.Tests.EntityFrameworkCore;
 
 /// <summary>The callback sets "user", which passes on, and "page", which does not. Without a caller, the user is "system".</summary>
 public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClassFixture<EventHeadersTests.Application>

@@ -69,7 +69,7 @@ public sealed class EventVersionTests(StreamsHost fixture) : StreamsSuite(fixtur
     [Fact]
     public async Task A_class_that_has_moved_reads_its_events()
     {
-        var headers = new Dictionary<string, string> { [ClassHeader.Name] = "Earlier.Paid, ActorCluster.Tests" };
+        var headers = new Dictionary<string, string> { [ClassHeader.Name] = "Earlier.Paid, ActorCluster.Client.Tests" };
         await AppendAsync(new NewEvent("Paid", "k", """{"amount": 1}""") { Headers = headers });
 
         Assert.Equal([new(1)], (await LoadAsync<All<Euros.Paid>>()).State.Events);
