@@ -1,25 +1,31 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace ActorCluster.Core.Tests.Architecture;
 
 /// <summary>Source files with their compiler symbols. They are bound without packages, so a name may have only candidates.</summary>
-internal sealed class BoundSource(params IEnumerable<(string Path, string Code)> files)
+internal sealed class BoundSource(List<ParsedFile> files)
 {
     private const string ImplicitUsings = "global using System; global using System.Collections.Generic; global using System.IO; "
         + "global using System.Linq; global using System.Threading; global using System.Threading.Tasks;";
 
-    private static readonly Lazy<BoundSource> AllPackages = new(() => new(
-        from file in Repository.SourcesOf("src")
-        let path = Path.GetRelativePath(Repository.Root, file).Replace('\\', '/')
-        where !path.StartsWith("src/examples/", StringComparison.Ordinal) && !path.Contains("/Polyfills/", StringComparison.Ordinal)
-        select (path, File.ReadAllText(file))));
+    private static readonly Lazy<BoundSource> AllPackages = new(() => new(files:
+    [
+        .. from file in ParsedFile.AllIn("src")
+           let path = file.Tree.FilePath
+           where !path.StartsWith("src/examples/", StringComparison.Ordinal) && !path.Contains("/Polyfills/", StringComparison.Ordinal)
+           select file,
+    ]));
 
     private readonly CSharpCompilation _compilation = CSharpCompilation.Create(
         "product",
-        [.. files.Select(file => CSharpSyntaxTree.ParseText(file.Code, path: file.Path)), CSharpSyntaxTree.ParseText(ImplicitUsings)],
+        [.. files.Select(file => file.Tree), CSharpSyntaxTree.ParseText(ImplicitUsings)],
         [MetadataReference.CreateFromFile(typeof(object).Assembly.Location)]);
+
+    public BoundSource(params IEnumerable<(string Path, string Code)> samples)
+        : this(samples.Select(file => new ParsedFile(file.Path, file.Code)).ToList())
+    {
+    }
 
     /// <summary>All packages as one project.</summary>
     public static BoundSource Product => AllPackages.Value;
@@ -42,15 +48,14 @@ internal sealed class BoundSource(params IEnumerable<(string Path, string Code)>
     {
         var wanted = symbols.ToHashSet(SymbolEqualityComparer.Default);
         var names = wanted.Select(symbol => symbol.Name).ToHashSet();
-        return from file in _compilation.SyntaxTrees
-               let model = _compilation.GetSemanticModel(file)
-               from name in file.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
-               where names.Contains(name.Identifier.Text)
+        return from file in files
+               let model = _compilation.GetSemanticModel(file.Tree)
+               from name in names.SelectMany(text => file.Names[text])
                let bound = model.GetSymbolInfo(name)
                from found in bound.CandidateSymbols.Append(bound.Symbol).OfType<ISymbol>()
                let symbol = ((found as IMethodSymbol)?.ReducedFrom ?? found).OriginalDefinition
                where wanted.Contains(symbol)
-               select (file.FilePath, symbol);
+               select (file.Tree.FilePath, symbol);
     }
 
     private static IEnumerable<INamedTypeSymbol> TypesIn(INamespaceOrTypeSymbol container) => container.GetTypeMembers()

@@ -1,4 +1,3 @@
-using Microsoft.CodeAnalysis.CSharp;
 using Xunit;
 
 namespace ActorCluster.Core.Tests.Architecture;
@@ -113,10 +112,9 @@ public sealed class DirectionTests
     [Fact]
     public void Only_Hosting_names_the_facade_of_the_node()
     {
-        var naming = Repository.SourcesOf("src/ActorCluster").Where(file => CSharpSyntaxTree.ParseText(File.ReadAllText(file))
-            .GetRoot().DescendantTokens().Any(token => token.Text == "ClusterNode")).ToList();
+        var naming = ParsedFile.AllIn("src/ActorCluster").Where(file => file.Names.Contains("ClusterNode")).ToList();
         Assert.NotEmpty(naming);
-        Assert.Empty(naming.Except(Repository.SourcesOf(Path.Combine("src/ActorCluster", "Hosting"))));
+        Assert.All(naming, file => Assert.StartsWith("src/ActorCluster/Hosting/", file.Tree.FilePath));
     }
 
     [Fact]

@@ -1,12 +1,11 @@
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
-using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace ActorCluster.Core.Tests.Architecture;
 
 /// <summary>Finds where one folder of a project uses a type or an extension member of another, whatever their namespaces are.</summary>
-/// <param name="files">The code of each file, by its path within the folder. Files outside it only help to bind names.</param>
-internal sealed class SourceFolders(IEnumerable<(string Path, string Code)> files)
+/// <param name="files">Each file with its path within the folder. Files outside it only help to bind names.</param>
+internal sealed class SourceFolders(List<(string Path, ParsedFile File)> files)
 {
     /// <summary>The folder of the files at the top of a project.</summary>
     public const string Top = ".";
@@ -16,16 +15,26 @@ internal sealed class SourceFolders(IEnumerable<(string Path, string Code)> file
 
     private readonly CSharpCompilation _project = CSharpCompilation.Create(
         "project",
-        files.Select(file => CSharpSyntaxTree.ParseText(file.Code, path: file.Path)),
+        files.Select(file => file.File.Tree),
         [MetadataReference.CreateFromFile(typeof(object).Assembly.Location)]);
+
+    private readonly Dictionary<SyntaxTree, string> _folders =
+        files.ToDictionary(file => file.File.Tree, file => file.Path.Split('/') is [var folder, _, ..] ? folder : Top);
+
+    public SourceFolders(params (string Path, string Code)[] samples)
+        : this(samples.Select(file => (file.Path, new ParsedFile(file.Path, file.Code))).ToList())
+    {
+    }
 
     public IEnumerable<string> Names => _project.SyntaxTrees.Select(FolderOf).Except([Outside]);
 
-    public static SourceFolders Of(string project, string folder = Top) => new(
-        from file in Repository.SourcesOf(project)
-        let path = Path.GetRelativePath(Path.Combine(Repository.Root, project), file).Replace('\\', '/')
-        let mirrored = path.StartsWith(Legacy, StringComparison.Ordinal) ? path[Legacy.Length..] : path
-        select (Path.GetRelativePath(folder, mirrored).Replace('\\', '/'), File.ReadAllText(file)));
+    public static SourceFolders Of(string project, string folder = Top) => new(files:
+    [
+        .. from file in ParsedFile.AllIn(project)
+           let path = Path.GetRelativePath(project, file.Tree.FilePath).Replace('\\', '/')
+           let mirrored = path.StartsWith(Legacy, StringComparison.Ordinal) ? path[Legacy.Length..] : path
+           select (Path.GetRelativePath(folder, mirrored).Replace('\\', '/'), file),
+    ]);
 
     /// <summary>The uses that a rule forbids. Binding is slow, so only names that a forbidden folder declares are bound.</summary>
     /// <param name="mayUse">Whether the first folder may use the second.</param>
@@ -35,15 +44,16 @@ internal sealed class SourceFolders(IEnumerable<(string Path, string Code)> file
             .Where(type => type.ContainingType is null)
             .SelectMany(type => ExtensionsOf(type).Append(type))
             .ToLookup(symbol => symbol.Name);
-        return (from file in _project.SyntaxTrees
+        return (from each in files
+                let file = each.File.Tree
                 where FolderOf(file) != Outside
                 let model = _project.GetSemanticModel(file)
-                from name in file.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
-                from symbol in declared[name.Identifier.Text]
+                from names in each.File.Names
+                from symbol in declared[names.Key]
                 from folder in symbol.Locations.Select(place => FolderOf(place.SourceTree!))
                 where folder != Outside && folder != FolderOf(file) && !mayUse(FolderOf(file), folder)
-                where Means(model.GetSymbolInfo(name), symbol)
-                select $"{file.FilePath} uses {folder}/{symbol.Name}").Distinct();
+                where names.Any(name => Means(model.GetSymbolInfo(name), symbol))
+                select $"{each.Path} uses {folder}/{symbol.Name}").Distinct();
     }
 
     private static IEnumerable<ISymbol> ExtensionsOf(INamedTypeSymbol type) => type.GetMembers()
@@ -60,5 +70,5 @@ internal sealed class SourceFolders(IEnumerable<(string Path, string Code)> file
         })
         .Any(found => SymbolEqualityComparer.Default.Equals(found?.OriginalDefinition, symbol));
 
-    private static string FolderOf(SyntaxTree file) => file.FilePath.Split('/') is [var folder, _, ..] ? folder : Top;
+    private string FolderOf(SyntaxTree file) => _folders[file];
 }

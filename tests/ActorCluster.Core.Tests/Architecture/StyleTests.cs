@@ -1,5 +1,4 @@
 using Microsoft.CodeAnalysis;
-using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
 using Xunit;
 
@@ -17,9 +16,9 @@ public sealed class StyleTests
 
     private static readonly Lazy<List<(string File, string Rule, int Line)>> Breaches = new(() =>
     [
-        .. from file in Repository.SourcesOf("src").Concat(Repository.SourcesOf("tests"))
-           from breach in BreachesIn(File.ReadAllText(file))
-           select (Path.GetRelativePath(Repository.Root, file).Replace('\\', '/'), breach.Rule, breach.Line),
+        .. from file in ParsedFile.AllIn("src").Concat(ParsedFile.AllIn("tests"))
+           from breach in BreachesIn(file)
+           select (file.Tree.FilePath, breach.Rule, breach.Line),
     ]);
 
     private readonly HashSet<(string File, string Rule)> _excused =
@@ -48,16 +47,16 @@ public sealed class StyleTests
     [InlineData("class C { int a; }", "fields")]
     [InlineData("// WIDE", "lines")]
     public void Each_rule_finds_its_breach(string code, string rules) => Assert.Equal(
-        rules, string.Join(' ', BreachesIn(code.Replace("WIDE", new string('x', MaxLineLength - 2))).Select(each => each.Rule)));
+        rules, string.Join(' ', BreachesIn(new("", code.Replace("WIDE", new string('x', MaxLineLength - 2)))).Select(each => each.Rule)));
 
     private static void AssertNone<T>(IEnumerable<T> found, string problem) =>
         Assert.True(!found.Any(), string.Join('\n', found.Select(each => $"{each} {problem}")));
 
-    private static IEnumerable<(string Rule, int Line)> BreachesIn(string code)
+    private static IEnumerable<(string Rule, int Line)> BreachesIn(ParsedFile file)
     {
-        var tree = CSharpSyntaxTree.ParseText(code);
+        var tree = file.Tree;
         var lines = tree.GetText().Lines;
-        var nodes = from node in tree.GetRoot().DescendantNodes()
+        var nodes = from node in file.Nodes
                     let rule = LacksBraces(node) ? "braces" : LacksUnderscore(node) ? "fields" : null
                     where rule is not null
                     select (rule, lines.IndexOf(node.SpanStart) + 1);
