@@ -23,7 +23,7 @@ internal static class ShopProgram
         var settings = JsonSerializer.Deserialize<ShopSettings>(arguments.Single())!;
         await using var load = new OrderLoad(await OwnShop.StartAsync(settings), settings.OrdersPerBurst);
         var version = typeof(IActorCluster).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
-        replies.WriteLine($"version {version}, handlers: {HandlerConcurrency.Registered}");
+        replies.WriteLine($"version {version}{AppContext.GetData("ActorCluster.Commit")}, handlers: {HandlerConcurrency.Registered}");
 
         // A read of the console blocks, and must not take a thread from the pool.
         while (await Task.Factory.StartNew(Console.ReadLine, TaskCreationOptions.LongRunning) is { } line)

@@ -125,7 +125,7 @@ internal static class CommandTree
             "ActorCluster: a strongly consistent, event-driven data platform. 'actorcluster up' starts a cluster on this machine.")
         {
             help,
-            new VersionOption(),
+            new VersionOption { Action = new VersionAction() },
         };
 
         // Commands share static options, and adding an option to a command changes the option.

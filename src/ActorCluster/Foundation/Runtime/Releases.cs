@@ -7,9 +7,13 @@ internal static class Releases
 {
     private const int CommitDigits = 7;
 
+    /// <summary>The version and the commit's hash. The build writes the part from the plus sign on into runtimeconfig.json.</summary>
+    public static string Full { get; } =
+        typeof(Releases).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion
+        + AppContext.GetData("ActorCluster.Commit");
+
     /// <summary>This build's version and abbreviated commit hash, such as <c>0.6.0+e26fd62</c>.</summary>
-    public static string Own { get; } =
-        Shorten(typeof(Releases).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion);
+    public static string Own { get; } = Shorten(Full);
 
     /// <summary>
     /// Describes which member runs which release; null if all run the same one. The release is empty for a member that is too old to report
