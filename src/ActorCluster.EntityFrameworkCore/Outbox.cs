@@ -132,7 +132,7 @@ public sealed class Outbox<TContext>
         {
             _signal.Set();
             await Polling.UntilAsync(
-                async () => !await Table.HasSendableAsync(last, cancellationToken).ConfigureAwait(false), cancellationToken)
+                async () => !await Table.HasSendableAsync(last, cancellationToken).ConfigureAwait(false), _time, cancellationToken)
                 .ConfigureAwait(false);
         }
     }

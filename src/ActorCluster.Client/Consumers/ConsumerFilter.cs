@@ -58,7 +58,7 @@ internal sealed class ConsumerFilter(ConsumerDefinition definition, TopicsClient
     {
         while (client is not null)
         {
-            await Task.Delay(RetryPause, stop).ConfigureAwait(false);
+            await Task.Delay(RetryPause, client.Calls.PollingTime, stop).ConfigureAwait(false);
             try
             {
                 if (!_isDeclared || _mayHaveExpired)

@@ -10,7 +10,7 @@ internal sealed class EventDispatcher(
 {
     private static readonly ActivitySource Source = new("ActorCluster");
 
-    private readonly HandlerRuns _runs = new(log);
+    private readonly HandlerRuns _runs = new(log, SkippingTime.ForPollingIn(time));
     private int _canceled;
 
     /// <summary>The consumer's name in its group.</summary>

@@ -3,7 +3,7 @@ using ActorCluster.Client.Topics.Streams;
 namespace ActorCluster.Client.Consumers;
 
 /// <summary>Runs a handler for one delivery, and applies its commit. It runs the handler again if another writer came first.</summary>
-internal sealed class HandlerRuns(ConsumerLog log)
+internal sealed class HandlerRuns(ConsumerLog log, TimeProvider time)
 {
     private const int MaxRuns = 100;
     private const int LongestPauseMs = 200;
@@ -42,7 +42,8 @@ internal sealed class HandlerRuns(ConsumerLog log)
                 failedConditions = expected;
             }
 
-            await Task.Delay(Random.Shared.Next(Math.Min(LongestPauseMs, 2 * runs * runs)), cancellation).ConfigureAwait(false);
+            var pause = TimeSpan.FromMilliseconds(Random.Shared.Next(Math.Min(LongestPauseMs, 2 * runs * runs)));
+            await Task.Delay(pause, time, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -42,6 +42,8 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
         ? new(definition, services, log, cluster.Time, cluster.Skipping)
         : new(definition, services, log, TimeProvider.System, skipping: null);
 
+    private TimeProvider Time => (topics as TopicsClient)?.Calls.PollingTime ?? TimeProvider.System;
+
     private ConsumerFilter Filter => field ??= new(definition, topics as TopicsClient, Member, log);
 
     public bool IsRunning => !_running.IsCompleted;
@@ -127,7 +129,7 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
 
             // Joining again takes back the events of running handlers, so these get the chance to finish first.
             await Slots.WhenEmptyAsync().WaitAsync(definition.Options.StopTimeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await Task.Delay(Pauses.After(++_failures), _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(Pauses.After(++_failures), Time, _stopping.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await Slots.WhenEmptyAsync().ConfigureAwait(false);
@@ -316,9 +318,9 @@ internal sealed class TopicConsumer(ConsumerDefinition definition, ITopicsClient
 
     private void Report(string problem, Exception? cause)
     {
-        if (_problem is null || Stopwatch.GetElapsedTime(_loggedAt) > RepeatErrorAfter)
+        if (_problem is null || Time.GetElapsedTime(_loggedAt) > RepeatErrorAfter)
         {
-            _loggedAt = Stopwatch.GetTimestamp();
+            _loggedAt = Time.GetTimestamp();
             log.CannotReceive(problem, cause);
         }
 

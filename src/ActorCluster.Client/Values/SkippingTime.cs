@@ -6,6 +6,12 @@ internal abstract class SkippingTime : TimeProvider
     /// <summary>The same time for waits that repeat for ever, such as long polls. A skip ends them, but does not stop for them.</summary>
     public abstract TimeProvider ForPolling { get; }
 
+    /// <summary>
+    /// The time for the pauses of a host's background work. Only a test host's clock replaces real time: an application's own fake
+    /// clock may stand still, and would stop that work.
+    /// </summary>
+    public static TimeProvider ForPollingIn(TimeProvider hostTime) => (hostTime as SkippingTime)?.ForPolling ?? System;
+
     /// <summary>Marks the calling flow as a call of a saga or a consumer, so that a skip can tell whether the call only sleeps.</summary>
     public abstract IDisposable BeginCall(string owner);
 

@@ -94,14 +94,17 @@ internal sealed record ClusterCalls : IDisposable
     /// <summary>The time by which the cluster ends holds and leases. Only a test host replaces it.</summary>
     public TimeProvider Time => Skipping ?? TimeProvider.System;
 
+    /// <inheritdoc cref="SkippingTime.ForPollingIn"/>
+    public TimeProvider PollingTime => SkippingTime.ForPollingIn(Time);
+
     /// <summary>A test host's clock; null in any other host.</summary>
     public SkippingTime? Skipping { get; init; }
 
     /// <summary>Null outside a test's fault mode.</summary>
     public FaultInjector? Faults { get; init; }
 
-    /// <summary>Measures how long an endpoint takes to respond. Unlike <see cref="Time"/>, it does not skip in a test host.</summary>
-    public TimeProvider Clock { get; } = TimeProvider.System;
+    /// <summary>Measures how long a response or a decision takes. Unlike <see cref="Time"/>, it does not skip in a test host.</summary>
+    public TimeProvider Clock { get; init; } = TimeProvider.System;
 
     public ClientState State { get; } = new();
 

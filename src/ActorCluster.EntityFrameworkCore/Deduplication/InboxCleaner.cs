@@ -36,7 +36,7 @@ internal sealed class InboxCleaner(Database database, IActorCluster cluster, Tim
         }
 
         Succeeded();
-        await Task.Delay(keepFor < MaxInterval ? keepFor : MaxInterval, stop);
+        await Task.Delay(keepFor < MaxInterval ? keepFor : MaxInterval, PollingTime, stop);
     }
 
     /// <summary>One index seek for each consumer, where DISTINCT would read every row.</summary>

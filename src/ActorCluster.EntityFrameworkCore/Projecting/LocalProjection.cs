@@ -1,9 +1,7 @@
-using System.Diagnostics;
-
 namespace ActorCluster.EntityFrameworkCore.Projecting;
 
 /// <summary>What the runner, the watch and the callers of one projection tell each other within an instance. Thread-safe.</summary>
-internal sealed class LocalProjection
+internal sealed class LocalProjection(TimeProvider time)
 {
     /// <summary>The lock of a dead instance has expired by then.</summary>
     private static readonly TimeSpan LockExpiry = TimeSpan.FromSeconds(12);
@@ -23,7 +21,10 @@ internal sealed class LocalProjection
 
     public bool IsOwner => Runner?.IsOwner == true;
 
-    public WrittenRows Rows { get; } = new();
+    /// <summary>Times the projection's pauses, and its callers' waits.</summary>
+    public TimeProvider Time { get; } = time;
+
+    public WrittenRows Rows { get; } = new(time);
 
     /// <summary>The latest progress that this instance has committed or read; null before the first.</summary>
     public ProjectionProgress? Progress { get; private set; }
@@ -39,7 +40,7 @@ internal sealed class LocalProjection
     public bool HasWaiters => Volatile.Read(ref _waiters) > 0 || Rows.HasWaiters;
 
     /// <summary>Whether a caller has just waited for the end of a check, which then makes no pauses.</summary>
-    public bool IsCheckAwaited => Stopwatch.GetElapsedTime(Volatile.Read(ref _checkAwaitedAt)) < TimeSpan.FromSeconds(1);
+    public bool IsCheckAwaited => Volatile.Read(ref _checkAwaitedAt) is > 0 and var at && Time.GetElapsedTime(at) < TimeSpan.FromSeconds(1);
 
     /// <summary>Take it before reading the progress, so that no commit is missed.</summary>
     public Task NextCommit => Volatile.Read(ref _nextCommit).Task;
@@ -51,7 +52,7 @@ internal sealed class LocalProjection
 
     public void AddWaiters(int count) => Interlocked.Add(ref _waiters, count);
 
-    public void AwaitCheck() => Volatile.Write(ref _checkAwaitedAt, Stopwatch.GetTimestamp());
+    public void AwaitCheck() => Volatile.Write(ref _checkAwaitedAt, Time.GetTimestamp());
 
     public void Committed(ProjectionRun run)
     {
@@ -95,7 +96,7 @@ internal sealed class LocalProjection
     {
         lock (_gate)
         {
-            var hasOutlivedLock = Runner is { WaitsForLockSince: > 0 and var since } && Stopwatch.GetElapsedTime(since) > LockExpiry;
+            var hasOutlivedLock = Runner is { WaitsForLockSince: > 0 and var since } && Time.GetElapsedTime(since) > LockExpiry;
             return !IsOwner && (_livingOwner == progress.Owner || hasOutlivedLock);
         }
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Threading.Channels;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Tables;
@@ -40,7 +39,7 @@ internal sealed class ProjectionRunner(
     /// <summary>Whether this runner has ever taken the projection over.</summary>
     public bool HasOwned { get; private set; }
 
-    /// <summary>A <see cref="Stopwatch"/> timestamp; 0 unless it waits for the lock.</summary>
+    /// <summary>A timestamp of <see cref="LocalProjection.Time"/>; 0 unless it waits for the lock.</summary>
     public long WaitsForLockSince { get; private set; }
 
     /// <summary>How many batches this instance has applied.</summary>
@@ -64,7 +63,7 @@ internal sealed class ProjectionRunner(
         _state = "waits for the projection's row in the database";
         var identity = await table.GetOrAddAsync(stop);
         _state = "waits for the projection's lock, which another instance may hold";
-        WaitsForLockSince = Stopwatch.GetTimestamp();
+        WaitsForLockSince = PollingTime.GetTimestamp();
         try
         {
             await using var held = await cluster.Locks.AcquireAsync(LockHolder.NameOfLock(identity), cancellationToken: stop);
@@ -154,7 +153,7 @@ internal sealed class ProjectionRunner(
     /// <returns>False if the run has ended.</returns>
     private async Task<bool> ServeAsync(ProjectionRun run, ChannelReader<Event> events, Task wake, CancellationToken cancellation)
     {
-        var poll = Task.WhenAny(wake, Task.Delay(PollInterval, cancellation));
+        var poll = Task.WhenAny(wake, Task.Delay(PollInterval, PollingTime, cancellation));
         do
         {
             if (run.UntilNextStep <= TimeSpan.Zero && !await StepAsync(run, cancellation))
@@ -167,7 +166,7 @@ internal sealed class ProjectionRunner(
             var pause = run.UntilNextStep;
             if (!ready.IsCompleted && pause > TimeSpan.Zero)
             {
-                await Task.WhenAny(ready, pause < PollInterval ? Task.WhenAny(poll, Task.Delay(pause, cancellation)) : poll);
+                await Task.WhenAny(ready, pause < PollInterval ? Task.WhenAny(poll, Task.Delay(pause, PollingTime, cancellation)) : poll);
             }
 
             if (ready.IsCompleted)
@@ -226,7 +225,7 @@ internal sealed class ProjectionRunner(
         table.Local.Committed(run);
         if (isBusy && !wasAwaited && !table.Local.HasWaiters && events.Count < table.MaxBatchEvents / 4)
         {
-            await Task.Delay(Linger, cancellation);
+            await Task.Delay(Linger, PollingTime, cancellation);
         }
 
         return true;

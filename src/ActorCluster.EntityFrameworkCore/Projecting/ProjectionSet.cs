@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using ActorCluster.Client;
 using ActorCluster.Client.Hosting.Spaces;
+using ActorCluster.Client.Values;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
 using Microsoft.Extensions.Logging;
@@ -26,7 +27,8 @@ internal sealed class ProjectionSet(
         var suffix = isOwn ? "" : $"@{space}";
         var name = definition.Name + suffix;
         var whole = definition.WholeName;
-        return definition.Open(new(name, definition.Topic, cluster, database, all, _locals.GetOrAdd(name, _ => new()), _log)
+        var local = _locals.GetOrAdd(name, _ => new(SkippingTime.ForPollingIn(time)));
+        return definition.Open(new(name, definition.Topic, cluster, database, all, local, _log)
         {
             Shared = whole == definition.Name ? null : new(whole + suffix, PartsOf(whole), part => Open(part, space)),
         });

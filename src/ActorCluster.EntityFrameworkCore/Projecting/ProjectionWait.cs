@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 
@@ -12,6 +11,9 @@ internal sealed record OwnRow(string Key, Func<CancellationToken, Task<bool>> Is
 /// <summary>One call of <c>WaitAsync</c>. If the projection has caught up, it takes one query and one call.</summary>
 internal sealed class ProjectionWait(ProjectionTable table)
 {
+    /// <summary>A test can skip a day between two polls, so the time alone does not show that a projection is stuck.</summary>
+    private const int MinIdlePolls = 15;
+
     private static readonly Backoff Pauses = Backoff.OfMilliseconds(2, 100);
     private static readonly TimeSpan SourceCheckInterval = TimeSpan.FromSeconds(1);
 
@@ -25,7 +27,7 @@ internal sealed class ProjectionWait(ProjectionTable table)
     private bool _hasTarget;
     private bool _isTailErased;
     private long? _undecidedThrough;
-    private long _sourceCheckedAt = Stopwatch.GetTimestamp();
+    private long _sourceCheckedAt = table.Local.Time.GetTimestamp();
 
     private enum Cause
     {
@@ -83,7 +85,8 @@ internal sealed class ProjectionWait(ProjectionTable table)
         var commit = _local.NextCommit;
         var progress = await ReadAsync(cancellation).ConfigureAwait(false);
         Obstacle? previous = null;
-        var movedAt = Stopwatch.GetTimestamp();
+        var idlePolls = 0;
+        var movedAt = _local.Time.GetTimestamp();
         for (var attempt = 1; await FindObstacleAsync(progress, own, cancellation).ConfigureAwait(false) is { } obstacle; attempt++)
         {
             if (obstacle.Cause != previous?.Cause)
@@ -91,9 +94,14 @@ internal sealed class ProjectionWait(ProjectionTable table)
                 await AskForRemovalAsync(obstacle.Cause, cancellation).ConfigureAwait(false);
             }
 
-            movedAt = obstacle == previous ? movedAt : Stopwatch.GetTimestamp();
+            movedAt = obstacle == previous ? movedAt : _local.Time.GetTimestamp();
+            idlePolls = obstacle == previous ? idlePolls + 1 : 0;
             previous = obstacle;
-            RefuseIfStuck(obstacle, Stopwatch.GetElapsedTime(movedAt));
+            if (idlePolls >= MinIdlePolls)
+            {
+                RefuseIfStuck(obstacle, _local.Time.GetElapsedTime(movedAt));
+            }
+
             if (obstacle.Cause == Cause.Takeover && await _holder.HasRenewedAsync(progress, cancellation).ConfigureAwait(false))
             {
                 _local.NoteLiving(progress.Owner);
@@ -180,7 +188,7 @@ internal sealed class ProjectionWait(ProjectionTable table)
     /// <summary>The position never reaches the target if the last events were erased.</summary>
     private async ValueTask<bool> IsTailErasedAsync(ProjectionProgress progress, CancellationToken cancellation)
     {
-        if (_isTailErased || Stopwatch.GetElapsedTime(_sourceCheckedAt) < SourceCheckInterval)
+        if (_isTailErased || _local.Time.GetElapsedTime(_sourceCheckedAt) < SourceCheckInterval)
         {
             return _isTailErased;
         }
@@ -195,7 +203,7 @@ internal sealed class ProjectionWait(ProjectionTable table)
             throw table.Source.Discontinued(progress);
         }
 
-        _sourceCheckedAt = Stopwatch.GetTimestamp();
+        _sourceCheckedAt = _local.Time.GetTimestamp();
         return _isTailErased;
     }
 
@@ -240,7 +248,8 @@ internal sealed class ProjectionWait(ProjectionTable table)
             _local.AwaitCheck();
         }
 
-        await commit.WaitAsync(_local.IsOwner ? Pauses.Longest : Pauses.After(attempt), cancellation)
+        // The pause gives real work its time, so a skip must not end it.
+        await commit.WaitAsync(_local.IsOwner ? Pauses.Longest : Pauses.After(attempt), TimeProvider.System, cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         cancellation.ThrowIfCancellationRequested();
     }

@@ -95,7 +95,7 @@ internal sealed class ProjectionWatch(ProjectionRunner runner, TimeProvider time
         }
 
         Succeeded();
-        await Task.Delay(Interval, stop);
+        await Task.Delay(Interval, PollingTime, stop);
     }
 
     private async Task<(ProjectionProgress Progress, List<ParkedStream> Parked)> ReadAsync(CancellationToken cancellation)

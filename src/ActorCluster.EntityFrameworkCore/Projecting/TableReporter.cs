@@ -41,7 +41,8 @@ internal sealed class TableReporter(
         {
             var status = projection.Status;
             await (status is null ? Task.CompletedTask : WorkAsync(stop));
-            await Task.Delay(status is null ? StartPoll : Interval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var pause = status is null ? StartPoll : Interval;
+            await Task.Delay(pause, PollingTime, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

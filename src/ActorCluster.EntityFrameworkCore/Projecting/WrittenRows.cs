@@ -7,7 +7,7 @@ internal readonly record struct StampedVersion(long Version, long Timestamp);
 /// Tells callers that this instance has just committed their stream's row. A row that was loaded before the caller's update does not count,
 /// because a deleted topic or a restored space uses the same versions again. Thread-safe.
 /// </summary>
-internal sealed class WrittenRows
+internal sealed class WrittenRows(TimeProvider time)
 {
     private const int MaxRemembered = 4096;
 
@@ -67,7 +67,7 @@ internal sealed class WrittenRows
             _waiters.Add(waiter);
         }
 
-        await waiter.Task.WaitAsync(Timeout, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await waiter.Task.WaitAsync(Timeout, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         lock (_gate)
         {
             _waiters.Remove(waiter);

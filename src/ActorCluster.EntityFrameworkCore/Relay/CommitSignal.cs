@@ -23,9 +23,9 @@ internal sealed class CommitSignal : DbTransactionInterceptor, ISaveChangesInter
         Next?.Set();
     }
 
-    public async Task WaitAsync(TimeSpan timeout, CancellationToken cancellation)
+    public async Task WaitAsync(TimeSpan timeout, TimeProvider time, CancellationToken cancellation)
     {
-        using var timer = new Timer(_ => _signals.Writer.TryWrite(true), null, timeout, Timeout.InfiniteTimeSpan);
+        using var timer = time.CreateTimer(_ => _signals.Writer.TryWrite(true), null, timeout, Timeout.InfiniteTimeSpan);
         await _signals.Reader.ReadAsync(cancellation);
     }
 

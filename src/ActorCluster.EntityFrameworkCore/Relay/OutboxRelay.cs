@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.EntityFrameworkCore.Tables;
 using ActorCluster.EntityFrameworkCore.Workers;
@@ -31,11 +30,13 @@ internal sealed class OutboxRelay(
 
     private readonly OutboxTable _table = table;
     private Tenancy? _tenant;
-    private long _countedAt;
+    private long? _countedAt;
     private bool _hasIdentity;
 
     public override string? Problem =>
         base.Problem ?? (_table.Space is null && metrics.Parked is > 0 and var parked ? $"parked messages: {parked}" : null);
+
+    private bool IsCountDue => _countedAt is not { } at || PollingTime.GetElapsedTime(at) >= CountInterval;
 
     /// <summary>A relay for the rows of one space, which has its markers in that space. It runs only when it is signalled.</summary>
     public OutboxRelay For(string space, CommitSignal wake, ILoggerFactory logs) => new(
@@ -73,7 +74,7 @@ internal sealed class OutboxRelay(
         }
 
         await ReportProgressAsync(stop);
-        await signal.WaitAsync(pollInterval, stop);
+        await signal.WaitAsync(pollInterval, PollingTime, stop);
     }
 
     /// <summary>Whether sending the same rows again would fail again. A full or unreachable cluster is no fault of a row.</summary>
@@ -202,7 +203,7 @@ internal sealed class OutboxRelay(
             }
 
             await ReportProgressAsync(stop);
-            await Task.Delay(StandbyInterval, stop);
+            await Task.Delay(StandbyInterval, PollingTime, stop);
         }
     }
 
@@ -211,10 +212,10 @@ internal sealed class OutboxRelay(
         WaitsFor(TheDatabase);
 
         // The host's first relay counts for all spaces.
-        if (_table.Space is null && (metrics.Parked > 0 || Stopwatch.GetElapsedTime(_countedAt) >= CountInterval))
+        if (_table.Space is null && (metrics.Parked > 0 || IsCountDue))
         {
             metrics.Parked = await new OutboxTable(Database).CountParkedAsync(stop);
-            _countedAt = Stopwatch.GetTimestamp();
+            _countedAt = PollingTime.GetTimestamp();
         }
 
         Succeeded();

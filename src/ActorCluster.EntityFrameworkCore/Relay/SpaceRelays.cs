@@ -49,7 +49,7 @@ internal sealed class SpaceRelays(
         }
 
         Succeeded();
-        await signal.WaitAsync(pollInterval, stop);
+        await signal.WaitAsync(pollInterval, PollingTime, stop);
     }
 
     private (OutboxRelay, CommitSignal, Task) Start(string space, CancellationToken stop)

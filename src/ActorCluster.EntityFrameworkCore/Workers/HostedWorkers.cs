@@ -35,7 +35,7 @@ internal sealed class HostedWorkers(IEnumerable<Worker[]> groups) : IHostedLifec
         await _stop.CancelAsync().ConfigureAwait(false);
 
         // A worker that outlasts the host's timeout is abandoned. That is as safe as a crash.
-        await Task.WhenAny(_running, Task.Delay(Timeout.Infinite, cancellationToken)).ConfigureAwait(false);
+        await _running.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;

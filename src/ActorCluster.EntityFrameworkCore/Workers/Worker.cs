@@ -34,9 +34,12 @@ internal abstract class Worker(string name, Database database, TimeProvider time
     public Database Database => database;
 
     /// <summary>Null while healthy. A failure expires, because its retry may wait for a lock while another instance works.</summary>
-    public virtual string? Problem => _failure is { IsRecent: true } failure ? failure.Message : Stall;
+    public virtual string? Problem => _failure is { } failure && IsRecent(failure) ? failure.Message : Stall;
 
     protected TimeProvider Time => time;
+
+    /// <inheritdoc cref="SkippingTime.ForPollingIn"/>
+    protected TimeProvider PollingTime => SkippingTime.ForPollingIn(time);
 
     protected ILogger Log { get; } = loggers.CreateLogger(TelemetryName);
 
@@ -75,7 +78,7 @@ internal abstract class Worker(string name, Database database, TimeProvider time
             catch (Exception cause)
             {
                 Report(cause);
-                await Task.Delay(Pauses.After(++_failuresInRow), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pauses.After(++_failuresInRow), PollingTime, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -107,12 +110,14 @@ internal abstract class Worker(string name, Database database, TimeProvider time
             : $"{cause.Message} ({inner.Message})";
     }
 
+    private bool IsRecent(Failure failure) => PollingTime.GetElapsedTime(failure.Timestamp) < ReportInterval;
+
     private void Report(Exception cause)
     {
         _call = null;
-        var failure = new Failure(ReasonOf(cause), Stopwatch.GetTimestamp());
+        var failure = new Failure(ReasonOf(cause), PollingTime.GetTimestamp());
         _failure = failure;
-        if (_logged is not { IsRecent: true } || _logged.Message != failure.Message)
+        if (_logged is null || !IsRecent(_logged) || _logged.Message != failure.Message)
         {
             _logged = failure;
             Log.LogError(cause, "The {Worker} has failed and will retry: {Reason}", name, failure.Message);
@@ -121,8 +126,5 @@ internal abstract class Worker(string name, Database database, TimeProvider time
 
     private sealed record Call(string Target, long Timestamp);
 
-    private sealed record Failure(string Message, long Timestamp)
-    {
-        public bool IsRecent => Stopwatch.GetElapsedTime(Timestamp) < ReportInterval;
-    }
+    private sealed record Failure(string Message, long Timestamp);
 }

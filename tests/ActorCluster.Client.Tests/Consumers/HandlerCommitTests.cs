@@ -132,7 +132,7 @@ public sealed class HandlerCommitTests : ConsumerTestBase
         answer.Events.Add(new WireEvent { Offset = 1, Delivery = 1 });
         var receiver = new GroupReceiver(new GroupCalls(calls, "t", "g", "m"), TimeProvider.System, () => 1);
         var received = new GroupReceiver.Batch(receiver, answer).Events().Single();
-        var runs = new HandlerRuns(new(Log, "t", "g"));
+        var runs = new HandlerRuns(new(Log, "t", "g"), TimeProvider.System);
 
         await runs.RunAsync(received, commit => Task.FromResult(commit.Put("k", "v")), next: null, CancellationToken.None);
 

@@ -138,7 +138,7 @@ internal sealed class ServedSpaces : IHostedLifecycleService, IHealthCheck, IDis
                 _polls.MoveOn(_polls.Turn);
             }
 
-            await Task.Delay(PollInterval, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PollInterval, _polls.Clock, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await _turn.WaitAsync().ConfigureAwait(false);

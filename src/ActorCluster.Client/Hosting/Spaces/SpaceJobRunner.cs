@@ -35,6 +35,8 @@ internal sealed class SpaceJobRunner(
     /// <summary>Whether it neither runs nor has failed.</summary>
     public bool IsWaiting => !_isRunning && _problem is null;
 
+    private TimeProvider Time => space.Cluster.Calls.PollingTime;
+
     public void NoteChange() => _changes.Writer.TryWrite(true);
 
     /// <summary>Once the space is <paramref name="gone"/>, its work gets no time to finish.</summary>
@@ -66,7 +68,7 @@ internal sealed class SpaceJobRunner(
             catch (Exception cause)
             {
                 Report(cause);
-                await Task.Delay(Pauses.After(++failures), stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await Task.Delay(Pauses.After(++failures), Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
@@ -85,7 +87,7 @@ internal sealed class SpaceJobRunner(
         try
         {
             asking = job.HasWorkAsync(stop);
-            await ((Task)asking).WaitAsync(LongestTurn, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)asking).WaitAsync(LongestTurn, Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         finally
         {
@@ -119,7 +121,7 @@ internal sealed class SpaceJobRunner(
         for (var isIdle = false; !isIdle;)
         {
             var before = job.Activity;
-            await Task.Delay(idleTimeout ?? Timeout.InfiniteTimeSpan, end).ConfigureAwait(false);
+            await Task.Delay(idleTimeout ?? Timeout.InfiniteTimeSpan, Time, end).ConfigureAwait(false);
             try
             {
                 isIdle = job.Activity == before && !await job.HasWorkAsync(end).ConfigureAwait(false) && job.Activity == before;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Values;
 
@@ -20,9 +19,12 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
     /// <summary>New events wait for a step, so its size adapts to take about this long.</summary>
     private static readonly TimeSpan StepTime = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A step seems very long if a test has skipped time during it.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(2);
+
     private static readonly Backoff RetryPauses = Backoff.OfMilliseconds(1000, 60_000);
 
-    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private readonly long _startedAt = table.Local.Time.GetTimestamp();
     private readonly RowChecker<T> _checker = new(table, refresher.Progress.Position);
     private bool _hasApplied;
     private long? _noticedErasure;
@@ -42,11 +44,13 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
     public override TimeSpan UntilNextStep => HasErasures ? TimeSpan.Zero : UntilRetry < UntilCheck ? UntilRetry : UntilCheck;
 
+    private TimeSpan Now => table.Local.Time.GetElapsedTime(_startedAt);
+
     private bool HasErasures => _erasurePass is not null || _noticedErasure != Progress.Erasure;
 
-    private TimeSpan UntilRetry => refresher.Parked.ByKey.IsEmpty ? TimeSpan.MaxValue : _retryAt - _clock.Elapsed;
+    private TimeSpan UntilRetry => refresher.Parked.ByKey.IsEmpty ? TimeSpan.MaxValue : _retryAt - Now;
 
-    private TimeSpan UntilCheck => Progress.Check is null ? TimeSpan.MaxValue : _checkAt - _clock.Elapsed;
+    private TimeSpan UntilCheck => Progress.Check is null ? TimeSpan.MaxValue : _checkAt - Now;
 
     public override void Notice(ProjectionProgress stored, TopicEnd end)
     {
@@ -112,7 +116,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
         if (isTimed)
         {
             _retriedAtPosition = Progress.Position;
-            _retryAt = _clock.Elapsed + RetryPauses.After(++_retries);
+            _retryAt = Now + RetryPauses.After(++_retries);
         }
 
         // Of two streams that want one unique value, only the one whose old row has it can succeed, and only if it goes first.
@@ -144,7 +148,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
     private async Task<bool> CheckAsync(CancellationToken cancellation)
     {
-        var startedAt = _clock.Elapsed;
+        var startedAt = Now;
         var (keys, next) = await _checker.NextAsync(WithFinding(Progress.Check!), _stepRows, cancellation);
         var after = Progress with { Check = next };
         if (next is null)
@@ -154,11 +158,11 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
         var isOwner = await RefreshAsync(new(keys, after), cancellation);
         _checkedRows += keys.Count;
-        var took = _clock.Elapsed - startedAt;
+        var took = Now - startedAt;
         _stepRows = Math.Clamp(took > 2 * StepTime ? _stepRows / 2 : took < StepTime ? 2 * _stepRows : _stepRows, MinStepRows, MaxStepRows);
 
         // A routine check leaves half of the time to the application.
-        _checkAt = next.IsUrgent || table.Local.IsCheckAwaited ? TimeSpan.Zero : _clock.Elapsed + took;
+        _checkAt = next.IsUrgent || table.Local.IsCheckAwaited ? TimeSpan.Zero : Now + (took < LongestPause ? took : LongestPause);
         return isOwner;
     }
 
@@ -178,7 +182,7 @@ internal sealed class AggregateRun<T>(AggregateTable<T> table, RowRefresher<T> r
 
         if (refresher.Progress.Parked > Progress.Parked)
         {
-            var soon = _clock.Elapsed + RetryPauses.First;
+            var soon = Now + RetryPauses.First;
             _retryAt = Progress.Parked > 0 && _retryAt < soon ? _retryAt : soon;
             _retries = 0;
         }

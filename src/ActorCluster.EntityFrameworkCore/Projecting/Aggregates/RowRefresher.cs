@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Client;
 using ActorCluster.Client.Topics.Streams;
 using ActorCluster.EntityFrameworkCore.Tables;
@@ -10,7 +9,7 @@ namespace ActorCluster.EntityFrameworkCore.Projecting.Aggregates;
 /// <summary>Some outdated rows, and the progress that the table has made once they are written.</summary>
 internal sealed record Refresh(List<string> Keys, ProjectionProgress After)
 {
-    public long StartedAt { get; } = Stopwatch.GetTimestamp();
+    public long StartedAt { get; } = LoadSource.Stamp();
 
     /// <summary>The batch that has outdated the rows; null for background work.</summary>
     public IReadOnlyList<Event>? Events { get; init; }

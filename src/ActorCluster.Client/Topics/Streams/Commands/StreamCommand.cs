@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Runtime.ExceptionServices;
 using ActorCluster.Client.Topics.Publishing;
 using ActorCluster.Client.Topics.Streams.Caching;
@@ -30,7 +29,7 @@ internal sealed class StreamCommand<T>(
     /// </summary>
     private static readonly TimeSpan TooSlowToHold = TimeSpan.FromMilliseconds(500);
 
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly long _startedAt = LoadSource.Stamp();
     private readonly AggregateType<T> _type = AggregateType<T>.Instance;
 
     public async Task<LoadedStream<T?>> RunAsync()
@@ -39,9 +38,9 @@ internal sealed class StreamCommand<T>(
         for (var number = 1; ; number++)
         {
             var (ticket, basis) = await WaitForTurnAsync(number, hold).ConfigureAwait(false);
-            var began = Stopwatch.GetTimestamp();
+            var began = calls.Clock.GetTimestamp();
             var decision = await TryDecideAsync(ticket, basis).ConfigureAwait(false);
-            var took = Stopwatch.GetElapsedTime(began);
+            var took = calls.Clock.GetElapsedTime(began);
             var isInTime = ticket.TryHandIn(decision.Proposal);
             if (!isInTime)
             {

@@ -44,7 +44,7 @@ internal sealed class Ticket<T>(int number, TimeSpan hold, CancellationToken can
     public async Task<Proposal?> OfferAsync(Basis<T> basis, TimeSpan timeout)
     {
         _offer.SetResult(basis);
-        await ((Task)_decision.Task).WaitAsync(timeout).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ((Task)_decision.Task).WaitAsync(timeout, basis.Calls.Clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _decision.TrySetResult(null);
         return await _decision.Task.ConfigureAwait(false);
     }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using ActorCluster.Client.Topics.Streams.Caching;
 using ActorCluster.Client.Values;
 using ActorCluster.Client.Wire;
@@ -24,7 +23,7 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
     private static readonly TimeSpan MaxDeciding = TimeSpan.FromMilliseconds(20);
 
     private readonly List<Ticket<T>> _joined = [];
-    private readonly Stopwatch _deciding = new();
+    private TimeSpan _deciding;
     private Queue<Ticket<T>> _waiting = [];
 
     /// <summary>Call it only before <see cref="RunAsync"/>.</summary>
@@ -39,7 +38,7 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
         _waiting = new(_joined.OrderByDescending(ticket => ticket.Number));
         while (_waiting.Count > 0)
         {
-            var began = Stopwatch.GetTimestamp();
+            var began = calls.Clock.GetTimestamp();
             var bound = calls.Bound();
             if (await TryLoadAsync(bound).ConfigureAwait(false) is not var (stream, state))
             {
@@ -58,13 +57,13 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
             // A caller that comes back after its result is no sign of a busy stream.
             var pause = results[0].Outcome == AppendOutcome.Overtaken
                 ? pace.AfterConflict(decisions, Random.Shared.NextDouble())
-                : pace.AfterAppend(Stopwatch.GetElapsedTime(began), isBusy: _waiting.Count > 0 || hasNextTurn());
+                : pace.AfterAppend(calls.Clock.GetElapsedTime(began), isBusy: _waiting.Count > 0 || hasNextTurn());
             foreach (var (proposal, result) in proposals.Zip(results))
             {
                 proposal.SetResult(result);
             }
 
-            await Task.Delay(pause).ConfigureAwait(false);
+            await Task.Delay(pause, calls.Clock).ConfigureAwait(false);
         }
     }
 
@@ -90,7 +89,7 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
     private async Task<List<Proposal>> DecideAsync(ClusterCalls bound, FoldedStream<T> loaded, T? state)
     {
         List<Proposal> proposals = [];
-        var began = Stopwatch.GetTimestamp();
+        var began = calls.Clock.GetTimestamp();
         var stream = loaded;
         var bytes = 0;
         while (stream is not null && _waiting.TryDequeue(out var ticket))
@@ -104,7 +103,7 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
                 stream = (FoldedStream<T>?)proposal.After;
             }
 
-            if (proposals.Count == MaxProposals || bytes > MaxBytes || Stopwatch.GetElapsedTime(began) > MaxDeciding)
+            if (proposals.Count == MaxProposals || bytes > MaxBytes || calls.Clock.GetElapsedTime(began) > MaxDeciding)
             {
                 break;
             }
@@ -115,16 +114,16 @@ internal sealed class Turn<T>(ClusterCalls calls, string topic, string key)
 
     private async Task<Proposal?> OfferAsync(Ticket<T> ticket, Basis<T> basis)
     {
-        var hasTime = _deciding.Elapsed < MaxDeciding;
+        var hasTime = _deciding < MaxDeciding;
         if (!hasTime && ticket.Hold > TimeSpan.Zero)
         {
             ticket.Postpone();
             return null;
         }
 
-        _deciding.Start();
+        var began = calls.Clock.GetTimestamp();
         var proposal = await ticket.OfferAsync(basis with { AwaitsDecision = hasTime }, MaxDeciding + ticket.Hold).ConfigureAwait(false);
-        _deciding.Stop();
+        _deciding += calls.Clock.GetElapsedTime(began);
         return proposal;
     }
 }
