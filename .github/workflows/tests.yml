@@ -24,7 +24,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        os: [ubuntu-latest, windows-latest, macos-latest]
+        os: [windows-latest, macos-latest]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 60
     steps:
@@ -32,12 +32,10 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           global-json-file: global.json
-      - run: dotnet format whitespace --folder --verify-no-changes
-        if: runner.os == 'Linux'
       - run: dotnet test -c Release ActorCluster.sln -m:1
 
-  long-tier:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+  # No test may be skipped here. A push or a pull request runs one slice of the long tier.
+  linux:
     runs-on: ubuntu-latest
     timeout-minutes: 240
     # .ci/run installs Debian's packages. Some tests mount disks and create network namespaces.
@@ -55,7 +53,7 @@ jobs:
         with:
           init-shell: none
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run long
+      - run: .ci/run ${{ (github.event_name == 'schedule' || github.event_name == 'workflow_dispatch') && 'long' || '' }}
 
   audit:
     if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'

@@ -1,6 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
-
 namespace ActorCluster.TestSupport;
 
 /// <summary>The tests that a run includes. The environment variable TIER chooses them.</summary>
@@ -10,6 +7,12 @@ namespace ActorCluster.TestSupport;
 public sealed record Tier(bool IsLong, int Slice = 1, int Slices = 1)
 {
     public static Tier Current => Parse(Environment.GetEnvironmentVariable("TIER"));
+
+    /// <summary>The seconds of each class. One that the long tier has not recorded counts with its time in the default tier.</summary>
+    internal Dictionary<string, double> Durations =>
+        ClassDurations.Read(IsLong).UnionBy(ClassDurations.Read(isLong: false), each => each.Key).ToDictionary();
+
+    private SlicePlan Plan => field ??= new(Durations, Slices);
 
     /// <summary>A number of seeds or a size for the tier of this run.</summary>
     public static T Pick<T>(T quick, T full) => Current.IsLong ? full : quick;
@@ -25,6 +28,5 @@ public sealed record Tier(bool IsLong, int Slice = 1, int Slices = 1)
     };
 
     /// <summary>A slice has whole classes, because their tests share fixtures.</summary>
-    public bool Includes(string className, bool isLong) =>
-        (IsLong || !isLong) && BitConverter.ToUInt16(SHA256.HashData(Encoding.UTF8.GetBytes(className))) % Slices == Slice - 1;
+    public bool Includes(string className, bool isLong) => (IsLong || !isLong) && (Slices == 1 || Plan.SliceOf(className) == Slice);
 }

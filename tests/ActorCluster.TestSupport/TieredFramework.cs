@@ -37,6 +37,8 @@ public sealed class TieredFramework(IMessageSink diagnostics) : XunitTestFramewo
             Environment.SetEnvironmentVariable("DOTNET_TC_CallCountThreshold", "0x1000");
             var watchdog = new FixtureWatchdog();
             DisposalTracker.Add(watchdog);
+            SlowestFirst.Weigh(tests, Tier.Current.Durations);
+            sink = DurationRecorder.IsWanted ? new DurationRecorder(sink, Tier.Current) : sink;
             base.RunTestCases([.. tests.Select(test => new GuardedTestCase(test, watchdog, DiagnosticMessageSink))], sink, options);
         }
     }

@@ -13,8 +13,20 @@ public sealed class TierTests
         Assert.Equal(isIncluded, Tier.Parse(tier).Includes("Some.Tests", isMarked));
 
     [Fact]
-    public void Each_class_is_in_exactly_one_slice() => Assert.All(GetType().Assembly.GetExportedTypes(), type =>
-        Assert.Single(Enumerable.Range(1, 7), slice => Tier.Parse($"long:{slice}/7").Includes(type.FullName!, isLong: true)));
+    public void Each_class_is_in_exactly_one_slice()
+    {
+        var slices = Enumerable.Range(1, 7).Select(slice => Tier.Parse($"long:{slice}/7")).ToList();
+        Assert.All(GetType().Assembly.GetExportedTypes(), type => Assert.Single(slices, each => each.Includes(type.FullName!, true)));
+    }
+
+    [Fact]
+    public void Slices_take_about_the_same_time()
+    {
+        var seconds = new double[] { 10, 60, 20, 30, 5, 40, 15 }.ToDictionary(each => $"Takes{each}");
+        var plan = new SlicePlan(seconds, slices: 3);
+
+        Assert.Equal([60, 60, 60], seconds.GroupBy(each => plan.SliceOf(each.Key)).Select(slice => slice.Sum(each => each.Value)));
+    }
 
     [Theory]
     [InlineData("lnog")]
