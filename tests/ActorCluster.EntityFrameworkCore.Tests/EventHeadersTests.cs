@@ -225,16 +225,22 @@ public sealed class EventHeadersTests(EventHeadersTests.Application app) : IClas
 
         public ActorClusterTestHost Host { get; private set; } = null!;
 
-        public async Task InitializeAsync() => Host = await ActorClusterTestHost.StartAsync(services =>
+        public async Task InitializeAsync()
         {
-            services.AddEventHeaders((_, headers) => headers["user"] = UserOf(s_user.Value), passOn: "user");
-            services.AddEventHeaders((_, headers) => headers["page"] = s_page.Value);
-            services.AddConsumer<Clerk>("clerks").AddWorkflows(Register);
-            var connection = $"Data Source={Path.Combine(_folder.FullName, "shop.db")};Pooling=false";
-            ShopDb.AddTo(services, connection).AddOutbox<ShopDb>();
-            using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlite(connection).Options);
-            db.Database.EnsureCreated();
-        });
+            Host = await ActorClusterTestHost.StartAsync(services =>
+            {
+                services.AddEventHeaders((_, headers) => headers["user"] = UserOf(s_user.Value), passOn: "user");
+                services.AddEventHeaders((_, headers) => headers["page"] = s_page.Value);
+                services.AddConsumer<Clerk>("clerks").AddWorkflows(Register);
+                var connection = $"Data Source={Path.Combine(_folder.FullName, "shop.db")};Pooling=false";
+                ShopDb.AddTo(services, connection).AddOutbox<ShopDb>();
+                using var db = new ShopDb(new DbContextOptionsBuilder<ShopDb>().UseSqlite(connection).Options);
+                db.Database.EnsureCreated();
+            });
+
+            // Otherwise the first test would decide whether the topic has streams.
+            await Host.Cluster.Topics.UpdateAsync("notes", new() { IndexByKey = true });
+        }
 
         public async Task DisposeAsync()
         {

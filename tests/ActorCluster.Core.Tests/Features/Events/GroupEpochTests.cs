@@ -30,9 +30,9 @@ public sealed class GroupEpochTests
     }
 
     [Fact]
-    public void A_log_of_the_last_release_has_no_epochs()
+    public void A_log_of_release_0_8_has_no_epochs()
     {
-        _bus.Do(new AgreeOnFormat(LogFormat.Minimum));
+        _bus.Do(new AgreeOnFormat(LogFormat.Archives));
         Assert.Equal(0, EpochOf("g"));
         _bus.Do(new SeekGroup("t", "g", StartAt.First));
 
