@@ -24,6 +24,9 @@ public sealed partial class PackedClone : IDisposable
     /// <summary>Of its own: NuGet believes what it has of a version.</summary>
     public string Version { get; } = $"0.0.1-test{Guid.NewGuid():N}";
 
+    /// <summary>For a package that stands in for one of an earlier release.</summary>
+    public string EarlierVersion { get; } = $"0.0.0-test{Guid.NewGuid():N}";
+
     private static string PackagesFolder => Environment.GetEnvironmentVariable("NUGET_PACKAGES")
         ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget", "packages");
 
@@ -97,8 +100,7 @@ public sealed partial class PackedClone : IDisposable
         Directory.Delete(Folder, recursive: true);
         foreach (var package in Directory.GetDirectories(PackagesFolder, "actorcluster*"))
         {
-            var copy = Path.Combine(package, Version);
-            if (Directory.Exists(copy))
+            foreach (var copy in new[] { Version, EarlierVersion }.Select(each => Path.Combine(package, each)).Where(Directory.Exists))
             {
                 Directory.Delete(copy, recursive: true);
             }
